@@ -40,7 +40,6 @@ public static class ImportServices
             .AddSingleton<TorrentAddPlanner>()
             .AddSingleton<FollowStore>()
             .AddSingleton<FollowPlanner>()
-            .AddSingleton<CommitInspector>()
             .AddSingleton<FollowHubReader>()
             .AddSingleton<FollowSiteReader>()
             .AddSingleton<FollowReader>()
@@ -66,6 +65,7 @@ public static class ImportServices
             .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)
             .AddHosted<DownloadCleaner>(StartupOrder.Jobs)
             .AddHosted<DownloadJobManager>(StartupOrder.Jobs)
+            .AddHosted<ProofRetryLoop>(StartupOrder.Commands)
             .AddHosted<FollowLoop>(StartupOrder.Commands);
     }
 }

@@ -104,6 +104,8 @@ public sealed class FollowHandler(
             // A node holds at most one copy, however much space it has.
             LackingBytes = (ulong)Math.Max(0, bytes * copies - free.Sum(room => Math.Min(bytes, room))),
             PrivateNetwork = view.Policy.IsPrivate,
+            ReservedBudgetBytes = (ulong)draft.Plan!.ReservedBudgetBytes,
+            ReservedSpaceBytes = (ulong)draft.Plan.ReservedSpaceBytes,
         };
         var others = free.Count - 1;
         if (others < copies && bytes > 0)
@@ -111,10 +113,11 @@ public sealed class FollowHandler(
                 $"each copy needs its own node, and there {(others == 1 ? "is" : "are")} " +
                 $"{Plural.Format(others, "other donor")}, so this node keeps every model, and stops when it is full" +
                 (others < 2 ? "" : $"; with --copies {others} it can hand models over"));
-        if (draft.Plan![FollowCode.NoRoom].Select(one => one.Bytes).ToList() is [_, ..] large)
+        if (draft.Plan[FollowCode.NoRoom].Select(one => one.Bytes).ToList() is [_, ..] large)
             reply.Notes.Add(
                 $"{Plural.Format(large.Count, "more model")}, {ByteSize.Format(large.Sum())}, would be added if this " +
-                $"node had {ByteSize.Format(large.Max())} of donated space for downloads");
+                $"node had {ByteSize.Format(large.Max())} of donated space for " +
+                (rule.IsOnce ? "downloads" : "older models"));
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));
@@ -129,6 +132,8 @@ public sealed class FollowHandler(
             cancelled.Select(model => $"cancelled the download of {model}"),
             followers.SelectMany(follower => new[] { follower.WaitReason, follower.SeederProblem })
                 .Where(reason => reason.Length > 0).Distinct(),
+            followers.Where(follower => follower.State.MovedTo is not null)
+                .Select(follower => $"{follower.Rule.Source} is now called {follower.State.MovedTo}"),
             followers.Where(follower => follower.State.Repositories.IsEmpty).Select(follower =>
                 follower.Rule.Site is not null ? $"{follower.Rule.Source} lists no model so far" :
                 $"{follower.Rule.Hub} lists no public model for {follower.Rule.Source} so far; check the spelling"),

@@ -125,10 +125,10 @@ public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger
             var current = space.ReadLayout(job.Stored, files, attempt.Folder);
             // A backfill that has data on disk must finish, because only then can that space be handed over.
             var isLast = job.IsBackfill && current.Files.All(file => file.MissingBytes == file.Bytes);
-            // Otherwise it leaves room for a new release, unless it would then never fit.
+            // Otherwise it leaves room for a new release.
             var spared = ledger.GetStatus().Where(_ => isLast)
-                .ToDictionary(d => d.Donation.Id, d => _intake.GetHeadroomBytes(d.Donation) / 2);
-            var layout = FindLayout(job.Stored, current, spared) ?? FindLayout(job.Stored, current, spared = []);
+                .ToDictionary(d => d.Donation.Id, d => _intake.GetReleaseBytes(d.Donation));
+            var layout = FindLayout(job.Stored, current, spared);
             if (layout is not null && TryReserve(attempt, layout, spared, isLast && IsBehindOthers(job))) return layout;
             if (layout is null) _intake.Requests.Remove(job.Number, out _);
             ReportWait(job, current, canFit: layout is not null, clock.Time.GetElapsedTime(started));

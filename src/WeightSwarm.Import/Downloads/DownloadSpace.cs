@@ -26,7 +26,7 @@ public sealed class DownloadSpace(
     internal ConcurrentDictionary<DownloadJob, DownloadLayout> Incoming { get; } = new();
 
     /// <inheritdoc cref="IntakeSpace.IsFollowing"/>
-    internal bool IsFollowing { get => ledger.Intake.IsFollowing; set => ledger.Intake.IsFollowing = value; }
+    internal bool IsFollowing => ledger.Intake.IsFollowing;
 
     /// <summary>How long a job waits before it tries a blocked step again.</summary>
     internal TimeSpan RetryInterval => TimeSpan.FromMilliseconds(swarm.Timings.OriginRetryMs);
@@ -80,6 +80,20 @@ public sealed class DownloadSpace(
     /// </summary>
     internal long GetLargestDownloadBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
         .Sum(d => Math.Max(0, GetBytesAfterHandover(d, except: 0) - SlackBytes));
+
+    /// <summary>Returns the donated bytes that a rule keeps free for new releases.</summary>
+    internal long GetReleaseBytes() =>
+        ledger.GetStatus().Where(d => d.AcceptsSlices).Sum(d => IntakeSpace.GetShare(d.Donation.QuotaBytes));
+
+    /// <summary>Keeps space free for downloads. Once a release has used it, older models are handed over.</summary>
+    internal void KeepHeadroom(bool isFollowing, bool expectsReleases, long nowMs)
+    {
+        var intake = ledger.Intake;
+        (intake.IsFollowing, intake.ExpectsReleases) = (isFollowing, expectsReleases);
+        if (expectsReleases && ledger.GetRecentStatus()
+            .Any(d => d.AcceptsSlices && d.AvailableBytes < intake.GetReleaseBytes(d.Donation)))
+            intake.HandOverUntilMs = nowMs + swarm.Timings.IntentTtlMs;
+    }
 
     /// <summary>
     /// Lists the bytes that a job can have in each donated folder: now, after deleting the cache and the trash, and

@@ -1,98 +1,89 @@
-using System.Security.Cryptography;
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
 
-/// <summary>Decides whether a repository's latest commit is a complete release that the catalogue lacks.</summary>
-public sealed class CommitInspector(ModelContentProvider contents, SwarmHandle swarm, Clock clock)
+/// <summary>Reads one commit on a hub, and the revisions that it is compared with.</summary>
+/// <remarks>Its methods throw <see cref="CommandException"/> if the server fails.</remarks>
+internal interface ICommitReader
 {
-    private const long MinorChangeMs = 90 * 86_400_000L;
+    Task<ImmutableArray<HuggingFaceFile>> ListFilesAsync(CancellationToken cancellation);
 
-    /// <summary>After this long without a commit, an upload is taken to have finished: an hour.</summary>
-    private long UploadPauseMs => 12 * swarm.Timings.FollowMs;
+    /// <summary>Names a required file that is missing; null if there is none. Throws if it cannot be a model.</summary>
+    Task<string?> FindMissingAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation);
 
-    /// <summary>Returns the commit's size and verdict, given the repository's catalogued revisions.</summary>
-    /// <exception cref="CommandException">The server fails, or the commit cannot be a model.</exception>
-    internal async Task<(long Bytes, FollowVerdict Verdict)> InspectAsync(
-        HuggingFaceClient client, HuggingFaceModelReference target, FollowedRepository repository,
-        IEnumerable<ModelView> catalogued, CancellationToken cancellation)
+    Task<ModelLicence> ReadLicenceAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation);
+
+    /// <summary>Downloads a small file, for which the server lists no SHA-256, and returns that in hex.</summary>
+    Task<string> HashAsync(HuggingFaceFile file, CancellationToken cancellation);
+
+    /// <summary>Returns the files of a catalogued revision; empty if no reachable node knows them.</summary>
+    Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(CatalogueEntry entry, CancellationToken cancellation);
+}
+
+/// <summary>Decides whether a repository's head is complete, and how much of it the catalogue lacks.</summary>
+internal static class CommitInspector
+{
+    // Beyond these, the download finds out whether the files are new.
+    private const int MaxCompared = 32, MaxHashed = 100;
+
+    /// <summary>The verdict about a placeholder, or a repository of code or a tokenizer.</summary>
+    public static FollowVerdict NoWeights { get; } = new(FollowCode.Incomplete, "has no weights yet");
+
+    /// <summary>Returns the change that records the inspection in the repository.</summary>
+    public static async Task<Func<FollowedRepository, FollowedRepository>> InspectAsync(
+        ICommitReader commit, FollowedRepository repository, FollowContext context, CancellationToken cancellation)
     {
-        var listed = repository.Listed;
-        var files = await new HuggingFaceModelReader(client, target, hasToken: true)
-            .ReadFilesAsync(listed.Name, listed.Commit, cancellation);
-        var model = new HuggingFaceModel(listed.Name, listed.Commit, [], "", listed.IsGated, files);
-        if (!files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes)))
-            return (model.Bytes, new(FollowCode.Incomplete, "has no weights yet"));
-        model = HuggingFaceAddPlan.Create(new(listed.Name, new AddOptions()), target, model).Model;
+        var files = await commit.ListFilesAsync(cancellation);
+        var bytes = files.Sum(file => file.Bytes);
+        var revisions = context.GetRevisions(repository);
+        Func<FollowedRepository, FollowedRepository> Record(InspectedCommit? head, FollowVerdict verdict) =>
+            now => now with { Bytes = bytes, Head = head, Verdict = verdict, Revisions = revisions.Count };
 
-        var awaited = ReleaseFiles.FindExpectedFile([.. files.Select(file => file.Path)]);
-        foreach (var revision in catalogued.OrderByDescending(revision => revision.AddedMs))
-        {
-            var (content, problem) = await contents.GetAsync(revision.Entry, cancellation);
-            var known = content?.Manifest.Files.ToDictionary(file => file.Path) ?? throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NoPeer,
-                $"cannot compare it with its catalogued revision: {problem}");
-            if (await CompareAsync(client, target, model, known, revision.AddedMs, cancellation) is { } unchanged)
-                return (model.Bytes, unchanged);
-            if (IsPartlyReplaced(model, known)) awaited = "other new shards";
-        }
-        var missing = await new HuggingFaceModelInspector(client, target, model).DescribeMissingAsync(cancellation);
-        if (missing.FirstOrDefault() is { } first)
-            return (model.Bytes, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(first)}"));
-        var settledMs = Math.Min(repository.SeenMs, listed.ModifiedMs > 0 ? listed.ModifiedMs : long.MaxValue)
-            + UploadPauseMs;
-        return settledMs > clock.Now.UnixMs && awaited is not null
-            ? (model.Bytes, new(FollowCode.Incomplete, $"waiting up to an hour for its {awaited}", settledMs))
-            : (model.Bytes, new(FollowCode.Ready));
+        if (!files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes))) return Record(null, NoWeights);
+        if (await commit.FindMissingAsync(files, cancellation) is { } missing)
+            return Record(null, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(missing)}"));
+        var licence = await commit.ReadLicenceAsync(files, cancellation);
+        var newest = revisions.OrderByDescending(model => model.AddedMs).Take(MaxCompared).Select(model => model.Entry);
+        var (newBytes, same) = await CompareAsync(commit, files, newest, cancellation);
+        return Record(
+            new(newBytes, licence.Id, same?.ModelId.ToString()),
+            licence.Conflict.Length > 0 ? new(FollowCode.Licence, licence.Conflict) : new(FollowCode.Ready));
     }
 
-    /// <summary>Whether a set of shards mixes old and new files, as it does while it is being uploaded again.</summary>
-    private static bool IsPartlyReplaced(HuggingFaceModel model, Dictionary<string, ManifestFile> known) => model.Files
-        .Where(file => file.Sha256.Length > 0 && known.ContainsKey(file.Path))
-        .GroupBy(file => ReleaseFiles.GetShardSet(file.Path), file => file.Sha256 == $"{known[file.Path].Sha256}")
-        .Any(areSame => areSame.Distinct().Count() > 1);
-
-    /// <summary>Returns why a catalogued revision makes the commit unnecessary; null if it does not.</summary>
-    private async Task<FollowVerdict?> CompareAsync(
-        HuggingFaceClient client, HuggingFaceModelReference target, HuggingFaceModel model,
-        Dictionary<string, ManifestFile> known, long addedMs, CancellationToken cancellation)
+    /// <summary>Returns the size of the files that no revision has, and a revision with exactly these files.</summary>
+    private static async Task<(long NewBytes, CatalogueEntry? Same)> CompareAsync(
+        ICommitReader commit, ImmutableArray<HuggingFaceFile> files, IEnumerable<CatalogueEntry> revisions,
+        CancellationToken cancellation)
     {
-        var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out var fault)
-            ?? throw CommandException.Usage(ErrorCode.BadHub, $"the URL of its files {fault}");
-        var verdict = new FollowVerdict(FollowCode.Unchanged, "only its documentation has changed");
-        foreach (var file in model.Files)
+        var hashes = files.Where(file => file.Sha256.Length > 0).ToDictionary(file => file.Path, file => file.Sha256);
+        var (knownHashes, knownSizes) = (new HashSet<string>(), new HashSet<(string Path, long Bytes)>());
+        foreach (var entry in revisions)
         {
-            var isWeights = ReleaseFiles.IsWeights(file.Path, file.Bytes);
-            if (!isWeights && ReleaseFiles.IsDocumentation(file.Path)) continue;
-            // An entry lacks the files that contained a secret, and so would the next one.
-            if (known.TryGetValue(file.Path, out var old)
-                ? old.Bytes == file.Bytes && $"{old.Sha256}" == await GetSha256Async(file)
-                : !isWeights && await HasSecretAsync(file)) continue;
-            if (isWeights || old is null && ReleaseFiles.IsLoaderFile(file.Path)
-                || addedMs + MinorChangeMs <= clock.Now.UnixMs) return null;
-            verdict = new(
-                FollowCode.Unchanged, "the same weights; other changes are added every 90 days",
-                addedMs + MinorChangeMs);
+            var known = (await commit.ListCataloguedAsync(entry, cancellation)).ToDictionary(file => file.Path);
+            if (await IsSameAsync(known)) return (0, entry);
+            knownHashes.UnionWith(known.Values.Select(file => $"{file.Sha256}"));
+            knownSizes.UnionWith(known.Values.Select(file => (file.Path, file.Bytes)));
         }
-        return verdict;
+        // A small file that keeps its size is not worth a request.
+        bool IsKnown(HuggingFaceFile file) => hashes.TryGetValue(file.Path, out var hash)
+            ? knownHashes.Contains(hash) : knownSizes.Contains((file.Path, file.Bytes));
+        return (files.Where(file => !IsKnown(file)).Sum(file => file.Bytes), null);
 
-        Task<ReadOnlyMemory<byte>> ReadAsync(HuggingFaceFile file) =>
-            client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+        async Task<bool> IsSameAsync(Dictionary<string, ManifestFile> known)
+        {
+            bool MayBeSame(HuggingFaceFile file) => known.TryGetValue(file.Path, out var old) && old.Bytes == file.Bytes
+                && (!hashes.TryGetValue(file.Path, out var hash) || hash == $"{old.Sha256}");
 
-        async Task<string> GetSha256Async(HuggingFaceFile file) => file.Sha256.Length > 0
-            ? file.Sha256 : Convert.ToHexStringLower(SHA256.HashData((await ReadAsync(file)).Span));
-
-        async Task<bool> HasSecretAsync(HuggingFaceFile file) =>
-            file.Bytes <= SecretScanner.MaxSearchedBytes && !SecretScanner.IsEssential(file.Path)
-            && SecretScanner.Find((await ReadAsync(file)).Span) is not null;
+            if (known.Count != files.Length || files.Length - hashes.Count > MaxHashed || !files.All(MayBeSame))
+                return false;
+            foreach (var file in files.Where(file => !hashes.ContainsKey(file.Path)))
+                if ((hashes[file.Path] = await commit.HashAsync(file, cancellation)) != $"{known[file.Path].Sha256}")
+                    return false;
+            return true;
+        }
     }
 }

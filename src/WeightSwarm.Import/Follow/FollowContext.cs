@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -8,6 +10,12 @@ namespace WeightSwarm.Import.Follow;
 public sealed record FollowJob(StoredDownloadJob Stored, string WaitReason)
 {
     internal bool IsFinished => Stored.EndedMs > 0;
+
+    /// <summary>Whether its seeder left. Its files stay, so it still uses space and budget.</summary>
+    internal bool IsStalled => Stored.Code == ErrorCode.SeederLeft;
+
+    /// <summary>What is downloaded, in the form of <see cref="ListedRepository.Commit"/>.</summary>
+    internal string Commit => Stored is CataloguedTorrentJob ? Stored.FollowKey : Stored.Revision;
 }
 
 /// <summary>The state of the catalogue and of this node at one moment, from which every rule is planned.</summary>
@@ -18,8 +26,17 @@ public sealed class FollowContext(
         withdrawn.SelectMany(entry => ListNames(entry).Append(entry.Revision).Append(entry.Model)),
         StringComparer.OrdinalIgnoreCase);
 
+    private readonly ILookup<string, long> _addedMs = models
+        .SelectMany(model => new[] { model.Entry.Revision, $"{model.Entry.ModelId}" }, (model, key) => (model, key))
+        .ToLookup(one => one.key, one => one.model.AddedMs);
+
     /// <summary>Unix milliseconds.</summary>
     internal long NowMs => nowMs;
+
+    internal TimingProfile Timings { get; init; } = TimingProfile.Real;
+
+    /// <summary>The interval between a rule's checks, of which its other timers are multiples.</summary>
+    internal long CheckMs => Timings.FollowMs;
 
     /// <summary>The network's id; empty until its rules are known.</summary>
     internal string Network { get; init; } = "";
@@ -30,7 +47,13 @@ public sealed class FollowContext(
     /// <summary>The rest of the curator's budget once the running downloads have been added.</summary>
     internal long CuratorBytes { get; init; } = long.MaxValue;
 
+    /// <summary>The part of the curator's budget that older models leave for new releases.</summary>
+    internal long CuratorReservedBytes { get; init; }
+
     internal long LargestDownloadBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The donated space that older models leave for new releases.</summary>
+    internal long ReservedSpaceBytes { get; init; }
 
     internal ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
 
@@ -55,8 +78,18 @@ public sealed class FollowContext(
         ? FormattableString.Invariant($"{oldest.Entry.ModelId} {oldest.AddedMs}") : null;
 
     /// <summary>Whether any revision was withdrawn, or this commit under another name.</summary>
-    internal bool IsWithdrawn(ListedRepository listed) =>
-        _withdrawn.Contains(listed.Name) || _withdrawn.Contains(listed.Commit);
+    internal bool IsWithdrawn(FollowedRepository repository) =>
+        _withdrawn.Contains(repository.Listed.Name) || _withdrawn.Contains(repository.Listed.Commit);
+
+    /// <summary>Returns the catalogued revisions under any of a repository's names.</summary>
+    internal IReadOnlyList<ModelView> GetRevisions(FollowedRepository repository) =>
+        [.. repository.Keys.SelectMany(key => Models[key]).DistinctBy(model => model.Entry.ModelId)];
+
+    internal IEnumerable<FollowJob> GetJobs(FollowedRepository repository) =>
+        repository.Keys.SelectMany(key => Jobs[key]);
+
+    /// <summary>Returns when a revision or model id was catalogued, in Unix milliseconds; null if it is not.</summary>
+    internal long? GetAddedMs(string commit) => _addedMs.Contains(commit) ? _addedMs[commit].Min() : null;
 
     /// <summary>Whether a job's revision is catalogued and, if it comes from a site, can be restored.</summary>
     internal bool IsPreserved(StoredDownloadJob job) => Models[job.FollowKey].Any(

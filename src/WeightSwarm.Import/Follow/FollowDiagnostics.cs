@@ -1,12 +1,16 @@
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
 
-/// <summary>Reports the follow rules that keep failing, or that skip models for lack of budget or space.</summary>
-internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : IDiagnosticSource
+/// <summary>Reports the follow rules that keep failing, find nothing, or leave models out against their will.</summary>
+internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, SwarmHandle swarm, Clock clock)
+    : IDiagnosticSource
 {
-    private const int MinFailures = 4;
+    // Half an hour, which outlasts a rate limit.
+    private const int MaxUselessChecks = 6;
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
@@ -20,16 +24,40 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
                 $"The progress of the follow rules cannot be saved: {loop.SaveError}",
                 "Check the free space and permissions of the state folder");
         foreach (var follower in store.All)
-        {
-            if (follower.Plan is not { } plan) continue;
-            if (CheckFailures(follower, plan) is { } failing) yield return failing;
-            if (CheckLimits(follower.Rule, plan, snapshot) is { } limited) yield return limited;
-        }
+            foreach (var problem in Check(follower, clock.Now, swarm.Timings.FollowMs, $"{snapshot?.Self.ShortId}"))
+                yield return problem;
     }
 
-    private static Diagnostic? CheckFailures(Follower follower, FollowPlan plan)
+    /// <summary>Lists one rule's problems, given the interval between checks and this node's short id.</summary>
+    internal static IEnumerable<Diagnostic> Check(Follower follower, Instant now, long checkMs, string self)
     {
-        var rule = follower.Rule;
+        if (follower.Plan is not { } plan) yield break;
+        if (CheckFailures(follower, plan, now, MaxUselessChecks * checkMs) is { } failing) yield return failing;
+        if (follower.Rule.IsOnce || plan.Suspension.Length > 0) yield break;
+        foreach (var missed in MissedReleases.Describe(follower.State, plan, self)) yield return missed;
+        if (CheckLimits(follower.Rule, plan, self) is { } limited) yield return limited;
+    }
+
+    /// <summary>Says how to raise the limit that a code names, so that the repositories fit.</summary>
+    internal static string SuggestLimit(
+        FollowCode code, IReadOnlyList<FollowedRepository> skipped, FollowRule rule, FollowPlan plan, string self)
+    {
+        var queued = plan[FollowCode.Ready].Concat(plan[FollowCode.NoSeeder]).Select(one => one.Repository);
+        return code switch
+        {
+            FollowCode.Budget => $"Raise the budget with `{rule.Command} --budget " +
+                $"{RoundUp(plan.Budget.GetBudgetFor(skipped.Concat(queued).Sum(one => one.NewBytes)))}`",
+            FollowCode.CuratorBudget =>
+                $"Ask the founder to raise the budget of {self} by " +
+                $"{RoundUp(rule.AddReserve(skipped.Sum(one => one.Bytes)))}; see `weightswarm network curator list`",
+            _ => $"Donate {RoundUp(rule.AddReserve(skipped.Max(one => one.Bytes)))} more with " +
+                "`weightswarm donate SIZE PATH`, where SIZE is the folder's new total",
+        };
+    }
+
+    private static Diagnostic? CheckFailures(Follower follower, FollowPlan plan, Instant now, long maxUselessMs)
+    {
+        var (rule, state) = (follower.Rule, follower.State);
         Diagnostic Create(string text, string remedy) => new(
             DiagnosticKinds.FollowFailing, rule.Source, $"Following {rule.Source} {text}",
             $"{remedy}, or remove the rule with `weightswarm unfollow {ShellQuoting.Quote(rule.Source)}`");
@@ -41,45 +69,56 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop) : ID
                     ? "Add the models again" : $"Once this node is a curator here, resume it with `{rule.Command}`");
         const string RetryAll = "`weightswarm follow --now` (which also restarts any download that you cancelled)";
         const string Retry = $"Fix the cause, then wait for the next attempt or run {RetryAll}";
-        if (follower.Failures >= MinFailures) return Create($"keeps failing: {follower.Error}", Retry);
+        if (follower.Failures >= MissedReleases.MinFailures) return Create($"keeps failing: {follower.Error}", Retry);
+        if (now.MonotonicMs - follower.DueSinceMs > maxUselessMs)
+            return Create(
+                $"has had no answer from {rule.Hub} lately" + (follower.WaitReason is [_, ..] wait ? $": {wait}" : ""),
+                "Check that this machine can reach it, and that other programs do not use up its rate limit");
+        if (follower.Successor is { } successor)
+            return Create(
+                $"no longer finds its models, which now belong to {successor}",
+                $"Preview following that with `{rule.WithOrganisation(successor).Command}" +
+                $"{MissedReleases.FormatHub(rule)} --dry-run`");
+        if (rule.AwaitsReleases && state.EmptySinceMs > 0 && now.UnixMs - state.EmptySinceMs > maxUselessMs)
+            return Create(
+                $"finds no public model on {rule.Hub}",
+                "Check its spelling and whether it has been renamed or deleted. Follow its current name");
         if (plan[FollowCode.Missing].ToList() is [_, ..] missing)
             return Create(
                 $"has lost the catalogue entries of {FormatNames(missing)}",
                 $"If they do not return from other nodes, add them again with {RetryAll}");
-        var failed = plan[FollowCode.Failed].Where(one => one.Repository.Failures >= MinFailures).ToList();
+        var failed = plan[FollowCode.Failed]
+            .Where(one => one.Repository.Failures >= MissedReleases.MinFailures && !IsRelease(one, rule)).ToList();
         return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", Retry) : null;
     }
 
-    private static Diagnostic? CheckLimits(FollowRule rule, FollowPlan plan, DiagnosticSnapshot? snapshot)
+    private static Diagnostic? CheckLimits(FollowRule rule, FollowPlan plan, string self)
     {
         var skipped = new[] { FollowCode.Budget, FollowCode.CuratorBudget, FollowCode.NoRoom }
-            .Select(code => plan[code].ToList()).FirstOrDefault(models => models.Count > 0);
-        if (skipped is null || rule.IsOnce || plan.Suspension.Length > 0) return null;
-        var bytes = skipped.Sum(one => one.Bytes);
-        var needed = bytes + plan[FollowCode.Ready].Concat(plan[FollowCode.NoSeeder]).Sum(one => one.Bytes);
-        var (cause, remedy) = skipped[0].Code switch
+            .Select(code => plan[code].Where(one => !IsRelease(one, rule)).ToList())
+            .FirstOrDefault(models => models.Count > 0);
+        if (skipped is not [{ Code: { } code }, ..]) return null;
+        var share = rule.AwaitsReleases ? "the older models' share of " : "";
+        var cause = code switch
         {
-            FollowCode.Budget => (
-                $"has used its budget of {ByteSize.Format(rule.BudgetBytes)}",
-                $"Raise it with `{rule.Command} --budget {RoundUp(plan.UsedBytes + needed)}`"),
-            FollowCode.CuratorBudget => (
-                "has used this curator's budget",
-                $"Ask the founder to raise the budget of {snapshot?.Self.ShortId} by {RoundUp(bytes)}; " +
-                "`weightswarm network curator list` shows it"),
-            _ => (
-                "has too little donated space on this node",
-                $"Donate {RoundUp(skipped.Max(one => one.Bytes))} more with `weightswarm donate SIZE PATH`, where " +
-                "SIZE is the folder's new total"),
+            FollowCode.Budget => $"has used {share}its budget of {ByteSize.Format(rule.BudgetBytes)}",
+            FollowCode.CuratorBudget => $"has used {share}this curator's budget",
+            _ => "has too little donated space on this node",
         };
         return new Diagnostic(
             DiagnosticKinds.FollowLimited, rule.Source,
-            $"Following {rule.Source} {cause}, and skips {FormatNames(skipped)} ({ByteSize.Format(bytes)})",
-            $"{remedy}. To do without them, narrow the rule with --max-size" +
-            $"{(rule.Site is null ? ", --min-likes" : "")} or --exclude")
+            $"Following {rule.Source} {cause}, and skips {FormatNames(skipped)} " +
+            $"({ByteSize.Format(skipped.Sum(one => one.Bytes))})",
+            $"{SuggestLimit(code, [.. skipped.Select(one => one.Repository)], rule, plan, self)}. To do without " +
+            $"them, narrow the rule with --max-size{(rule.Site is null ? ", --min-likes" : "")} or --exclude")
         {
             Items = [.. skipped.Select(one => one.Repository.Name)],
         };
     }
+
+    // A new release is a problem of its own.
+    private static bool IsRelease(FollowDecision decision, FollowRule rule) =>
+        rule.AwaitsReleases && decision.Repository.IsNew;
 
     private static string FormatNames(List<FollowDecision> models) =>
         SentenceFormatter.JoinFirst([.. models.Select(one => one.Repository.Name)]);

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.Networking.Gossip;
@@ -10,7 +11,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Starts the download jobs that the follow rules want, and stops those that they no longer want.</summary>
 public sealed class FollowDownloads(
     FollowStore store, FollowPlanner planner, DownloadJobManager jobs, NetworkMembershipService network,
-    DownloadSpace space, WorkPauseGate gate)
+    DownloadSpace space, WorkPauseGate gate, Clock clock)
 {
     // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
     private const int MaxBackfills = 4, MaxNewReleases = 8, MaxListedSuccesses = 20;
@@ -40,8 +41,11 @@ public sealed class FollowDownloads(
     }
 
     /// <summary>Keeps space free for downloads for as long as a rule is in force.</summary>
-    internal void UpdateHeadroom() =>
-        space.IsFollowing = store.All.Any(follower => follower.Plan is null or { Suspension.Length: 0 });
+    internal void UpdateHeadroom()
+    {
+        var active = store.All.Where(follower => follower.Plan is null or { Suspension.Length: 0 }).ToList();
+        space.KeepHeadroom(active.Count > 0, active.Exists(follower => !follower.Rule.IsOnce), clock.Now.MonotonicMs);
+    }
 
     internal void SignalAfter(Task task) => _ = task.ContinueWith(_ => Changed.Set(), TaskScheduler.Default);
 
@@ -55,10 +59,10 @@ public sealed class FollowDownloads(
         if (!store.All.Contains(follower) || follower.Plan!.Suspension.Length > 0
             || !follower.Plan[FollowCode.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
         // The budget is charged first, so that a crash cannot lose the charge.
-        if (!context.Lost.Contains(repository.Key)
-            && follower.State.Repositories.GetValueOrDefault(repository.Key)?.ChargedBytes != plan.Job.Bytes)
-            store.Put(follower, state => state.Change(
-                one => one.Key == repository.Key ? one with { ChargedBytes = plan.Job.Bytes } : one));
+        FollowState Charge(FollowState state) => state.Change(
+            one => one.Key == repository.Key ? FollowBudget.Charge(one, plan.Job.Bytes, context) : one);
+        if (!context.Lost.Contains(repository.Key) && follower.State is var before && Charge(before) != before)
+            store.Put(follower, Charge);
         var job = await jobs.StartAsync(plan, lookup: null, cancellation);
         follower.Update(state => state.Change(
             one => one.Key == repository.Key ? one with { JobRevision = plan.Job.Revision } : one));
@@ -93,13 +97,17 @@ public sealed class FollowDownloads(
             && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.FollowKey) ?? true)),
     ];
 
-    /// <summary>Lists the broken, incomplete or stalled downloads that a catalogued model has replaced.</summary>
+    /// <summary>Lists the downloads that a catalogued model or the download of a later commit has replaced.</summary>
     internal List<DownloadJob> ListSuperseded(FollowContext context) =>
     [
-        .. jobs.List().Where(job => job.Stored is { IsFollowed: true } stored
-            && FollowPlanner.IsFaultOfCommit((CommandExitCode)stored.Exit, stored.Code)
-            && context.Models[stored.Model].Any(model => model.AddedMs > stored.EndedMs)
-            || job.Stored.Code == ErrorCode.SeederLeft && context.IsPreserved(job.Stored)),
+        .. jobs.List().Where(job => job.Stored switch
+        {
+            HubDownloadJob { IsFollowed: true } hub when hub.EndedMs == 0 || hub.Exit != 0 =>
+                store.All.Any(follower => follower.Plan?.Supersedes(hub) == true)
+                || hub.Exit != 0 && context.Models[hub.Model].Any(model =>
+                    model.AddedMs > hub.StartedMs && model.Entry.Completeness == ModelFileSetCompleteness.Commit),
+            var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),
+        }),
     ];
 
     /// <summary>Keeps a job from publishing its model.</summary>

@@ -1,6 +1,10 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 
@@ -8,7 +12,8 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>Makes a rule's requests to its hub, within the rate limit, and records the results.</summary>
 public sealed class FollowHubReader(
-    HuggingFaceClientFactory clients, HuggingFaceAddPlanner adds, CommitInspector inspector, Clock clock)
+    HuggingFaceClientFactory clients, HuggingFaceAddPlanner adds, ModelContentProvider contents,
+    ModelAliasRecorder aliases, SwarmHandle swarm, Clock clock)
 {
     /// <summary>
     /// Selects the server as <c>add</c> does. <paramref name="server"/> is from a pasted URL, or empty.
@@ -24,28 +29,39 @@ public sealed class FollowHubReader(
         var request = CreateRequest(follower, repository);
         var (target, access) = clients.Parse(request);
         using var client = clients.Create(target, access, CreateWait(follower), request.Options.Trigger);
-        var (bytes, verdict) =
-            await inspector.InspectAsync(client, target, repository, context.Models[repository.Name], cancellation);
-        follower.Update(repository, now => now with { Bytes = bytes, Verdict = verdict });
+        var commit = new HubCommitReader(client, target, repository.Listed, contents);
+        follower.Update(repository, await CommitInspector.InspectAsync(commit, repository, context, cancellation));
     }
 
     /// <summary>
     /// Looks a repository up as <c>add</c> does, which confirms that it is still public. Returns the download of the
-    /// inspected commit, or null if its files are catalogued.
+    /// inspected commit, or null if its files are catalogued; its name then leads to them.
     /// </summary>
     internal async Task<DownloadPlan?> PlanAsync(
         Follower follower, FollowedRepository repository, Func<Task> listAgain, CancellationToken cancellation)
     {
-        var found = await adds.LookUpAsync(
-            CreateRequest(follower, repository), isPreview: false, CreateWait(follower), cancellation);
-        var (model, listed) = (found.Plan.Model, repository.Listed);
-        if ((model.Name, model.Commit, found.Plan.Licence) != (listed.Name, listed.Commit, listed.Licence))
+        var (request, listed) = (CreateRequest(follower, repository), repository.Listed);
+        async Task CheckAsync(string? name, string? commit, string licence)
         {
+            if ((name, commit, licence) == (listed.Name, listed.Commit, repository.Licence)) return;
             await listAgain();
             throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.Changed, "it has changed since it was listed");
         }
-        clients.GetQuota(found.Access).CountFiles(model.Files.Length);
+
+        if (repository.Head?.SameAs is { } same)
+        {
+            var (target, access) = clients.Parse(request);
+            using var client = clients.Create(target, access, CreateWait(follower), request.Options.Trigger);
+            var lister = new RepositoryLister(client, target, follower.State);
+            var now = await lister.DescribeAsync(listed.Name, cancellation);
+            await CheckAsync(now?.Name, now?.Commit, repository.Licence);
+            await RecordHeadAsync(listed, same, cancellation);
+            return null;
+        }
+        var found = await adds.LookUpAsync(request, isPreview: false, CreateWait(follower), cancellation);
+        await CheckAsync(found.Plan.Model.Name, found.Plan.Model.Commit, found.Plan.Licence);
+        clients.GetQuota(found.Access).CountFiles(found.Plan.Model.Files.Length);
         return found.Download;
     }
 
@@ -55,15 +71,26 @@ public sealed class FollowHubReader(
         var target = new HuggingFaceModelReference(access.Server, state.Rule.Source, "");
         using var client = clients.Create(target, access, CreateWait(follower), AddTrigger.NewRelease);
         var lister = new RepositoryLister(client, target, state);
-        var listing = await lister.ListAsync(cancellation);
-        if (listing.Count == 0 && state is { CheckedMs: 0, Rule.Organisation: { } typed }
+        var listing = await LabListing.ReadAsync(state, lister, cancellation);
+        if (listing.Repositories.Count == 0 && state is { CheckedMs: 0, Rule.Organisation: { } typed }
             && await lister.FindSpellingAsync(typed, cancellation) is { } spelling && spelling != typed)
         {
-            follower.Update(
-                now => now with { Rule = now.Rule with { Source = spelling + now.Rule.Source[typed.Length..] } });
-            listing = await new RepositoryLister(client, target, follower.State).ListAsync(cancellation);
+            follower.Update(now => now with { Rule = now.Rule.WithOrganisation(spelling) });
+            listing = await LabListing.ReadAsync(follower.State, lister, cancellation);
         }
-        follower.Update(now => now.WithListing(listing, clock.Now.UnixMs));
+        follower.Successor = listing.Successor;
+        follower.Update(now => listing.ApplyTo(now, clock.Now.UnixMs));
+    }
+
+    /// <summary>Makes a repository's name and head lead to the catalogued entry that has the same files.</summary>
+    private async Task RecordHeadAsync(ListedRepository listed, string modelId, CancellationToken cancellation)
+    {
+        var entries = await swarm.ListEntriesAsync(cancellation);
+        if (entries.FirstOrDefault(one => $"{one.ModelId}" == modelId) is not { } entry) return;
+        // The head must win over earlier records, even if their authors' clocks were ahead.
+        var seenMs = entries.Where(one => one.Model == entry.Model).SelectMany(one => one.Aliases.Refs)
+            .Select(one => one.SeenMs + 1).Append(clock.Now.UnixMs).Max();
+        await aliases.RecordAsync(entry, listed.GetAliases(entry, seenMs), isRequested: false, cancellation);
     }
 
     private static HuggingFaceAddRequest CreateRequest(Follower follower, FollowedRepository repository) =>

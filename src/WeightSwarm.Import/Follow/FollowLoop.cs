@@ -5,14 +5,16 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Follow;
 
 /// <summary>
-/// Carries out the follow rules. Each server has three independent workers, for checks, new releases and the backfill,
-/// so that neither a slow server nor a backfill that waits for the rate limit delays a new release.
+/// Carries out the follow rules. Each server has independent workers for checks, new releases and the backfill, so that
+/// no slow server, failing repository or backfill that waits for the rate limit delays a new release.
 /// </summary>
 internal sealed class FollowLoop(
     FollowStore store, FollowPlanner planner, FollowReader reader, FollowDownloads downloads, SwarmHandle swarm,
     Clock clock) : PeriodicLoop(clock)
 {
-    private readonly Dictionary<(string Hub, string Job), Task> _workers = [];
+    private const int MaxReleaseWorkers = 4;
+
+    private readonly Dictionary<(string Hub, string Job, string Subject), Task> _workers = [];
     private long _flushDueMs;
 
     /// <summary>Why the progress could not be saved; empty if it could.</summary>
@@ -41,23 +43,18 @@ internal sealed class FollowLoop(
             await SaveAsync(() => downloads.TidyAsync(reported: null, stopping));
             foreach (var job in downloads.ListSuperseded(context))
                 StartWorker(
-                    "", $"stop {job.Number}", () => SaveAsync(() => downloads.StopAsync(job, deleteFiles: true)));
+                    ("", "stop", $"{job.Number}"), () => SaveAsync(() => downloads.StopAsync(job, deleteFiles: true)));
         }
         foreach (var job in downloads.ListUnwanted(context).Where(job => !job.IsFinished))
-            StartWorker("", $"stop {job.Number}", () => downloads.StopAsync(job, deleteFiles: false));
+            StartWorker(("", "stop", $"{job.Number}"), () => downloads.StopAsync(job, deleteFiles: false));
         if (downloads.IsPaused) return;
 
         foreach (var rules in followers.Where(one => one.Plan!.Suspension.Length == 0).GroupBy(one => one.Rule.Hub))
         {
             var due = rules.Where(one => !one.Rule.IsOnce && one.NextCheckMs <= Clock.Now.MonotonicMs).ToList();
-            if (due.Count > 0) StartWorker(rules.Key, "check", () => CheckAsync(due, stopping));
-            foreach (var trigger in new[] { AddTrigger.NewRelease, AddTrigger.Backfill })
-                if (SelectNext(rules, trigger) is ({ } follower, { } next))
-                    StartWorker(rules.Key, $"{trigger}", () => next.Code == FollowCode.Unchecked
-                        ? reader.InspectAsync(follower, next.Repository, context, stopping)
-                        : reader.LookUpAsync(
-                            follower, next.Repository,
-                            plan => downloads.StartAsync(follower, next.Repository, plan, stopping), stopping));
+            if (due.Count > 0) StartWorker((rules.Key, "check", ""), () => CheckAsync(due, stopping));
+            StartNext(rules, AddTrigger.NewRelease, context, stopping);
+            StartNext(rules, AddTrigger.Backfill, context, stopping);
         }
     }
 
@@ -68,27 +65,44 @@ internal sealed class FollowLoop(
     }
 
     /// <summary>Prefers a download to an inspection, and compares the rules' downloads by likes per byte.</summary>
-    private (Follower? Follower, FollowDecision? Next) SelectNext(IGrouping<string, Follower> rules, AddTrigger trigger)
+    private void StartNext(
+        IGrouping<string, Follower> rules, AddTrigger trigger, FollowContext context, CancellationToken stopping)
     {
+        var (isNew, job) = (trigger == AddTrigger.NewRelease, $"{trigger}");
+        // Each download from a site has its own torrent engine, so they start one by one.
+        var max = isNew && rules.First().Rule.Site is null ? MaxReleaseWorkers : 1;
+        var busy = _workers.Keys.Where(key => (key.Hub, key.Job) == (rules.Key, job))
+            .Select(key => key.Subject).ToList();
         var mayDownload = downloads.HasCapacity(rules.First().Rule, trigger);
         // While a server is down, each attempt would only postpone another repository.
-        return rules.Where(follower => follower.Failures == 0 || follower.Rule.IsOnce)
-            .Select(one => (one, Next: one.Plan!.FindNext(trigger == AddTrigger.NewRelease, mayDownload)))
-            .Where(one => one.Next is not null).OrderBy(one => one.Next!.Code != FollowCode.Ready)
-            .ThenBy(one => one.Next!.Repository.GetRank(Clock.Now.UnixMs)).FirstOrDefault();
+        var candidates = rules.Where(follower => follower.Failures == 0 || follower.Rule.IsOnce)
+            .SelectMany(
+                follower => follower.Plan!.ListNext(isNew, mayDownload)
+                    .Where(next => !busy.Contains(next.Repository.Key)).Take(max),
+                (follower, next) => (Follower: follower, next.Repository, next.Code))
+            .OrderBy(one => one.Code != FollowCode.Ready).ThenBy(one => one.Repository.GetRank(context.NowMs));
+        foreach (var (follower, repository, code) in candidates.Take(max - busy.Count))
+            StartWorker((rules.Key, job, repository.Key), () => code == FollowCode.Unchecked
+                ? reader.InspectAsync(follower, repository, context, stopping)
+                : reader.LookUpAsync(
+                    follower, repository, plan => downloads.StartAsync(follower, repository, plan, stopping),
+                    stopping));
     }
 
-    private void StartWorker(string server, string job, Func<Task> work)
+    private void StartWorker((string Hub, string Job, string Subject) key, Func<Task> work)
     {
-        if (!_workers.ContainsKey((server, job))) downloads.SignalAfter(_workers[(server, job)] = Task.Run(work));
+        if (!_workers.ContainsKey(key)) downloads.SignalAfter(_workers[key] = Task.Run(work));
     }
 
     private async Task CheckAsync(List<Follower> due, CancellationToken stopping)
     {
-        var (startedMs, intervalMs) = (Clock.Now.MonotonicMs, swarm.Timings.FollowMs);
+        var startedMs = Clock.Now.MonotonicMs;
+        due.ForEach(follower => follower.DueSinceMs = startedMs);
         foreach (var follower in due.Where(follower => store.All.Contains(follower)))
-            follower.NextCheckMs = startedMs + (await reader.CheckAsync(follower, stopping) is null
-                ? intervalMs : Backoff.Compute(intervalMs / 10, follower.Failures, intervalMs));
+        {
+            await reader.CheckAsync(follower, stopping);
+            follower.ScheduleCheck(startedMs, swarm.Timings.FollowMs);
+        }
     }
 
     private async Task SaveAsync(Func<Task> save)

@@ -1,7 +1,6 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.HuggingFace;
-using WeightSwarm.Platform.Linux;
-using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Import.Downloads;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -26,8 +25,6 @@ public sealed record FollowDecision(FollowedRepository Repository, FollowStatus 
 /// <summary>Decides, without I/O, which of a rule's repositories to add and in which order. Immutable.</summary>
 public sealed class FollowPlan
 {
-    private const long DayMs = 86_400_000;
-
     private readonly FollowRule _rule;
     private readonly FollowContext _context;
     private readonly bool _hasToken;
@@ -39,23 +36,28 @@ public sealed class FollowPlan
         (_rule, _context, _hasToken, _site) = (state.Rule, context, hasToken, site);
         Suspension = state.Network != context.Network ? "this node is not in the network that the rule was made for"
             : context.Scope is null ? "this node is no longer a curator" : "";
-        var charged = state.Repositories.Values.Where(repository => repository.ChargedBytes > 0).ToList();
-        UsedBytes = charged.Sum(GetUsedBytes);
-        IntakeBytes = charged.SelectMany(repository => context.Models[repository.Key])
-            .Where(model => model.AddedMs > context.NowMs - DayMs).Sum(model => model.Entry.Bytes);
+        Budget = new FollowBudget(state, context);
         var ordered = state.Repositories.Values.OrderBy(one => one.GetRank(context.NowMs))
             .ThenBy(one => one.Name, StringComparer.Ordinal);
-        Decisions = [.. ApplyBudgets(ordered.Select(Decide))];
+        Decisions = [.. Budget.Apply(ordered.Select(Decide))];
     }
 
     /// <summary>Why the rule may add nothing now; empty if it may.</summary>
     public string Suspension { get; }
 
     /// <summary>The part of the budget that is catalogued or being downloaded.</summary>
-    public long UsedBytes { get; }
+    public long UsedBytes => Budget.UsedBytes;
 
-    /// <summary>The size of the models added in the last 24 hours.</summary>
-    public long IntakeBytes { get; }
+    /// <summary>The new bytes of the models added in the last 24 hours.</summary>
+    public long IntakeBytes => Budget.IntakeBytes;
+
+    /// <summary>The part of the budget that older models leave for new releases.</summary>
+    public long ReservedBudgetBytes => Budget.ReservedBytes;
+
+    /// <summary>The donated space on this node that older models leave for new releases.</summary>
+    public long ReservedSpaceBytes => _rule.IsOnce ? 0 : _context.ReservedSpaceBytes;
+
+    internal FollowBudget Budget { get; }
 
     /// <summary>One for each repository, ordered by <see cref="FollowedRepository.GetRank"/>.</summary>
     public IReadOnlyList<FollowDecision> Decisions { get; }
@@ -69,40 +71,40 @@ public sealed class FollowPlan
     /// <summary>
     /// Whether a running download may continue. A catalogue that is still arriving is no reason to stop.
     /// </summary>
-    internal bool Wants(string key) => Decisions.Any(
-        one => one.Repository.Key == key && (one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing));
+    internal bool Wants(string key) => Decisions.Any(one =>
+        one.Repository.Keys.Contains(key) && (one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing));
 
-    /// <summary>Returns the next repository to inspect or to download; null if there is none.</summary>
-    internal FollowDecision? FindNext(bool isNew, bool mayDownload)
+    /// <summary>Whether the head has taken the place of the commit that a job downloads.</summary>
+    internal bool Supersedes(HubDownloadJob job) => Decisions.Any(one =>
+        one.Repository is { IsGone: false, NewOwner: null } repository && repository.Keys.Contains(job.Model)
+        && (job.Model, job.Revision.Split('+')[0]) != (repository.Key, repository.Listed.Commit)
+        && (one.Status == FollowStatus.Preserved && (job.EndedMs > 0 || _context.GetAddedMs(job.Revision) is null)
+            || job.EndedMs > 0 && _context.GetJobs(repository).Any(other => other.Stored.StartedMs > job.EndedMs)));
+
+    /// <summary>Lists the repositories to inspect or to download, the most urgent first.</summary>
+    internal IEnumerable<FollowDecision> ListNext(bool isNew, bool mayDownload)
     {
-        if (_rule.Site is not null && _site is null) return null;
+        if (Suspension.Length > 0 || _rule.Site is not null && _site is null) return [];
         // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
-        FollowDecision? First(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
-            .MinBy(one => _site is null ? 0 : one.Repository.Failures);
+        IEnumerable<FollowDecision> List(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
+            .OrderBy(one => _site is null ? 0 : one.Repository.Failures);
 
-        var ready = mayDownload ? First(FollowCode.Ready) : null;
+        var ready = mayDownload ? List(FollowCode.Ready) : [];
         // The backfill cannot be ordered until every size is known.
-        return Suspension.Length > 0 ? null
-            : isNew ? ready ?? First(FollowCode.Unchecked) : First(FollowCode.Unchecked) ?? ready;
+        return isNew ? ready.Concat(List(FollowCode.Unchecked)) : List(FollowCode.Unchecked).Concat(ready);
     }
 
-    private long GetUsedBytes(FollowedRepository repository)
-    {
-        var catalogued = _context.Models[repository.Key].Select(model => model.Entry).ToList();
-        // After the loss of the database, the catalogue is incomplete until a peer is reached.
-        if (catalogued.Count == 0 && repository.WasCatalogued && !repository.WasWithdrawn)
-            return repository.ChargedBytes;
-        return catalogued.Sum(entry => entry.Bytes) + _context.Jobs[repository.Key]
-            .Where(job => !job.IsFinished || IsStalled(job))
-            .Where(job => !catalogued.Exists(entry => entry.Revision == job.Stored.Revision))
-            .Sum(job => job.Stored.Bytes);
-    }
+    /// <summary>Whether the owner's own options or decline rules leave a repository out.</summary>
+    internal bool IsLeftOutByOwner(FollowedRepository repository) =>
+        (FindExclusion(repository) ?? FindFilter(repository)) is not null
+        || !_rule.Licences.Contains(FollowRule.DefaultLicences) && repository.Licence.Length > 0
+            && !_rule.Accepts(repository.Licence);
 
     private FollowDecision Decide(FollowedRepository repository)
     {
-        var (listed, verdict) =
-            (repository.Listed, repository.Verdict?.UntilMs > _context.NowMs ? repository.Verdict : null);
-        var revisions = _context.Models[listed.Key];
+        var listed = repository.Listed;
+        var verdict = repository.Verdict?.UntilMs > _context.NowMs ? repository.Verdict : null;
+        var revisions = _context.GetRevisions(repository);
         var latest = revisions.MaxBy(model => model.AddedMs)?.Entry;
         FollowDecision Queue(FollowCode code, string reason = "") =>
             new(repository, FollowStatus.Queued, code, reason);
@@ -114,10 +116,9 @@ public sealed class FollowPlan
                 : "; an earlier revision is catalogued"));
 
         var isLost = _context.Lost.Contains(listed.Key);
-        if (!isLost && revisions.Any(model => listed.Site is not null ||
-            model.Entry.Revision == listed.Commit && model.Entry.Completeness == ModelFileSetCompleteness.Commit))
+        if (!isLost && HasHead(repository, revisions))
             return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
-        if (!isLost && (repository.WasWithdrawn || _context.IsWithdrawn(listed)))
+        if (!isLost && (repository.WasWithdrawn || _context.IsWithdrawn(repository)))
             return Skip(new(FollowCode.Withdrawn, "withdrawn from the catalogue"));
         if (repository.WasCatalogued && latest is null)
             return Skip(new(FollowCode.Missing, "was catalogued earlier, but this node has no entry for it now"));
@@ -126,76 +127,104 @@ public sealed class FollowPlan
         if (verdict?.Code == FollowCode.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
-        if (_context.Jobs[listed.Key].FirstOrDefault(job => !job.IsFinished) is { } running)
+        if (_context.GetJobs(repository).FirstOrDefault(job => !job.IsFinished) is { } running)
             return Queue(FollowCode.Downloading, running.WaitReason);
         if (repository.IsGone || listed.Commit.Length == 0) return Skip(new(FollowCode.Gone, "no longer available"));
         if (listed.IsGated && !_hasToken)
             return Skip(new(FollowCode.Gated, "gated: if its terms allow redistribution, set HF_TOKEN and run " +
-                $"`weightswarm add {ShellQuoting.Quote(listed.Name)}" +
-                (_rule.Hub == $"{HuggingFaceServerUrl.Public}" ? "`" : $" --hub {ShellQuoting.Quote(_rule.Hub)}`")));
+                $"`{MissedReleases.FormatAdd(_rule, listed.Name)}`"));
         if (listed.Site is not null) verdict ??= new(FollowCode.Ready, isLost ? "this network has lost it" : "");
-        var isStarted = _context.Jobs[listed.Key].Any(IsStalled);
         if (verdict is null) return Queue(FollowCode.Unchecked);
-        return verdict.Code switch
-        {
-            FollowCode.Ready when !isStarted && repository.Bytes > _context.LargestDownloadBytes => Skip(new(
-                FollowCode.NoRoom,
-                $"larger than the {ByteSize.Format(_context.LargestDownloadBytes)} of donated space that this node " +
-                "can use for a download")),
-            FollowCode.Ready or FollowCode.NoSeeder => Queue(verdict.Code.Value, verdict.Reason),
-            _ => Skip(verdict),
-        };
+        if (verdict.Code is not (FollowCode.Ready or FollowCode.NoSeeder)) return Skip(verdict);
+        if (repository.Head?.SameAs is not null) return Queue(FollowCode.Ready, "its files are catalogued");
+        if (DescribeWait(repository, revisions) is { } wait) return Queue(FollowCode.Waiting, wait);
+        return verdict.Code == FollowCode.Ready && CheckRoom(repository) is { } noRoom
+            ? Skip(noRoom) : Queue(verdict.Code.Value, verdict.Reason);
+    }
+
+    /// <summary>Whether the catalogue has the listed commit, and the repository's name leads to it.</summary>
+    internal static bool HasHead(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
+    {
+        var (name, commit) = (repository.Listed.Name, repository.Listed.Commit);
+        if (repository.Listed.Site is not null) return revisions.Count > 0;
+        var entries = revisions.Select(model => model.Entry).ToList();
+        var head = entries.Find(entry => entry.Completeness == ModelFileSetCompleteness.Commit
+            && (entry.Revision == commit && (repository.IsGone || IsNamed(entry.Model))
+                || entry.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))));
+        if (head is null) return false;
+        var main = ModelReferenceResolver.FindByRef(entries.FindAll(entry => entry.Model == head.Model), GitRef.Main);
+        return repository.IsGone || main.IsEmpty || main.Contains(head);
+
+        bool IsNamed(string model) => model.Equals(name, StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Says what a later revision waits for; null if it need not wait. The first one never does.</summary>
+    private string? DescribeWait(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
+    {
+        if (!_rule.AwaitsReleases || revisions.All(one => one.Entry.Completeness != ModelFileSetCompleteness.Commit))
+            return null;
+        var quietMs = QuietTime.GetMs(repository, _context);
+        return _context.NowMs - repository.SeenMs >= quietMs ? null : "it has changed, and is added again after " +
+            $"{DurationFormatter.Format(TimeSpan.FromMilliseconds(quietMs))} without a commit";
+    }
+
+    private FollowVerdict? CheckRoom(FollowedRepository repository)
+    {
+        // A failed download holds space that this one takes over.
+        if (_context.GetJobs(repository).Any(job => job.IsStalled || job.Stored is HubDownloadJob { Exit: not 0 }))
+            return null;
+        var room = Math.Max(0, _context.LargestDownloadBytes - (repository.IsNew ? 0 : ReservedSpaceBytes));
+        return repository.NewBytes <= room ? null : new(
+            FollowCode.NoRoom, $"larger than the {ByteSize.Format(room)} of donated space that this node can use for " +
+            (repository.NewBytes > _context.LargestDownloadBytes ? "a download" : "an older model"));
     }
 
     /// <summary>Applies the owner's and the founder's restrictions.</summary>
     private FollowVerdict? FindObstacle(FollowedRepository repository)
     {
-        var (name, commit, licence, _, likes, _, _) = repository.Listed;
-        if (_rule.Exclude.FirstOrDefault(pattern => FollowRule.Matches(pattern, name)) is { } excluded)
-            return new(FollowCode.Excluded, $"matches --exclude {excluded}");
-        if (!name.StartsWith(_context.Scope ?? "", StringComparison.Ordinal))
+        if (FindExclusion(repository) is { } excluded) return excluded;
+        if (repository.NewOwner is { } change)
+            return new(FollowCode.NewOwner, change.IsWholeLab
+                ? "all of the organisation's earlier models have gone, so its name may have a new owner"
+                : "it is not the repository that had this name before, and may have a new owner");
+        if (!repository.Listed.Name.StartsWith(_context.Scope ?? "", StringComparison.Ordinal))
             return new(FollowCode.Scope, $"outside this curator's scope, {_context.Scope}");
-        if (commit.Length > 0 && !_rule.Accepts(licence))
-            return new(FollowCode.Licence, licence.Length == 0
-                ? "no recognised licence" : $"the licence {licence} is not accepted; see --licence");
-        if (likes < _rule.MinLikes)
+        return CheckLicence(repository) ?? FindFilter(repository);
+    }
+
+    private FollowVerdict? FindExclusion(FollowedRepository repository)
+    {
+        var name = repository.Listed.Name;
+        // A pattern may name the organisation as it was called when the rule was made.
+        var names = repository.FormerNames.Add(name).Add($"{_rule.Organisation}/{ModelPath.GetFileName(name)}");
+        var excluded = _rule.Exclude.FirstOrDefault(pattern => names.Exists(one => FollowRule.Matches(pattern, one)));
+        return excluded is null ? null : new(FollowCode.Excluded, $"matches --exclude {excluded}");
+    }
+
+    private FollowVerdict? CheckLicence(FollowedRepository repository)
+    {
+        var (listed, licence) = (repository.Listed, repository.Licence);
+        // Only the inspection reads a licence file.
+        var mayBeInFile = licence.Length == 0 && listed.Site is null && repository.Head is null;
+        if (listed.Commit.Length == 0 || mayBeInFile || _rule.Accepts(licence)) return null;
+        if (repository.Verdict?.Code == FollowCode.Licence) return repository.Verdict;
+        return new(FollowCode.Licence, licence.Length == 0
+            ? "no recognised licence" : $"the licence {licence} is not accepted; see --licence");
+    }
+
+    private FollowVerdict? FindFilter(FollowedRepository repository)
+    {
+        var listed = repository.Listed;
+        if (listed.Likes < _rule.MinLikes)
             return new(FollowCode.Likes, $"fewer than {Plural.Format(_rule.MinLikes, "like")}");
         if (_rule.MaxModelBytes > 0 && repository.Bytes > _rule.MaxModelBytes)
             return new(FollowCode.Size, $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");
         if (_context.Declines.IsEmpty) return null;
-        var attributes = _site?.Models.GetValueOrDefault(commit) is { } model
-            ? new ModelFilterAttributes(model.Entry) : new ModelFilterAttributes(name, licence, repository.Bytes);
+        var attributes = _site?.Models.GetValueOrDefault(listed.Commit) is { } model
+            ? new ModelFilterAttributes(model.Entry)
+            : new ModelFilterAttributes(listed.Name, repository.Licence, repository.Bytes);
         return _context.Declines.FindMatchingRule(attributes) is { } rule
             ? new(FollowCode.Declined, $"this node declines it ({rule.Describe()}); see `weightswarm declined`")
             : null;
     }
-
-    private IEnumerable<FollowDecision> ApplyBudgets(IEnumerable<FollowDecision> decisions)
-    {
-        var queuedBytes = 0L;
-        foreach (var decision in decisions)
-        {
-            var bytes = queuedBytes + decision.Bytes;
-            // A model keeps its share while its seeders sleep. A repair adds nothing to the catalogue.
-            if (decision.Code is not (FollowCode.Ready or FollowCode.NoSeeder)
-                || decision.Repository.ChargedBytes > 0 && _context.Jobs[decision.Repository.Key].Any(IsStalled)
-                || _context.Lost.Contains(decision.Repository.Key)) yield return decision;
-            else if (_rule.BudgetBytes > 0 && bytes > _rule.BudgetBytes - UsedBytes)
-                yield return new(
-                    decision.Repository, FollowStatus.Skipped, FollowCode.Budget,
-                    $"does not fit in --budget {ByteSize.Format(_rule.BudgetBytes)}");
-            else if (bytes > _context.CuratorBytes)
-                yield return new(
-                    decision.Repository, FollowStatus.Skipped, FollowCode.CuratorBudget,
-                    "does not fit in this curator's budget");
-            else
-            {
-                queuedBytes = bytes;
-                yield return decision;
-            }
-        }
-    }
-
-    /// <summary>Whether a download's seeder left. Its files stay, so it still uses space and budget.</summary>
-    private static bool IsStalled(FollowJob job) => job.Stored.Code == ErrorCode.SeederLeft;
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Platform.Linux;
@@ -14,13 +15,6 @@ namespace WeightSwarm.Import.Follow;
 public sealed record FollowRule(string Source, string Hub, bool IsOnce)
 {
     internal const string DefaultLicences = "default";
-
-    // These allow anyone to redistribute unchanged files, for any purpose.
-    private static readonly string[] _permissive =
-    [
-        "apache-2.0", "mit", "mit-0", "bsd-2-clause", "bsd-3-clause", "bsd-3-clause-clear", "0bsd", "isc", "unlicense",
-        "cc0-1.0", "cc-by-?.?", "cc-by-sa-?.?", "openmdw-1.0",
-    ];
 
     /// <summary>The total size of the models that the rule may add; 0 is unlimited.</summary>
     public long BudgetBytes { get; init; }
@@ -54,6 +48,9 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
     internal string? Organisation =>
         Source.StartsWith(FollowSource.CollectionPrefix, StringComparison.Ordinal) ? null : Source.Split('/')[0];
 
+    /// <summary>Whether the rule waits for a lab's new releases, unlike a mirror or a round of <c>add</c>.</summary>
+    internal bool AwaitsReleases => !IsOnce && Site is null;
+
     /// <summary>The command that changes or resumes this rule.</summary>
     internal string Command => $"weightswarm follow {ShellQuoting.Quote(Source)}";
 
@@ -84,12 +81,19 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
         Exclude = [.. Exclude.Union(SplitList(options.Exclude).Select(ParseExclusion))],
     };
 
+    /// <summary>Returns the rule for the same pattern in another organisation. Not for a collection.</summary>
+    internal FollowRule WithOrganisation(string name) => this with { Source = name + Source[Organisation!.Length..] };
+
+    /// <summary>Returns a limit that leaves the given bytes once the share for new releases has been taken.</summary>
+    internal long AddReserve(long bytes) => AwaitsReleases ? bytes + bytes / 3 + 1 : bytes;
+
     internal bool Covers(string name) =>
         Organisation is null || Matches(Source == Organisation ? Source + "/*" : Source, name);
 
     internal bool Accepts(string licence) => LicenceExpression.Parse(licence).IsCoveredBy(Licences
         .Select(pattern => pattern.ToLowerInvariant())
-        .SelectMany(pattern => pattern == DefaultLicences ? _permissive : [pattern, $"licenseref-{pattern}"]));
+        .SelectMany(pattern => pattern == DefaultLicences
+            ? ModelLicence.Permissive : [pattern, $"licenseref-{pattern}"]));
 
     /// <summary>Matches ORG/MODEL, ignoring case. A pattern without a slash applies to MODEL.</summary>
     public static bool Matches(string pattern, string name) =>

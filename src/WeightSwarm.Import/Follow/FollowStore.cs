@@ -29,7 +29,7 @@ public sealed class FollowStore
                 var stored = JsonSerializer.Deserialize(File.ReadAllBytes(path), FollowJsonContext.Default.FollowState);
                 if (stored is null || GetPath(stored.Rule) != path)
                     throw new JsonException("it does not match its name");
-                Register(new Follower(stored), stored);
+                Register(new Follower(stored.Upgrade()), stored);
             }
             catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
             {

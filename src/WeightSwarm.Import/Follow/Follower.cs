@@ -32,6 +32,12 @@ public sealed class Follower(FollowState state)
     /// <summary>When the next check is due, on the monotonic clock.</summary>
     internal long NextCheckMs { get; set; }
 
+    /// <summary>Since when a check has been due but has not ended, on the monotonic clock; else null.</summary>
+    internal long? DueSinceMs { get; set; }
+
+    /// <inheritdoc cref="LabListing.Successor"/>
+    internal string? Successor { get; set; }
+
     /// <summary>The number of consecutive failed checks.</summary>
     internal int Failures { get; set; }
 
@@ -44,14 +50,21 @@ public sealed class Follower(FollowState state)
     /// <summary>Keeps a slow listing from overwriting a later one.</summary>
     internal AsyncLock Checking { get; } = new();
 
+    /// <summary>Ends a check that started at a monotonic time. After a failure, the next one comes sooner.</summary>
+    internal void ScheduleCheck(long startedMs, long intervalMs)
+    {
+        NextCheckMs = startedMs + (Failures == 0 ? intervalMs : Backoff.Compute(intervalMs / 10, Failures, intervalMs));
+        DueSinceMs = null;
+    }
+
     internal AddOptions GetOptions(FollowedRepository repository) =>
         new() { Copies = (int)Rule.Copies, Trigger = repository.IsNew ? AddTrigger.NewRelease : AddTrigger.Backfill };
 
     internal void Update(Func<FollowState, FollowState> change) => ImmutableInterlocked.Update(ref _state, change);
 
-    /// <summary>Changes a repository, unless a newer commit has been listed meanwhile.</summary>
+    /// <summary>Changes a repository, unless a newer commit or owner has been listed meanwhile.</summary>
     internal void Update(FollowedRepository repository, Func<FollowedRepository, FollowedRepository> change) => Update(
         all => all.Repositories.TryGetValue(repository.Key, out var now)
-            && now.Listed.Commit == repository.Listed.Commit
+            && (now.Listed.Commit, now.Listed.Id) == (repository.Listed.Commit, repository.Listed.Id)
             ? all with { Repositories = all.Repositories.SetItem(now.Key, change(now)) } : all);
 }

@@ -11,16 +11,19 @@ namespace WeightSwarm.Import.Follow;
 /// the server fails.
 /// </summary>
 internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceModelReference target, FollowState state)
+    : IRepositoryLister
 {
     private const int MaxRepositories = 20_000, MaxPages = 1_000;
+
+    // A licence file must not decide for a card whose own licence cannot be parsed.
+    private const string UnknownLicence = "LicenseRef-unknown";
 
     // With any other order, a row that moves between two pages is missed.
     private const string Query = "sort=createdAt&limit=1000&expand=sha&expand=private&expand=gated&expand=disabled" +
         "&expand=likes&expand=createdAt&expand=lastModified&expand=tags&expand=cardData";
 
-    public async Task<IReadOnlyList<ListedRepository>> ListAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<ListedRepository>> ListAsync(FollowRule rule, CancellationToken cancellation)
     {
-        var rule = state.Rule;
         var page = new Uri(
             target.Hub.Root,
             rule.Organisation is { } author ? $"api/models?author={author}&{Query}" : $"api/{rule.Source}");
@@ -31,7 +34,7 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
             using (json)
                 foreach (var row in ReadRows(json.RootElement))
                     if (Read(row) is { } listed && rule.Covers(listed.Name)
-                        && await CompleteAsync(listed, cancellation) is { } complete)
+                        && await CompleteAsync(listed, cancellation) is var complete && rule.Covers(complete.Name))
                         listing.Add(complete);
             if (listing.Count > MaxRepositories || pages > MaxPages)
                 throw CommandException.Usage(
@@ -40,6 +43,19 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
                     "follow a part, as in 'ORG/NAME*'");
         }
         return listing;
+    }
+
+    public async Task<ListedRepository?> DescribeAsync(string name, CancellationToken cancellation)
+    {
+        try
+        {
+            using var json = (await client.GetJsonAsync(target.Hub.GetInfoUrl(name, ""), cancellation)).Json;
+            return Read(json.RootElement);
+        }
+        catch (CommandException e) when (e.Exit is CommandExitCode.NotFound or CommandExitCode.Refused)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the server's spelling of an organisation, since listings are case-sensitive; or null.</summary>
@@ -62,11 +78,11 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
         if (ModelName.Parse(ReadString(row, "id"), out _) is not { } name || IsSet("private")) return null;
         var (commit, card) = (ReadString(row, "sha"), GetValue(row, "cardData"));
         var licence = ReadLicences(card, row) is { IsEmpty: false } licences
-            ? LicenceNameParser.ParseCard(licences, ReadString(card, "license_name")).Licence : null;
+            ? LicenceNameParser.ParseCard(licences, ReadString(card, "license_name")).Licence ?? UnknownLicence : "";
         var likes = GetValue(row, "likes") is { ValueKind: JsonValueKind.Number } number
             && number.TryGetUInt32(out var count) ? count : 0;
         return new ListedRepository(
-            name.ToString(), ModelName.IsCommit(commit) && !IsSet("disabled") ? commit : "", licence ?? "",
+            name.ToString(), ModelName.IsCommit(commit) && !IsSet("disabled") ? commit : "", licence,
             IsSet("gated"), likes, ReadTime("createdAt"), ReadTime("lastModified"))
         {
             Id = ReadString(row, "_id") is { Length: <= 64 } id ? id : null,
@@ -82,20 +98,22 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
     }
 
     /// <summary>Adds the commit and licence, which a collection omits. Only a changed model costs a request.</summary>
-    private async Task<ListedRepository?> CompleteAsync(ListedRepository listed, CancellationToken cancellation)
+    private async Task<ListedRepository> CompleteAsync(ListedRepository listed, CancellationToken cancellation)
     {
         if (listed.Commit.Length > 0) return listed;
-        if (state.Repositories.GetValueOrDefault(listed.Name)?.Listed is { ModifiedMs: > 0, Commit.Length: > 0 } known
-            && known.ModifiedMs == listed.ModifiedMs)
+        var known = state.Repositories.GetValueOrDefault(listed.Name)?.Listed;
+        if (known is { ModifiedMs: > 0, Commit.Length: > 0 } && known.ModifiedMs == listed.ModifiedMs)
             return known with { Likes = listed.Likes, IsGated = listed.IsGated };
+        // The id in a collection is that of the item, not of the repository.
+        var unavailable = listed with { Id = null };
         try
         {
-            using var json = (await client.GetJsonAsync(target.Hub.GetInfoUrl(listed.Name, ""), cancellation)).Json;
-            return Read(json.RootElement) is { } described && state.Rule.Covers(described.Name) ? described : null;
+            return await DescribeAsync(listed.Name, cancellation) ?? unavailable;
         }
-        catch (CommandException e) when (e.Exit is CommandExitCode.NotFound or CommandExitCode.Refused)
+        catch (CommandException e) when (e.Code == ErrorCode.HubUnreachable && state.CheckedMs > 0)
         {
-            return listed;
+            // One repository's failure must not hide the others. It is described again at the next check.
+            return known ?? unavailable;
         }
     }
 }

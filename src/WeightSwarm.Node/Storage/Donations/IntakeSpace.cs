@@ -27,6 +27,9 @@ public sealed class IntakeSpace
     /// <summary>Whether this node has a <c>follow</c> rule. Otherwise it keeps no headroom.</summary>
     public bool IsFollowing { get; set; }
 
+    /// <summary>Whether a rule may find new releases, unlike a single round of <c>add</c>.</summary>
+    public bool ExpectsReleases { get; set; }
+
     /// <summary>For each waiting job's number, the bytes that it needs in each donated folder.</summary>
     public ConcurrentDictionary<int, IReadOnlyDictionary<Guid, long>> Requests { get; } = new();
 
@@ -40,7 +43,13 @@ public sealed class IntakeSpace
     public HandoverObstacle? Obstacle { get; set; }
 
     /// <summary>Returns the bytes to free ahead of need, because a release takes over half an hour.</summary>
-    public long GetHeadroomBytes(Donation donation) => IsFollowing ? donation.QuotaBytes / 4 : 0;
+    public long GetHeadroomBytes(Donation donation) => IsFollowing ? GetShare(donation.QuotaBytes) : 0;
+
+    /// <summary>Returns the bytes of a donated folder that downloads of older models must leave free.</summary>
+    public long GetReleaseBytes(Donation donation) => ExpectsReleases ? GetHeadroomBytes(donation) : 0;
+
+    /// <summary>Returns the part of a donation or a budget that is kept for new releases: a quarter.</summary>
+    public static long GetShare(long bytes) => bytes / 4;
 
     internal long GetRequestedBytes(Guid donation) =>
         Requests.Sum(request => request.Value.GetValueOrDefault(donation));

@@ -21,6 +21,21 @@ public sealed class FollowRemedyTests
             async () => (await rig.Node.RunAsync("show", "lab/model")).ExitCode == 0, "the model to be added");
     }
 
+    [RemedyFact("follow-missed")]
+    public async Task UnfamiliarLicence_Add()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await using var hub = await FollowAsync(rig);
+        var folder = ModelFolder.Create(rig.Swarm.At("next"), seed: 8, shards: 2, 100_000);
+        hub.Add(new HubRepository("lab/more", folder) { Licence = "llama3.1" });
+        var problem = await rig.WaitForAsync("follow-missed");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.AssertResolvedAsync(problem);
+        (await rig.Node.RunAsync("show", "lab/more")).Succeeded();
+    }
+
     [RemedyFact("follow-failing")]
     [Trait("takes", "long")]
     public async Task FailingHub_Retry()

@@ -38,7 +38,6 @@ public sealed class FollowIntakeTests
         await CommitAsync(swarm, hub, Copy(swarm, abandoned, path => !path.Contains("-00001-", Ordinal)));
         await WaitForCodeAsync(swarm, abandoned, "incomplete");
         await CommitAsync(swarm, hub, upload);
-        await CommitAsync(swarm, hub, Copy(swarm, models[0], _ => true, card: "A corrected card."));
         await CommitAsync(swarm, hub, hidden);
         models.AddRange(upload, hidden);
         await WaitForModelsAsync(swarm, models.Count);
@@ -91,20 +90,20 @@ public sealed class FollowIntakeTests
     public async Task NewRelease_TakesTheSpaceOfABackfill_WhoseFilesAreKeptWhenItFails()
     {
         await using var swarm = await StartAsync(nodes: 1, copies: 1);
-        var (old, deleted) = (CreateModel(swarm, "old", shards: 7), new TaskCompletionSource());
+        var (old, deleted) = (CreateModel(swarm, "old", shards: 5), new TaskCompletionSource());
         await using var hub = await HubUnderTest.StartAsync(old);
-        var hold = HubFaults.Hold(request => request.Path.Contains("-of-00007", Ordinal), deleted.Task);
+        var hold = HubFaults.Hold(request => request.Path.Contains("-of-00005", Ordinal), deleted.Task);
         hub.Misbehave = async request =>
         {
-            if (!deleted.Task.IsCompleted || !request.Path.Contains("00001-of-00007", Ordinal))
+            if (!deleted.Task.IsCompleted || !request.Path.Contains("00001-of-00005", Ordinal))
                 return await hold(request);
             request.Response.StatusCode = 404;
             return true;
         };
         await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url, "--yes");
-        await swarm.UntilAsync(() => Task.FromResult(hub.CountFileRequests(upTo: 1) >= 7), "the backfill's requests");
+        await swarm.UntilAsync(() => Task.FromResult(hub.CountFileRequests(upTo: 1) >= 5), "the backfill's requests");
 
-        await CommitAsync(swarm, hub, CreateModel(swarm, "new"));
+        await CommitAsync(swarm, hub, CreateModel(swarm, "new", shards: 4));
         await WaitForModelsAsync(swarm, 1);
 
         deleted.SetResult();
@@ -135,7 +134,7 @@ public sealed class FollowIntakeTests
     private HubRepository CreateModel(Swarm swarm, string name, int shards = 2) =>
         new($"lab/{name}", ModelFolder.Create(swarm.At("hub", name), 100 * ++_seed, shards, ModelFolder.MiB));
 
-    private HubRepository Copy(Swarm swarm, HubRepository model, Func<string, bool> keeps, string card = "")
+    private HubRepository Copy(Swarm swarm, HubRepository model, Func<string, bool> keeps)
     {
         var folder = swarm.At("hub", $"commit{++_seed}");
         foreach (var path in model.Paths.Where(keeps))
@@ -143,7 +142,6 @@ public sealed class FollowIntakeTests
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(folder, path))!);
             File.WriteAllBytes(Path.Combine(folder, path), model.Read(path));
         }
-        File.AppendAllText(Path.Combine(folder, "README.md"), card);
         return new(model.Name, folder);
     }
 

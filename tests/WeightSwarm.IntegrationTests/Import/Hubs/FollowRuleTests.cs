@@ -31,6 +31,7 @@ public sealed class FollowRuleTests
         Assert.Equal(
             "gated=gated good-GGUF=excluded good=ready half=incomplete large=size nc=licence", Describe(preview));
         Assert.Equal(2 * ShardBytes + 791, preview.GetProperty("preview").GetProperty("lacking_bytes").GetInt32());
+        Assert.Equal(25_000_000, preview.GetProperty("preview").GetProperty("reserved_space_bytes").GetInt32());
         Assert.Equal(0, hub.CountRequests("signed"));
 
         (await AddAsync("lab/*")).Succeeded();
@@ -45,7 +46,7 @@ public sealed class FollowRuleTests
     }
 
     [Fact]
-    public async Task Rule_AddsOnlyNewWeights_AndOutlivesItsDatabaseAndNetwork()
+    public async Task Rule_AddsAChangedHeadOnceItIsQuiet_AndOutlivesItsDatabaseAndNetwork()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await swarm.DonateAsync(0, "100MB");
@@ -57,17 +58,17 @@ public sealed class FollowRuleTests
         await swarm[0].AskAsync("withdraw", "lab/b");
         hub.Add(Create(swarm, "a", 1, extra: "README.md"));
         hub.Add(Create(swarm, "b", 3));
-        await ExpectAsync(swarm, 0, "a=unchanged b=withdrawn");
-
-        ModelFolder.Create(swarm.At("mixed"), seed: 1, shards: 2, ShardBytes);
-        ModelFolder.Write(swarm.At("mixed"), "model-00001-of-00002.bin", ShardBytes, seed: 9);
-        hub.Add(new("lab/a", swarm.At("mixed")) { Modified = DateTimeOffset.UtcNow });
-        await ExpectAsync(swarm, 0, "a=incomplete b=withdrawn");
+        await ExpectAsync(swarm, 0, "a=waiting b=withdrawn");
         hub.Add(first);
+        await ExpectAsync(swarm, 0, "a= b=withdrawn");
 
         await swarm[0].AskAsync("network", "create", "next", "--from-current", "--yes");
         hub.Add(Create(swarm, "a", 1, extra: "tokenizer.json"));
+        await ExpectAsync(swarm, 0, "a=waiting b=withdrawn");
         await ExpectAsync(swarm, 0, "a= b=withdrawn");
+        Assert.Equal(
+            2 * ShardBytes + 791 + "{}".Length,
+            (await swarm[0].AskAsync("follow")).GetProperty("rules")[0].GetProperty("budget_used_bytes").GetInt32());
 
         await swarm[0].TerminateAsync(TimeSpan.FromMinutes(1));
         Assert.NotEmpty(Directory.GetFiles(swarm[0].State, "*.db"));
@@ -177,7 +178,7 @@ public sealed class FollowRuleTests
     {
         var last = (await swarm[node].RunAsync("follow", "--now")).Json;
         await Eventually.True(
-            async () => Describe(last = await swarm[node].AskAsync("follow")) == expected, TimeSpan.FromMinutes(1),
+            async () => Describe(last = await swarm[node].AskAsync("follow")) == expected, TimeSpan.FromMinutes(2),
             () => $"expected {expected}, but got {Describe(last)}\n{last}\n{swarm[node].LogTail}");
     }
 

@@ -19,6 +19,10 @@ internal sealed record HubRepository(string Name, string Folder)
     /// <summary>40 hexadecimal digits, determined by the files.</summary>
     public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob);
 
+    /// <summary>The hub's own id, which survives a rename; empty if it has none.</summary>
+    public string Id { get; init; } = "";
+
+    /// <summary>The card's licence; empty for none.</summary>
     public string Licence { get; init; } = "apache-2.0";
 
     public bool IsPrivate { get; init; }
@@ -44,6 +48,7 @@ internal sealed record HubRepository(string Name, string Folder)
 
     public object GetInfo() => new Dictionary<string, object>
     {
+        ["_id"] = Id,
         ["id"] = DatasetName.GetId(Name),
         ["sha"] = Commit,
         ["private"] = IsPrivate,
@@ -52,8 +57,8 @@ internal sealed record HubRepository(string Name, string Folder)
         ["likes"] = Likes,
         ["createdAt"] = Modified.UtcDateTime,
         ["lastModified"] = Modified.UtcDateTime,
-        ["tags"] = new[] { $"license:{Licence}" },
-        ["cardData"] = new { license = Licence },
+        ["tags"] = Licence.Length == 0 ? [] : new[] { $"license:{Licence}" },
+        ["cardData"] = new { license = Licence.Length == 0 ? null : Licence },
         ["siblings"] = Paths.Select(path => new { rfilename = path }),
     };
 

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.HuggingFace;
@@ -31,8 +30,8 @@ public sealed class FollowPlanTests
         var plan = new FollowPlan(state, Context());
 
         Assert.Equal(["lab/new", "lab/small", "lab/big", "lab/unloved"], plan.Decisions.Select(d => d.Repository.Name));
-        Assert.Equal("lab/new", plan.FindNext(isNew: true, mayDownload: true)!.Repository.Name);
-        Assert.Equal("lab/small", plan.FindNext(isNew: false, mayDownload: true)!.Repository.Name);
+        Assert.Equal("lab/new", plan.ListNext(isNew: true, mayDownload: true).First().Repository.Name);
+        Assert.Equal("lab/small", plan.ListNext(isNew: false, mayDownload: true).First().Repository.Name);
     }
 
     [Fact]
@@ -63,11 +62,31 @@ public sealed class FollowPlanTests
         var job = CreateJob("lab/running");
 
         var plan = new FollowPlan(
-            state with { Rule = _rule with { BudgetBytes = 300 } }, Context([Entry("done")], jobs: [new(job, "")]));
+            state with { Rule = _rule with { BudgetBytes = 400 } }, Context([Entry("done")], jobs: [new(job, "")]));
 
         Assert.Equal((200, 100), (plan.UsedBytes, plan.IntakeBytes));
         Assert.Equal("lab/big", plan[FollowCode.Budget].Single().Repository.Name);
         Assert.Equal("lab/small", plan[FollowCode.Ready].Single().Repository.Name);
+    }
+
+    [Fact]
+    public void Backfill_LeavesAQuarterOfTheBudgetAndTheDisk_ToNewReleases()
+    {
+        ListedRepository[] old = [Listed("a", 9), Listed("b", 5), Listed("large")];
+        var state = Inspect(Start(old).WithListing([.. old, Listed("new")], Now), ("large", 160), ("new", 160));
+        string Describe(long budget, long disk) => string.Join(' ', new FollowPlan(
+                state with { Rule = _rule with { BudgetBytes = budget } },
+                new(Now, [], [], [])
+                {
+                    Network = "network",
+                    Scope = "",
+                    LargestDownloadBytes = disk,
+                    ReservedSpaceBytes = disk / 4,
+                })
+            .Decisions.Select(one => $"{one.Repository.Name[4..]}={one.Code?.ToName()}"));
+
+        Assert.Equal("new=ready a=ready b=budget large=budget", Describe(budget: 400, disk: 1_000));
+        Assert.Equal("new=ready a=ready b=ready large=no-room", Describe(budget: 0, disk: 200));
     }
 
     [Fact]
@@ -98,7 +117,8 @@ public sealed class FollowPlanTests
     [Fact]
     public void Codes_KeepTheirReleasedNames() => Assert.Equal(
         "unchecked ready downloading unchanged incomplete failed cancelled budget curator-budget no-room missing " +
-        "no-seeder rejected unsuitable gone withdrawn gated excluded scope licence likes size declined",
+        "no-seeder rejected unsuitable gone withdrawn gated excluded scope licence likes size declined " +
+        "waiting new-owner",
         string.Join(' ', Enum.GetValues<FollowCode>().Select(code => code.ToName())));
 
     [Fact]
@@ -107,7 +127,8 @@ public sealed class FollowPlanTests
         var state = Start(Listed("old") with { Id = "1" }).Change(one => one with { WasWithdrawn = true })
             .WithListing([Listed("new") with { Id = "1", Commit = _second }], Now);
 
-        Assert.Equal(2, new FollowPlan(state, Context())[FollowCode.Withdrawn].Count());
+        var decision = Assert.Single(new FollowPlan(state, Context()).Decisions);
+        Assert.Equal(("lab/new", FollowCode.Withdrawn), (decision.Repository.Name, decision.Code));
     }
 
     [Fact]
@@ -144,15 +165,6 @@ public sealed class FollowPlanTests
     [InlineData("lab\n")]
     public void InvalidSource_IsRefused(string text) =>
         Assert.Equal("bad-name", Assert.Throws<CommandException>(() => FollowSource.Parse(text, "")).Code.ToName());
-
-    [Theory]
-    [InlineData("README.md model.safetensors", "configuration")]
-    [InlineData("config.json model-00001-of-00002.safetensors model-00002-of-00002.safetensors", "shard index")]
-    [InlineData("config.json generation_config.json model.safetensors", "tokenizer")]
-    [InlineData("config.json generation_config.json model.safetensors tokenizer.model", null)]
-    [InlineData("m-Q4_K_M.gguf", null)]
-    public void UnfinishedUpload_IsRecognisedByItsNames(string paths, string? expected) =>
-        Assert.Equal(expected, ReleaseFiles.FindExpectedFile(paths.Split(' ')));
 
     [Fact]
     public void Backfill_LeavesPartOfTheRateLimit_UntilItResets()

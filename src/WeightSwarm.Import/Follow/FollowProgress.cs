@@ -1,0 +1,107 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Brings a rule's progress up to date with the catalogue and the download jobs, without I/O.</summary>
+internal static class FollowProgress
+{
+    private const long MaxRetryMs = 86_400_000;
+
+    // About a day of retries, after which the lack of a seeder counts as a failure.
+    private const int MaxSeederWaits = 30;
+
+    private static readonly FollowVerdict _cancelled =
+        new(FollowCode.Cancelled, "its download was cancelled; `weightswarm follow --now` restarts all such downloads");
+
+    /// <summary>Updates a rule's state, and sets its <see cref="Follower.Plan"/>.</summary>
+    public static void Plan(Follower follower, FollowContext context)
+    {
+        follower.Update(state =>
+            state.Network == context.Network || state.Lineage is not null && state.Lineage == context.Lineage
+                ? (state with { Network = context.Network, Lineage = context.Lineage })
+                    .Change(one => Reconcile(FollowBudget.Recharge(one, state.Unrecorded, context), context))
+                : state);
+        var plan = new FollowPlan(follower.State, context, follower.Access.Token.Length > 0, follower.Site);
+        follower.Update(state => MissedReleases.Record(state, plan, context));
+        follower.Plan = plan;
+    }
+
+    /// <summary>
+    /// Records a failure at a time in Unix milliseconds, given the interval between checks. A fault in the files lasts
+    /// until the next commit; others are retried.
+    /// </summary>
+    public static FollowedRepository Fail(
+        FollowedRepository repository, CommandException error, long nowMs, long checkMs)
+    {
+        // A daily retry could meet another network's night every time, or come after a release has been taken down.
+        var maxMs = repository is { Listed.Site: null, IsNew: false } ? MaxRetryMs : 12 * checkMs;
+        var retryMs = nowMs + Backoff.Compute(checkMs / 5, repository.Failures, maxMs);
+        var reason = PlainText.Sanitise(error.Message);
+        FollowVerdict? verdict = error.Code switch
+        {
+            ErrorCode.NetworkChanged => null,
+            ErrorCode.Rejected => new(FollowCode.Rejected, reason),
+            ErrorCode.NoSeeder or ErrorCode.SeederLeft or ErrorCode.NotOnSite
+                when repository.Failures < MaxSeederWaits => new(FollowCode.NoSeeder, reason, retryMs),
+            ErrorCode.IncompleteUpload => new(FollowCode.Incomplete, reason),
+            _ when error.Exit == CommandExitCode.Usage || error.Code == ErrorCode.BrokenWeights =>
+                new(FollowCode.Unsuitable, reason),
+            _ => new(FollowCode.Failed, reason, retryMs),
+        };
+        return repository with { Failures = repository.Failures + 1, Verdict = verdict };
+    }
+
+    private static FollowedRepository Reconcile(FollowedRepository repository, FollowContext context)
+    {
+        var revisions = context.GetRevisions(repository);
+        // The verdict came from a comparison with the catalogued revisions.
+        var isStale = repository.Verdict?.Code == FollowCode.Ready && revisions.Count != repository.Revisions
+            || repository.Verdict?.Code == FollowCode.Unchanged && revisions.Count < repository.Revisions;
+        var all = context.GetJobs(repository).Select(one => one.Stored).ToList();
+        var job = all.Find(one => one is { IsFollowed: true, EndedMs: 0 })
+            ?? all.FindLast(one => one.Revision == repository.JobRevision);
+        var updated = repository with
+        {
+            Revisions = revisions.Count,
+            IsNew = repository.IsNew || context.Lost.Contains(repository.Key),
+            NewOwner = CheckOwner(repository, revisions, context),
+            WasCatalogued = repository.WasCatalogued || revisions.Count > 0,
+            WasWithdrawn = context.IsWithdrawn(repository) || repository.WasWithdrawn && revisions.Count == 0,
+            JobRevision = job is { EndedMs: 0 } ? job.Revision : null,
+            Verdict = isStale ? null : repository.Verdict,
+        };
+        // A download that the head has superseded was not cancelled by the owner.
+        if (job is null && repository.JobRevision is not null && !IsCatalogued(repository, revisions))
+            return updated with { Verdict = _cancelled };
+        var isSite = repository.Listed.Site is not null;
+        var isOfHead = isSite || job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
+        if (job is not { EndedMs: > 0 } || !isOfHead) return updated;
+        if (job.Exit != 0) return Fail(updated, job.GetError(), context.NowMs, context.CheckMs);
+        // On a site the verdict expires, because the model may have to be repaired.
+        return updated with
+        {
+            Failures = 0,
+            Verdict = isSite ? new(FollowCode.Unchanged, untilMs: context.NowMs + context.CheckMs)
+                : new(FollowCode.Unchanged, "its files are catalogued"),
+        };
+    }
+
+    private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
+        repository.Listed.Site is null
+        && (repository.Verdict?.Code == FollowCode.Unchanged || FollowPlan.HasHead(repository, revisions));
+
+    /// <summary>Notices a new owner whose predecessor the rule never saw, and a curator's acceptance of one.</summary>
+    private static OwnerChange? CheckOwner(
+        FollowedRepository repository, IReadOnlyList<ModelView> revisions, FollowContext context)
+    {
+        if (repository.NewOwner is { } change)
+            return revisions.Any(model => model.Entry.Aliases.FindRef(GitRef.Main)?.SeenMs > change.SinceMs)
+                ? null : change;
+        var skewMs = context.Timings.ClockSkewMs;
+        var isFirstSight = repository is { WasCatalogued: false, ChargedBytes: 0 } && revisions.Count > 0;
+        return isFirstSight && revisions.All(model => model.AddedMs + skewMs < repository.Listed.CreatedMs)
+            ? new(context.NowMs) : null;
+    }
+}

@@ -1,0 +1,28 @@
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Decides how long a repository's head must stay unchanged before it becomes another revision.</summary>
+internal static class QuietTime
+{
+    /// <summary>The longest wait. After such a pause, a repository's earlier revisions no longer lengthen it.</summary>
+    public const long MaxMs = 14 * 86_400_000L;
+
+    // Fifty minutes, so that a head that lasts an hour is taken although checks are five minutes apart.
+    private const int MinChecks = 10;
+
+    // The release itself and one correction do not lengthen the wait.
+    private const int FreeRevisions = 2;
+
+    /// <summary>The usual wait in milliseconds.</summary>
+    public static long GetMinMs(FollowContext context) => MinChecks * context.CheckMs;
+
+    /// <summary>
+    /// Returns the wait in milliseconds. It quadruples with each further revision, so that a training run leaves only a
+    /// few checkpoints and its last, however often it commits.
+    /// </summary>
+    public static long GetMs(FollowedRepository repository, FollowContext context)
+    {
+        var sinceMs = repository.BusySinceMs > 0 ? repository.BusySinceMs : repository.SeenMs;
+        var recent = context.GetRevisions(repository).Count(model => model.AddedMs >= sinceMs);
+        return Backoff.Compute(GetMinMs(context), 2 * (recent - FreeRevisions), MaxMs);
+    }
+}
