@@ -1,0 +1,146 @@
+using System.Globalization;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Follow;
+using Xunit.Abstractions;
+using static WeightSwarm.Tests.Import.Follow.GeneratedLab;
+
+namespace WeightSwarm.Tests.Import.Follow;
+
+/// <summary>Follows a generated lab for a year with the default timers. WEIGHTSWARM_SEED repeats one seed.</summary>
+public sealed class FollowYearTests(ITestOutputHelper output)
+{
+    // The first state, two more after the usual wait, one for each fourfold wait up to a day, and the head.
+    private const int MaxRevisionsOfARun = 7;
+
+    public static TheoryData<int> AllSeeds => [.. Enumerable.Range(1, 100)];
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public Task EveryRelease_IsPreservedOrReported(int seed) => RunAsync(
+        Environment.GetEnvironmentVariable("WEIGHTSWARM_SEED") is { } text
+            ? int.Parse(text, CultureInfo.InvariantCulture) : seed);
+
+    [Theory]
+    [MemberData(nameof(AllSeeds))]
+    [Trait("takes", "long")]
+    public Task EveryRelease_IsPreservedOrReported_InAHundredYears(int seed) => RunAsync(seed);
+
+    private async Task RunAsync(int seed)
+    {
+        output.WriteLine($"seed {seed}");
+        var lab = new GeneratedLab(seed);
+        // The smaller budget is too small for the old models alone.
+        var rule = FollowRule.Create("lab", "https://hub.example", isOnce: false) with
+        {
+            BudgetBytes = (seed % 2 == 0 ? 300 : 2_000) * GB,
+            Exclude = ["*-draft"],
+        };
+        var (curator, releases) = (new SimulatedCurator(lab, rule), new ReleaseLog(lab));
+
+        // The last changes need their quiet time.
+        while (lab.NowMs < EndMs || lab.NextEventMs < long.MaxValue) await curator.StepAsync(releases.Observe);
+        for (var endMs = lab.NowMs + 15 * Day; lab.NowMs < endMs;) await curator.StepAsync(releases.Observe);
+
+        output.WriteLine(
+            $"{releases.Lasting.Count} lasting states, {curator.Published.Count} entries, " +
+            $"{curator.Notifications.Count} notifications");
+        Assert.NotEmpty(releases.Lasting);
+        foreach (var (repository, index) in releases.Lasting) CheckPreservedOrNamed(repository, index, curator, seed);
+        CheckPublished(curator, lab, seed);
+        CheckBudget(curator, rule.BudgetBytes, seed);
+        CheckNotifications(curator, lab, seed);
+    }
+
+    private static void CheckPreservedOrNamed(LabRepository repository, int index, SimulatedCurator curator, int seed)
+    {
+        var (commit, sinceMs) = repository.Heads[index];
+        var isLast = index == repository.Heads.Count - 1;
+        // A correction that the lab itself replaced is not a release, but its weights are.
+        var isPreserved = curator.Published.Exists(one => isLast ? one.Commit.Files.SequenceEqual(commit.Files)
+            : !commit.Weights.Except(one.Commit.Weights).Any());
+        var isNamed = repository.Names.Exists(name => curator.NamedMs.GetValueOrDefault(name) >= sinceMs);
+        Assert.True(
+            isPreserved || isNamed || repository.Name.EndsWith("-draft", StringComparison.Ordinal),
+            $"seed {seed}: head {index} of {repository.Name} was lost in silence");
+    }
+
+    private static void CheckPublished(SimulatedCurator curator, GeneratedLab lab, int seed)
+    {
+        var entries = curator.Published.ConvertAll(one => one.Model.Entry);
+        foreach (var revisions in curator.Published.GroupBy(one => one.Repository))
+        {
+            var (repository, about) = (revisions.Key, $"seed {seed}: {revisions.Key.Name}");
+            Assert.True(repository.IsAcceptable, $"{about} must not be published");
+            Assert.True(revisions.All(one => one.Commit.IsComplete), $"{about} was published incomplete");
+            Assert.True(
+                !repository.IsStrangers || !curator.Published.Exists(
+                    one => one.Repository != repository && one.Repository.Name == repository.Name),
+                $"{about} has taken another repository's name");
+            Assert.True(
+                revisions.DistinctBy(one => string.Join(' ', one.Commit.Files)).Count() == revisions.Count(),
+                $"{about} was published twice");
+            // Up to four later changes follow the upload or the training run.
+            Assert.True(revisions.Count() <= MaxRevisionsOfARun + 4, $"{about} has {revisions.Count()} revisions");
+            var head = revisions.FirstOrDefault(one => one.Commit.Files.SequenceEqual(repository.Head.Files));
+            // A name that has entries of its own does not lead to one under a former name, as the manual says.
+            var isRevertedPastRename =
+                head?.Model.Entry.Model != repository.Name && entries.Exists(entry => entry.Model == repository.Name);
+            if (head is not null && repository.IsPublic && !isRevertedPastRename)
+                Assert.True(Resolve(repository.Name, entries) == head.Model.Entry, $"{about} does not name its head");
+        }
+        var superseded = curator.Unfinished.Where(job => lab.Find(job.Model) is { } now
+            && curator.Published.Exists(one => one.Commit == now.Head));
+        Assert.Empty(superseded);
+    }
+
+    private static CatalogueEntry? Resolve(string name, List<CatalogueEntry> entries)
+    {
+        var found = ModelReferenceResolver.Find(name, entries);
+        return ModelReferenceResolver.SelectOnMain(found, entries) is [var main] ? main : found.FirstOrDefault();
+    }
+
+    private static void CheckBudget(SimulatedCurator curator, long budget, int seed)
+    {
+        long CountWeights(IEnumerable<PublishedCommit> published) => published.SelectMany(one => one.Commit.Files)
+            .Where(file => file.Sha256.Length > 0).DistinctBy(file => file.Sha256).Sum(file => file.Bytes);
+
+        var all = CountWeights(curator.Published);
+        var old = CountWeights(curator.Published.Where(one => one.Repository.IsOld));
+        Assert.True(all <= budget && old <= budget / 4 * 3, $"seed {seed}: {all} bytes, of which {old} are old");
+        Assert.InRange(curator.Plan.UsedBytes, all, Math.Min(budget, all + GB / 100));
+    }
+
+    private static void CheckNotifications(SimulatedCurator curator, GeneratedLab lab, int seed)
+    {
+        var missed = curator.Notifications.Where(alert => alert.Diagnostic.Kind.Name == "follow-missed").ToList();
+        Assert.DoesNotContain(missed, alert => alert.About.EndsWith("-draft", StringComparison.Ordinal));
+        foreach (var name in lab.Repositories.Where(one => !one.IsAcceptable).SelectMany(one => one.Names))
+            Assert.True(
+                missed.Count(alert => alert.About == name) <= lab.Repositories.Count(one => one.Names.Contains(name)),
+                $"seed {seed}: {name} was reported more than once");
+    }
+
+    /// <summary>Records the heads that were complete and reachable for an hour without a break.</summary>
+    private sealed class ReleaseLog(GeneratedLab lab)
+    {
+        private readonly Dictionary<LabRepository, (int Index, long SinceMs)> _current = [];
+
+        public HashSet<(LabRepository Repository, int Index)> Lasting { get; } = [];
+
+        public void Observe()
+        {
+            foreach (var repository in lab.Repositories)
+            {
+                var index = repository.Heads.Count - 1;
+                if (!lab.IsReachable || !repository.IsPublic || !repository.Head.IsComplete)
+                    _current.Remove(repository);
+                else if (!_current.TryGetValue(repository, out var seen) || seen.Index != index)
+                    _current[repository] = (index, lab.NowMs);
+                else if (lab.NowMs - seen.SinceMs >= Hour) Lasting.Add((repository, index));
+            }
+        }
+    }
+}
