@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 
@@ -60,6 +61,9 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     /// <summary>Whether the commit proof has been requested before the files. Not persisted.</summary>
     internal bool HasTriedProof { get; set; }
 
+    /// <summary>Why this server cannot supply the commit proof at all; usually null. Not persisted.</summary>
+    internal GitException? FinalProofError { get; set; }
+
     /// <summary>
     /// Why a rule's previous attempt failed; usually empty. It stays a problem during the retry, so that the owner is
     /// notified once.
@@ -117,6 +121,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     {
         var earlier = _restarted;
         _access = replacement ?? _access;
+        (HasTriedProof, FinalProofError) = (false, null);
         _restarted = new CancellationTokenSource();
         _ = earlier.CancelAsync();
     }

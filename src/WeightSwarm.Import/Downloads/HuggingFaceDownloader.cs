@@ -70,7 +70,8 @@ internal sealed class HuggingFaceDownloader(
         }
         catch (Exception e) when (e is GitException or IOException and not VolumeNotRespondingException)
         {
-            // It is tried again after the download, which reports the reason.
+            // Unless retrying cannot help, it is tried again after the download, which reports the reason.
+            if (e is GitException { IsFinal: true } final) attempt.Job.FinalProofError = final;
         }
         attempt.Job.HasTriedProof = true;
     }
@@ -80,6 +81,7 @@ internal sealed class HuggingFaceDownloader(
         CommitFetcher commits, DownloadAttempt attempt, HuggingFaceConnection access, HuggingFaceModel model,
         CancellationToken cancellation)
     {
+        if (attempt.Job.FinalProofError is { } error) throw error;
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (job, token) = (attempt.Job, abandoned.Token);
         // The order of the files decides the order of the proof's objects, and so its hash.

@@ -46,8 +46,9 @@ internal sealed partial class ProofRetryLoop(
         foreach (var follower in rules.All.Where(follower => follower.Rule.Site is null))
             foreach (var repository in follower.State.Repositories.Values.Where(one => !one.IsGone))
                 yield return (repository.Key, follower.Access with { Token = "" });
-        foreach (var job in jobs.List().Where(job => job is { IsFinished: true, Stored: HubDownloadJob { Exit: 0 } }))
-            yield return (job.Stored.Model, job.Access with { Token = "" });
+        foreach (var job in jobs.List())
+            if (job is { IsFinished: true, FinalProofError: null, Stored: HubDownloadJob { Exit: 0 } })
+                yield return (job.Stored.Model, job.Access with { Token = "" });
     }
 
     /// <summary>Returns false if this node's entry still lacks its proof.</summary>

@@ -38,7 +38,7 @@ public sealed class PartialModelFixture : IAsyncLifetime
             Repository, Repository with { Name = Unproven }, Repository with { Name = Uncatalogued, IsGated = true });
         await Swarm[0].AskAsync(
             "add", Proven, "--hub", Hub.Url, "--force", "--files", "*.safetensors", "--files", "README.md");
-        Hub.Misbehave = request => Task.FromResult(request.Area == "git");
+        Hub.Misbehave = HubFaults.NoGit;
         await Swarm[0].AskAsync("add", Unproven, "--hub", Hub.Url, "--force", "--files", "*.safetensors");
     }
 

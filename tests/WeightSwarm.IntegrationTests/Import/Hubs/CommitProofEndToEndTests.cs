@@ -82,11 +82,7 @@ public sealed class CommitProofEndToEndTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await using var hub = await HubUnderTest.StartAsync(CreateRepository(swarm));
-        hub.Misbehave = request =>
-        {
-            if (request.Area == "git") request.Context.Abort();
-            return Task.FromResult(request.Area == "git");
-        };
+        hub.Misbehave = HubFaults.NoGit;
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
         Assert.Contains(

@@ -21,6 +21,13 @@ internal static class HubFaults
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown"),
     };
 
+    /// <summary>Serves only files, as some mirrors do, so that the daemon does not ask for a proof again.</summary>
+    public static Task<bool> NoGit(HubRequest request)
+    {
+        if (request.Area == "git") request.Response.StatusCode = StatusCodes.Status404NotFound;
+        return Task.FromResult(request.Area == "git");
+    }
+
     /// <summary>Corrupts one byte of a file, so that it no longer matches the listed hash.</summary>
     public static Func<HubRequest, Task<bool>> WrongByte(string path, int times) => async request =>
     {
