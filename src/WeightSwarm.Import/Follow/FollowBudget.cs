@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
 

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;

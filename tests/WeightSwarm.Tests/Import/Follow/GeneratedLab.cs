@@ -211,7 +211,7 @@ internal sealed class GeneratedLab : IRepositoryLister
         else repository.Heads.Add((earlier, NowMs));
     }
 
-    private void Rename(LabRepository repository) =>
+    private static void Rename(LabRepository repository) =>
         repository.Names.Add(repository.Name.Replace("/", "/v1-", StringComparison.Ordinal));
 
     private void RenameLab()
