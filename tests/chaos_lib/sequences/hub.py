@@ -13,7 +13,6 @@ from .homes import HARNESS_ADDRESS
 
 PORT = 8000
 URL = f"http://{HARNESS_ADDRESS}:{PORT}"
-# Long ago, so that 'follow' does not wait for the upload of more files.
 RELEASED_AT = "2024-01-01T00:00:00.000Z"
 
 
