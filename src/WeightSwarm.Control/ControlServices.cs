@@ -62,7 +62,7 @@ public static class ControlServices
         .Add<StopSharingHandler>()
         .Add<StopSharingPreviewer>()
         .Add<SwarmStatusHandler>()
-        .Add<TorrentLinkBuilder>()
+        .Add<LinkSourceFinder>()
         .Add<TrafficStatusMapper>()
         .Add<TransferLimitExplainer>()
         .Add<JobsHandler>()

@@ -42,6 +42,7 @@ public static class ImportServices
             .AddSingleton<FollowPlanner>()
             .AddSingleton<FollowHubReader>()
             .AddSingleton<FollowSiteReader>()
+            .AddSingleton<IFollowedWebSeeds>(provider => provider.GetRequiredService<FollowSiteReader>())
             .AddSingleton<FollowReader>()
             .AddSingleton<LostModelTracker>()
             .AddSingleton<FollowDownloads>()

@@ -99,7 +99,7 @@ public sealed class PublishedSitesHandler : IDisposable
         CheckRequestedHash(restore.Request.Model, site, content);
         var downloader = new StandaloneDownloader(options, _sites.TrueForAll(s => s.Policy.Loopback), restore.Report)
         {
-            OriginPolicy = site.Policy,
+            Sites = _sites,
         };
         var id = content.Entry.ModelId;
         return await restore.RunAsync(new RestoreSource(RestoreFileSelection.Create(content, globs), proof, FetchAsync)

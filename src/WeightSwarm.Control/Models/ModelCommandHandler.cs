@@ -13,7 +13,7 @@ namespace WeightSwarm.Control.Models;
 /// <summary>Handles <c>ls</c>, and describes a model for <c>show</c> and the dashboard.</summary>
 public sealed class ModelCommandHandler(
     ModelLookup lookup, ModelFileLookup files, ModelReportReader reports, ScrubStatusMapper scrubs,
-    TorrentLinkBuilder links, CommitProofMapper proofs) : IControlHandler
+    LinkSourceFinder sources, CommitProofMapper proofs) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync)];
@@ -36,10 +36,9 @@ public sealed class ModelCommandHandler(
                 ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
                 : reply;
         reply.Files.AddRange(content.Manifest.Files.Select(ModelReplyMapper.Map));
-        var hints = await links.GetHintsAsync(content, cancellation);
-        reply.Magnet = TorrentLinkBuilder.BuildMagnetLink(content, hints, request.Version1);
-        if (request.WithMetainfo) reply.Metainfo = ByteString.CopyFrom(request.Version1
-            ? content.Metainfo.ToVersion1Bytes(hints) : content.Metainfo.ToEngineBytes(hints));
+        var links = new ModelLinks(content.Entry, content, await sources.FindAsync(content.Entry, cancellation));
+        reply.Magnet = links.BuildMagnet(request.Version1);
+        if (request.WithMetainfo) reply.Metainfo = ByteString.CopyFrom(links.BuildTorrent(request.Version1));
         if (request.WithProof) reply.Proof = await proofs.VerifyAsync(content, request.WithObjects, cancellation);
         return reply;
     }

@@ -2,14 +2,15 @@ using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Restore;
 
 /// <summary>
-/// A site that the user named, with its verified catalogue. Its redirects, seeders and origins may be on the LAN or on
-/// loopback only if the site itself is.
+/// A site that the user named, with its verified catalogue. Its redirects, seeders, gateways and origins may be on the
+/// LAN or on loopback only if the site itself is.
 /// </summary>
 public sealed record PublishedSite(
     SiteAddress Address, SiteCatalogue Catalogue, SiteReader Reader, RestrictedHttpClient Client,
@@ -23,6 +24,8 @@ public sealed record PublishedSite(
 
     /// <summary>The entries of the site's models.</summary>
     public ImmutableArray<CatalogueEntry> Entries { get; } = [.. Catalogue.Models.Select(model => model.Entry)];
+
+    private ProxySettings? Proxies { get; init; }
 
     /// <summary>Reads a site's catalogue. The caller must dispose <see cref="Client"/>.</summary>
     /// <exception cref="CommandException">The site is unreachable, or fails verification.</exception>
@@ -46,15 +49,19 @@ public sealed record PublishedSite(
         }
         var policy = ChoosePolicy(addresses);
         if (policy == _internet) addresses = [.. addresses.Where(one => !_lan.Allows(one) && !_loopback.Allows(one))];
+        var proxies = new ProxySettings { Caller = variables };
         var client = new RestrictedHttpClient(
-            new OutboundHttpConnector(() => policy, connector, new ProxySettings { Caller = variables })
+            new OutboundHttpConnector(() => policy, connector, proxies)
             {
                 Pinned = addresses.Length == 0 ? null : (url.IdnHost, addresses),
             });
         try
         {
             var reader = new SiteReader(client, address, time);
-            return new PublishedSite(address, await reader.ReadCatalogueAsync(cancellation), reader, client, policy);
+            return new PublishedSite(address, await reader.ReadCatalogueAsync(cancellation), reader, client, policy)
+            {
+                Proxies = proxies,
+            };
         }
         catch
         {
@@ -72,6 +79,13 @@ public sealed record PublishedSite(
     public bool AllowsSeeder(IPAddress address) =>
         _internet.Allows(address) || Policy.Allows(address)
         || Client.Router.Pinned?.Addresses.Contains(address) == true;
+
+    /// <summary>Lists the site's gateways and origin for a model; none if it does not list the model.</summary>
+    internal IEnumerable<SiteWebSeed> ListWebSeeds(ModelContent content, InterfaceBoundConnector connector) =>
+        Entries.FirstOrDefault(entry => entry.ModelId == content.Entry.ModelId) is not { } listed ? []
+        : GatewayUrl.ListWebSeeds(
+            Catalogue.Gateways, listed.Origin, content,
+            new OutboundHttpConnector(() => Policy, connector, Proxies) { Pinned = Client.Router.Pinned });
 
     /// <summary>Replaces the link or info-hash of a listed v1-only torrent with its model's id.</summary>
     public string ResolveVersion1(string text)

@@ -61,8 +61,8 @@ public sealed class StandaloneDownloader
         };
     }
 
-    /// <summary>The addresses that the model's origin may have; null to use seeders only.</summary>
-    public OutboundAddressPolicy? OriginPolicy { get; init; }
+    /// <summary>The sites whose gateways and origins are used besides the seeders.</summary>
+    public IReadOnlyList<PublishedSite> Sites { get; init; } = [];
 
     /// <summary>Whether only this machine is contacted.</summary>
     public bool IsLoopbackOnly => _network.IsLoopbackOnly;
@@ -101,38 +101,39 @@ public sealed class StandaloneDownloader
     public async Task<long> FetchAsync(
         RestoreTorrent torrent, RestoreStagingFolder staging, CancellationToken cancellation)
     {
-        var entry = torrent.Selection?.Content.Entry;
-        using var origins = new OriginRegistry(_network, _clock, NullLogger<OriginRegistry>.Instance)
-        {
-            Policy = OriginPolicy,
-        };
+        var (content, connector) = (torrent.Selection?.Content, new InterfaceBoundConnector(_network));
+        var listed = content is null ? [] : Sites.SelectMany(site => site.ListWebSeeds(content, connector)).ToList();
+        using var origins = new OriginRegistry(_network, _clock, NullLogger<OriginRegistry>.Instance);
         await using var proxy = new WebSeedProxyServer(origins);
         // A magnet link's torrent lacks piece layers, and libtorrent 2.0 may reject them if it has more disk threads.
         await using var engine = await LibtorrentEngine.CreateAsync(
-            CreateEngineOptions() with { DiskThreads = entry is null ? 1 : 0 });
-        using var origin = new WebSeedAttacher(origins, proxy, engine);
+            CreateEngineOptions() with { DiskThreads = content is null ? 1 : 0 });
+        using var webSeeds = content is null
+            ? null : new SiteWebSeedAttacher(origins, proxy, engine, content, () => listed);
         var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
         {
-            Origin = torrent.Selection is { } selection ? (origin, selection.Content) : null,
+            SiteWebSeeds = webSeeds,
             Seeders = _seeders,
             MaxSearchIntervalMs = AnnounceIntervalMs,
             WarnAfterMs = WarnAfterMs,
             IsPrivate = _options.IsPrivate,
         };
-        if (await download.RunAsync(StartOriginIfIdleAsync, Timeout, cancellation)) return download.FetchedBytes;
+        var needsOrigin = false;
+        if (await download.RunAsync(PrepareWebSeedsAsync, Timeout, cancellation)) return download.FetchedBytes;
 
         var reason = download.ReceivedCorruptPiece ? "a seeder sent damaged data"
             : download.Peers == 0 ? "no seeder could be reached" : "no seeder with the missing parts could be reached";
-        if (proxy.Port != 0) reason += $", and the origin {entry!.Origin} sent nothing";
+        foreach (var (server, error) in webSeeds?.Asked ?? [])
+            reason += $", and {server} sent nothing" + (error is null ? "" : $" ({PlainText.Sanitise(error.Detail)})");
         if (staging.GetAllocatedBytes() == 0) staging.Delete();
         else reason += $"; the partial download is kept in {staging.Folder}";
         throw CreateStallError(torrent.Name, reason);
 
-        async Task<bool> StartOriginIfIdleAsync(string key, CancellationToken token)
+        async Task<bool> PrepareWebSeedsAsync(string key, CancellationToken token)
         {
-            if (proxy.Port == 0 && download.IdleMs >= OriginAfterMs && entry is not null && origins.IsUsable(entry))
-                await proxy.StartAsync(token);
-            return proxy.Port != 0;
+            needsOrigin |= download.IdleMs >= OriginAfterMs;
+            if (proxy.Port == 0 && listed.Exists(seed => needsOrigin || !seed.IsOrigin)) await proxy.StartAsync(token);
+            return needsOrigin;
         }
     }
 

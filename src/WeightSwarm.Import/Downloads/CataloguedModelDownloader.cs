@@ -7,10 +7,16 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
 
-/// <summary>Downloads a catalogued model from seeders outside this network, or else from its origin.</summary>
+/// <summary>Finds the HTTP sources that followed sites name for a model. Thread-safe.</summary>
+internal interface IFollowedWebSeeds
+{
+    IEnumerable<SiteWebSeed> Find(ModelContent content);
+}
+
+/// <summary>Downloads a catalogued model from outside seeders and gateways, or else from its origin.</summary>
 internal sealed class CataloguedModelDownloader(
-    TorrentDownloader torrents, CataloguedModelAdder adder, OriginRegistry origins, SwarmHandle swarm, Clock clock)
-    : IDownloadSource
+    TorrentDownloader torrents, CataloguedModelAdder adder, OriginRegistry origins, SwarmHandle swarm, Clock clock,
+    IFollowedWebSeeds webSeeds) : IDownloadSource
 {
     /// <summary>Long enough for a new engine to search the DHT. The rule then tries its next model.</summary>
     private long TimeoutMs => Math.Clamp(swarm.Timings.FollowMs, 15_000, 120_000);
@@ -26,7 +32,8 @@ internal sealed class CataloguedModelDownloader(
         while (swarm.Charter is null) await Task.Delay(attempt.Space.RetryInterval, clock.Time, cancellation);
         if (content is not null && attempt.Job.Stored.IsFollowed)
             await adder.CheckDeclinesAsync(entry, content.Manifest, cancellation);
-        var rules = new CataloguedTorrentRules(swarm.IsPrivate, content, OriginAfterMs: TimeoutMs / 4, CheckIdle);
+        var rules = new CataloguedTorrentRules(
+            swarm.IsPrivate, content, OriginAfterMs: TimeoutMs / 4, CheckIdle, webSeeds);
         var request = await torrents.DownloadAsync(attempt, rules, cancellation);
         return OriginUrl.Parse(entry.Origin, out _) is { } url && origins.GetRejectionReason(url) is null
             ? request with { Origin = entry.Origin } : request;

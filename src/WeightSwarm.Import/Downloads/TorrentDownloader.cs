@@ -16,8 +16,10 @@ namespace WeightSwarm.Import.Downloads;
 /// <param name="Content">The model, which is needed to use its origin; null if its manifest is unavailable.</param>
 /// <param name="OriginAfterMs">The idle time after which the origin is asked.</param>
 /// <param name="CheckIdle">Receives the idle time in milliseconds, and throws to give up.</param>
+/// <param name="WebSeeds">Finds the gateways of followed sites.</param>
 internal sealed record CataloguedTorrentRules(
-    bool IsPrivate, ModelContent? Content, long OriginAfterMs, Action<long> CheckIdle);
+    bool IsPrivate, ModelContent? Content, long OriginAfterMs, Action<long> CheckIdle,
+    IFollowedWebSeeds WebSeeds);
 
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
@@ -44,8 +46,11 @@ internal sealed class TorrentDownloader(
             await using var engine = await Task.Run(() => engines.Create(settings), cancellation);
             using var membership = await bandwidth.JoinAsync(engine, cancellation);
             using var origin = new WebSeedAttacher(origins, proxy, engine);
+            using var listed = rules?.Content is { } model
+                ? new SiteWebSeedAttacher(origins, proxy, engine, model, () => rules.WebSeeds.Find(model)) : null;
             var download = new JobDownload(engine, clock, attempt, torrent, rules)
             {
+                SiteWebSeeds = listed,
                 Seeders = [.. torrent.Peers.Select(peer => IPEndPoint.Parse(peer))],
                 MaxSearchIntervalMs = MaxSearchIntervalMs,
                 Origin = rules?.Content is { } content ? (origin, content) : null,

@@ -4,6 +4,7 @@ using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -15,11 +16,14 @@ public sealed record FollowedSite(IReadOnlyDictionary<string, SiteModel> Models,
 {
     /// <summary>The web server's validator for the catalogue; null if the next check must read it.</summary>
     internal string? Version { get; set; }
+
+    internal IReadOnlyList<GatewayUrl> Gateways { get; init; } = [];
 }
 
 /// <summary>Reads a followed network's site. Its methods throw <see cref="CommandException"/>.</summary>
 public sealed class FollowSiteReader(
     FollowStore store, OriginRegistry origins, DaemonOptions options, SwarmHandle swarm, Clock clock)
+    : IFollowedWebSeeds
 {
     private const int MaxSeeders = 16;
 
@@ -39,7 +43,11 @@ public sealed class FollowSiteReader(
         var models = catalogue.Models.Where(model => model.Entry.Active).DistinctBy(model => model.Entry.ModelId)
             .ToDictionary(model => $"{model.Entry.ModelId}");
         var listing = Describe(models.Values);
-        follower.Site = new FollowedSite(models, [.. catalogue.Seeders.Take(MaxSeeders)]) { Version = version };
+        follower.Site = new FollowedSite(models, [.. catalogue.Seeders.Take(MaxSeeders)])
+        {
+            Version = version,
+            Gateways = catalogue.Gateways,
+        };
         // The owner may have accepted another key during the request.
         follower.Update(state => state.Rule.Site!.Key != rule.Site.Key
             ? state : state.WithListing(listing, nowMs) with { Rule = state.Rule with { Site = pin } });
@@ -87,6 +95,17 @@ public sealed class FollowSiteReader(
         }
         return (seeders, metadata);
     }
+
+    IEnumerable<SiteWebSeed> IFollowedWebSeeds.Find(ModelContent content) => store.All.SelectMany(follower =>
+    {
+        if (follower.Site is not { } site || !site.Models.TryGetValue($"{content.Entry.ModelId}", out var model))
+            return [];
+        var router = CreateRouter(follower);
+        // The download itself asks the origin directly, so it is listed only if the site is read through a proxy.
+        var origin = router.FindProxy(follower.Access.Server.Root) is not null
+            ? model.Entry.Origin : "";
+        return GatewayUrl.ListWebSeeds(site.Gateways, origin, content, router);
+    });
 
     internal static List<ListedRepository> Describe(IEnumerable<SiteModel> models) =>
     [
@@ -158,7 +177,9 @@ public sealed class FollowSiteReader(
         ? !new OutboundAddressPolicy(Public: true, Private: false, Loopback: false).Allows(address)
         : url.IdnHost.Split('.') is [_] or [.., "local" or "lan" or "internal"] or [.., "home", "arpa"];
 
-    private RestrictedHttpClient CreateClient(Follower follower) => HuggingFaceClient.CreateHttpClient(
+    private RestrictedHttpClient CreateClient(Follower follower) => new(CreateRouter(follower));
+
+    private OutboundHttpConnector CreateRouter(Follower follower) => HuggingFaceClient.CreateRouter(
         options.LocalOrigins || IsLocal(follower.Access.Server.Root)
             ? follower.Access.Server : HuggingFaceServerUrl.Public,
         options.WithCallerProxy(follower.Access.Proxy));

@@ -13,6 +13,9 @@ public sealed record SiteCatalogue(string Name, long UpdatedMs, IReadOnlyList<Si
 
     /// <summary>BitTorrent addresses, as HOST:PORT, that the publisher chose to list.</summary>
     public IReadOnlyList<string> Seeders { get; init; } = [];
+
+    /// <summary>The gateways that serve the models over HTTP.</summary>
+    public IReadOnlyList<GatewayUrl> Gateways { get; init; } = [];
 }
 
 /// <summary>A model on a published site. Its health is the publisher's claim, which a reader cannot verify.</summary>

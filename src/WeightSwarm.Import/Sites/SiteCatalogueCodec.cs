@@ -18,6 +18,9 @@ public static class SiteCatalogueCodec
     /// <summary>The number of listed seeders that a reader uses.</summary>
     public const int MaxSeeders = 16;
 
+    /// <summary>The number of listed gateways that a reader uses.</summary>
+    public const int MaxGateways = 8;
+
     private const string Schema = "weightswarm.catalogue/1";
     private const int SignatureDigits = 128, MaxTextLength = 200;
 
@@ -52,6 +55,9 @@ public static class SiteCatalogueCodec
             json.WriteString("updated", ToDate(catalogue.UpdatedMs));
             json.WriteStartArray("seeders");
             foreach (var seeder in catalogue.Seeders) json.WriteStringValue(seeder);
+            json.WriteEndArray();
+            json.WriteStartArray("gateways");
+            foreach (var gateway in catalogue.Gateways) json.WriteStringValue($"{gateway}");
             json.WriteEndArray();
             json.WriteStartArray("models");
             foreach (var model in catalogue.Models) WriteModel(json, model);
@@ -135,6 +141,12 @@ public static class SiteCatalogueCodec
         return new SiteCatalogue(ReadText(json, "name"), ReadMs(json, "updated"), models)
         {
             Seeders = [.. seeders.Take(MaxSeeders)],
+            // Sites of earlier versions have no such field.
+            Gateways = !json.TryGetProperty("gateways", out var gateways) ? [] :
+            [
+                .. gateways.EnumerateArray().Select(one => GatewayUrl.Parse(one.GetString() ?? "", out _))
+                    .OfType<GatewayUrl>().Take(MaxGateways),
+            ],
         };
     }
 

@@ -7,10 +7,6 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>Converts options to libtorrent settings, one name=value per line.</summary>
 internal static class LibtorrentSettingsBuilder
 {
-    // Long-lived bootstrap nodes of the mainline DHT, run by the makers of BitTorrent clients.
-    private const string BootstrapNodes =
-        "dht.libtorrent.org:25401,router.bittorrent.com:6881,dht.transmissionbt.com:6881";
-
     private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
 
     // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
@@ -63,7 +59,7 @@ internal static class LibtorrentSettingsBuilder
     /// Returns the DHT bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
     /// </summary>
     public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
-        : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
+        : string.Join(',', options.DhtNodes.Count > 0 ? options.DhtNodes : TorrentEngineOptions.StandardDhtNodes);
 
     // The values were chosen with `tests/bench engine`; see docs/measurements/speed.md. With models of
     // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.

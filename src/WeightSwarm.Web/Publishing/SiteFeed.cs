@@ -34,7 +34,7 @@ internal sealed record SiteFeed(string File, string Title, bool IsVersion1, Func
         var (entry, id) = (model.Entry, model.Entry.ModelId.ToString());
         var magnet = IsVersion1 ? model.Site.Version1Magnet : model.Site.Magnet;
         var torrent = url.Length == 0 || !model.HasMetadata ? magnet
-            : url + model.GetPath(IsVersion1 ? SiteLayout.Version1Torrent : SiteLayout.Torrent);
+            : url + model.GetPath(IsVersion1 ? SiteLayout.Version1Torrent : SiteLayout.HybridTorrent);
         // The id keeps titles unique, because clients drop an item whose title they have seen.
         return Html.Of($"""
             <item><title>{ModelReferenceResolver.FormatShortName(entry)} [{id[..12]}]</title>

@@ -1,7 +1,9 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Web.Dashboard.Markup;
 using static WeightSwarm.Web.Dashboard.Models.ModelProvenanceSection;
@@ -11,8 +13,8 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>Renders a model's page of a published site.</summary>
 internal static class SiteModelPage
 {
-    /// <summary>Renders the page. The manifest is null if unavailable, and the proof null unless it is valid.</summary>
-    public static Html Render(SitePages pages, ListedModel model, Manifest? manifest, V1.ProofInfo? proof)
+    /// <summary>Renders the page. The content is null if unavailable, and the proof null unless it is valid.</summary>
+    public static Html Render(SitePages pages, ListedModel model, ModelContent? content, V1.ProofInfo? proof)
     {
         var (entry, site) = (model.Entry, model.Site);
         return pages.Render(entry.Model, "../../", $"""
@@ -35,13 +37,7 @@ internal static class SiteModelPage
                 {RenderRow("Model id", entry.ModelId.ToString())}
                 </dl>
                 """)}
-            {(manifest is null ? Html.None : Html.Card("files", "Files", "", $"""
-                <table><tr><th>Name and SHA-256</th><th>Size</th></tr>
-                {Html.Each(manifest.Files, file => Html.Of($"""
-                    <tr><td><bdi>{file.Path}</bdi> <code>{file.Sha256.ToString()}</code></td>
-                    <td>{ByteSize.Format(file.Bytes)}</td></tr>
-                    """))}</table>
-                """))}
+            {(content is null ? Html.None : RenderFiles(content, pages.Sources.Gateways))}
             </div>
             """);
     }
@@ -54,14 +50,43 @@ internal static class SiteModelPage
         return Html.Card("fetch", "Fetch this model", "", $"""
             <p>With <a href="../../{SitePages.Index}#fetch">WeightSwarm</a>, which verifies every file:</p>
             {pages.RenderCommand(command)}
+            {(pages.Sources.Gateways.Count == 0 ? Html.None : Html.Of($"""
+                <p>With a browser or curl, use the <a href="#files">file links</a>. With Hugging Face's tools:</p>
+                {Html.Each(pages.Sources.Gateways, gateway => ShellCommandMarkup.Line(
+                    FormatHubCommand(gateway, model.Entry, folder)))}
+                """))}
             <p>With qBittorrent, or another client that supports BitTorrent v2:</p>
             <p class="chips"><a href="{model.Site.Magnet}">Magnet link</a>
             {(!model.HasMetadata ? Html.None : Html.Of($"""
-                <a href="{SiteLayout.Torrent}">.torrent file</a></p>
+                <a href="{SiteLayout.HybridTorrent}">.torrent file</a></p>
                 <p>With Transmission, aria2 or rtorrent:</p>
                 <p class="chips"><a href="{model.Site.Version1Magnet}">v1 magnet link</a>
                 <a href="{SiteLayout.Version1Torrent}">v1 .torrent file</a>
                 """))}</p>
+            """);
+    }
+
+    private static string FormatHubCommand(GatewayUrl gateway, CatalogueEntry entry, string folder) =>
+        $"HF_ENDPOINT={ShellQuoting.Quote($"{gateway}")} hf download " +
+        ShellQuoting.Quote(DatasetName.GetId(entry.Repository)) + (entry.IsDataset ? " --repo-type dataset" : "") +
+        $" --revision {ShellQuoting.Quote(entry.Revision)} --local-dir {ShellQuoting.Quote(folder)}";
+
+    private static Html RenderFiles(ModelContent content, IReadOnlyList<GatewayUrl> gateways)
+    {
+        var folders = gateways.Select(gateway => gateway.GetFolder(content)).OfType<OriginUrl>().ToList();
+        return Html.Card("files", "Files", "", $"""
+            <table><tr><th>Name and SHA-256</th><th>Size</th></tr>
+            {Html.Each(content.Manifest.Files, file => Html.Of($"""
+                <tr><td>{RenderName(file.Path)} <code>{file.Sha256.ToString()}</code></td>
+                <td>{ByteSize.Format(file.Bytes)}</td></tr>
+                """))}</table>
+            """);
+
+        Html RenderName(string path) => folders.Count == 0 ? Html.Of($"<bdi>{path}</bdi>") : Html.Of($"""
+            <a href="{folders[0].GetFileUrl(path).AbsoluteUri}"><bdi>{path}</bdi></a>{Html.Each(
+                folders.Skip(1), other => Html.Of($"""
+                     <a class="small" href="{other.GetFileUrl(path).AbsoluteUri}">from {other.Host}</a>
+                    """))}
             """);
     }
 

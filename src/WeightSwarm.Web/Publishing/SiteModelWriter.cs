@@ -2,7 +2,6 @@ using Google.Protobuf;
 using WeightSwarm.Control.Models;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Sites;
@@ -24,7 +23,10 @@ internal sealed class SiteModelWriter(
 
     /// <summary>The names of the files in a model's folder.</summary>
     public static ImmutableArray<string> Files { get; } =
-        [SiteLayout.Torrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof, SitePages.Index];
+    [
+        SiteLayout.Torrent, SiteLayout.HybridTorrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof,
+        SitePages.Index,
+    ];
 
     /// <summary>Fetches the metadata that this node lacks, for as long as any arrives and it is not paused.</summary>
     public async Task FetchMissingAsync(SwarmSnapshot snapshot, CancellationToken cancellation)
@@ -70,23 +72,21 @@ internal sealed class SiteModelWriter(
             return WithLinks(published.Magnet, published.Version1Magnet);
 
         var content = ModelContentProvider.Read(store.Content, entry).Content;
-        model = WithLinks(pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(entry, new())), "");
+        var origin = site.IsVanished ? null : OriginUrl.Parse(entry.Origin, out _);
+        var links = new ModelLinks(entry, content, pages.Sources with { Origin = origin });
         V1.ProofInfo? proof = null;
         if (content is not null)
         {
-            var origin = site.IsVanished ? null : OriginUrl.Parse(entry.Origin, out _);
-            var hints = new TorrentSourceHints { WebSeed = origin?.GetWebSeedUrl(content.Metainfo.Name) };
             Copy(SiteLayout.Torrent, entry.MetainfoHash);
             Copy(SiteLayout.Manifest, entry.ManifestHash);
-            folder.Write(model.GetPath(SiteLayout.Version1Torrent), content.Metainfo.ToVersion1Bytes(hints));
+            folder.Write(model.GetPath(SiteLayout.HybridTorrent), links.BuildTorrent(version1: false));
+            folder.Write(model.GetPath(SiteLayout.Version1Torrent), links.BuildTorrent(version1: true));
             if (entry.ProofHash is { } hash && Copy(SiteLayout.Proof, hash))
                 proof = await VerifyAsync(content, cancellation);
-            model = WithLinks(
-                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: false)),
-                pages.AddSeeders(TorrentLinkBuilder.BuildMagnetLink(content, hints, version1: true)));
         }
 
-        var html = SiteModelPage.Render(pages, model, content?.Manifest, proof);
+        model = WithLinks(links.BuildMagnet(version1: false), content is null ? "" : links.BuildMagnet(version1: true));
+        var html = SiteModelPage.Render(pages, model, content, proof);
         folder.Write(page, Encoding.UTF8.GetBytes(html.ToString()));
         folder.Record[page] = ComputeStamp(model.Site);
         return model;

@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Models;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Lifecycle.Networks;
@@ -9,7 +10,7 @@ using WeightSwarm.Web.Dashboard.Markup;
 namespace WeightSwarm.Web.Publishing;
 
 /// <summary>Renders a site's index and the parts that its pages share. <c>url</c> is empty if unknown.</summary>
-internal sealed class SitePages(string network, string url, string key, IReadOnlyList<string> seeders, long nowMs)
+internal sealed class SitePages(string network, string url, string key, LinkSources sources, long nowMs)
 {
     public const string Index = "index.html";
 
@@ -22,7 +23,11 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
     public string Date => FormatDate(nowMs);
 
     /// <summary>A text that changes when every model's page must be rendered again.</summary>
-    public string Version { get; } = string.Join('\n', [DaemonVersion.Text, network, url, key, .. seeders]);
+    public string Version { get; } = string.Join(
+        '\n', [DaemonVersion.Text, network, url, key, sources.IsInDht, .. sources.Seeders, .. sources.Gateways]);
+
+    /// <summary>The sources that all models have in common.</summary>
+    public LinkSources Sources => sources;
 
     public static string FormatDate(long unixMs, string format = "d MMMM yyyy") => DateTimeOffset
         .FromUnixTimeMilliseconds(Math.Clamp(unixMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
@@ -39,8 +44,6 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
         "gone" => "Gone from its origin",
         var state => $"{SentenceFormatter.Capitalise(state)} at its origin",
     };
-
-    public string AddSeeders(string magnet) => magnet + string.Concat(seeders.Select(seeder => $"&x.pe={seeder}"));
 
     /// <summary>Renders a command that contains <see cref="Link"/>.</summary>
     public Html RenderCommand(string command) => Html.Of($"""
@@ -113,6 +116,10 @@ internal sealed class SitePages(string network, string url, string key, IReadOnl
         """);
 
     private Html RenderFetching(string[] packages) => Html.Card("fetch", "How to fetch", "", $"""
+        {(sources.Gateways.Count == 0 ? Html.None : Html.Of($"""
+            <p>Each model's page links to its files, for a browser or curl, and has a command for Hugging Face's
+            <code>hf download</code>.</p>
+            """))}
         <p>Each model's page has a magnet link and a .torrent file for a BitTorrent client such as qBittorrent,
         Transmission or aria2. You need nothing else.</p>
         <p>The WeightSwarm program also checks this site's signature and each model's commit. It needs no service, root

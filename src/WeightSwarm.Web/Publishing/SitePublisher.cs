@@ -36,7 +36,8 @@ internal sealed class SitePublisher(
         if (Kept?.Request is not { } site || _last is not { Problem.Length: > 0 } last) yield break;
         var options = (site.Url.Length > 0 ? $" --url {ShellQuoting.Quote(site.Url)}" : "")
             + (site.Invite ? " --invite" : "")
-            + string.Concat(site.Seeders.Select(seeder => $" --seeder {ShellQuoting.Quote(seeder)}"));
+            + string.Concat(site.Seeders.Select(seeder => $" --seeder {ShellQuoting.Quote(seeder)}"))
+            + string.Concat(site.Gateways.Select(gateway => $" --gateway {ShellQuoting.Quote(gateway)}"));
         yield return new(
             DiagnosticKinds.PublishFailing, site.Folder,
             $"The site in '{site.Folder}' is not being updated: {last.Problem}",
@@ -91,12 +92,21 @@ internal sealed class SitePublisher(
         var reply = await writer.WriteAsync(request, await GetPublicSnapshotAsync(network, cancellation), cancellation);
         reply.KeptCurrent = request.Keep || Kept?.Request.Folder == request.Folder;
         request.Url = reply.Link.Split('#')[0];
+        request.Gateways.Clear();
+        request.Gateways.Add(reply.Gateways);
         if (reply.KeptCurrent) reply.Stopped = Keep(new() { Request = request, Network = network }, reply.Clone());
         return reply;
     }
 
     private PublishReply GetState() => Kept?.Request is not { } site ? new()
-        : _last ?? new() { Folder = site.Folder, KeptCurrent = true, Invite = site.Invite, Seeders = { site.Seeders } };
+        : _last ?? new()
+        {
+            Folder = site.Folder,
+            KeptCurrent = true,
+            Invite = site.Invite,
+            Seeders = { site.Seeders },
+            Gateways = { site.Gateways },
+        };
 
     /// <summary>Replaces the site that is kept current. Returns the folder that no longer is, if any.</summary>
     private string Keep(KeptSite? site, PublishReply? state)

@@ -19,14 +19,23 @@ internal sealed class SiteRequestValidator(StateFolder state)
     {
         var valid = request.Clone();
         if (request.Url.Length > 0)
-            valid.Url = OriginUrl.Parse(SiteAddress.Parse(request.Url).Root.AbsoluteUri, out var error)?.ToString()
-                ?? throw CommandException.Usage(ErrorCode.Usage, $"--url {error}");
+            valid.Url = OriginUrl.Parse(SiteAddress.Parse(request.Url).Root.AbsoluteUri, out var fault)?.ToString()
+                ?? throw CommandException.Usage(ErrorCode.Usage, $"--url {fault}");
         if (valid.Seeders.Count > SiteCatalogueCodec.MaxSeeders)
             throw CommandException.Usage(
                 ErrorCode.Usage, $"give --seeder at most {SiteCatalogueCodec.MaxSeeders} times");
         for (var i = 0; i < valid.Seeders.Count; i++)
             valid.Seeders[i] = HostAndPort.Parse(valid.Seeders[i])?.ToString() ?? throw CommandException.Usage(
                 ErrorCode.Usage, $"--seeder '{valid.Seeders[i]}' is not HOST:PORT; give a member's BitTorrent address");
+        if (valid.Gateways.Count > SiteCatalogueCodec.MaxGateways)
+            throw CommandException.Usage(
+                ErrorCode.Usage, $"give --gateway at most {SiteCatalogueCodec.MaxGateways} times");
+        foreach (var gateway in valid.Gateways.Where(gateway => gateway.Length > 0))
+            if (GatewayUrl.Parse(gateway, out var error) is null)
+                throw CommandException.Usage(
+                    ErrorCode.BadUrl,
+                    $"--gateway '{UrlPasswordRedactor.Mask(gateway)}' {error}; give the address at which visitors " +
+                    "reach the gateway, such as https://files.example.org");
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(request.Folder));
         valid.Folder = Resolve(ServiceSandbox.ResolveServiceFolder(path), caller);
         return valid;

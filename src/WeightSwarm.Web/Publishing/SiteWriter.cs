@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Models;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Sites;
@@ -43,7 +44,11 @@ internal sealed class SiteWriter(
 
         var now = clock.Now;
         var listed = SiteListing.Create(snapshot, snapshot.GetReachability(now)!, options.AnnouncedHost);
-        var pages = new SitePages(snapshot.Charter!.Name, url, fingerprint, request.Seeders, now.UnixMs);
+        // The gateways are remembered in the signed catalogue, because other users may be able to edit the record.
+        var gateways = request.Gateways.Count == 0 ? old?.Gateways ?? []
+            : [.. request.Gateways.Select(text => GatewayUrl.Parse(text, out _)).OfType<GatewayUrl>().Distinct()];
+        var sources = new LinkSources(request.Seeders, gateways, IsInDht: !options.IsLoopbackOnly);
+        var pages = new SitePages(snapshot.Charter!.Name, url, fingerprint, sources, now.UnixMs);
         var paths = ListPaths(listed.Select(model => model.Entry.ModelId)).ToHashSet();
         folder.Claim(paths);
         foreach (var name in SitePages.Assets) folder.Write($"assets/{name}", DashboardAssets.GetBytes(name));
@@ -57,6 +62,7 @@ internal sealed class SiteWriter(
         var catalogue = new SiteCatalogue(snapshot.Charter.Name, now.UnixMs, [.. listed.Select(model => model.Site)])
         {
             Seeders = [.. request.Seeders],
+            Gateways = gateways,
         };
         if (old is null || SitePages.FormatDate(old.UpdatedMs) != pages.Date || !SiteCatalogueCodec.IsSame(
             oldBytes!, SiteCatalogueCodec.Write(catalogue with { UpdatedMs = old.UpdatedMs }, key)))
@@ -79,6 +85,7 @@ internal sealed class SiteWriter(
             Key = fingerprint,
             Invite = request.Invite,
             Seeders = { request.Seeders },
+            Gateways = { gateways.Select(gateway => $"{gateway}") },
             LoopbackSeeder = options.IsLoopbackOnly
                 && PeerAddressReader.GetTorrentAddresses(snapshot, snapshot.Self) is [var own, ..] ? $"{own}" : "",
             Models = (uint)listed.Count,

@@ -23,6 +23,11 @@ internal static class PublishCommand
             Description = "List this BitTorrent address, so that visitors do not need the DHT; may be repeated",
             HelpName = "HOST:PORT",
         };
+        var gateways = new Option<string[]>("--gateway")
+        {
+            Description = "Link to the files at this public gateway; may be repeated, and is remembered",
+            HelpName = "URL",
+        };
         var invite = new Option<bool>("--invite")
         {
             Description = "Show an invite, which lets anyone join and contains members' addresses",
@@ -32,7 +37,7 @@ internal static class PublishCommand
         var yes = new Option<bool>("--yes", "-y") { Description = "Give the service access to DIR without asking" };
         var command = new Command("publish", "Write the catalogue as a static web site")
         {
-            folder, url, seeders, invite, keep, stop, yes,
+            folder, url, gateways, seeders, invite, keep, stop, yes,
         };
         return commandLine.Bind(command, (parsed, session) =>
         {
@@ -40,6 +45,7 @@ internal static class PublishCommand
             {
                 Folder = CommonOptions.ToAbsolute(parsed.GetValue(folder)) ?? "",
                 Seeders = { parsed.GetValue(seeders) ?? [] },
+                Gateways = { parsed.GetValue(gateways) ?? [] },
                 Invite = parsed.GetValue(invite),
                 Keep = parsed.GetValue(keep),
                 Stop = parsed.GetValue(stop),
@@ -54,8 +60,10 @@ internal static class PublishCommand
     {
         var writes = request.Folder.Length > 0;
         if (writes && request.Stop) throw CliException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
-        if (!writes && (request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0))
-            throw CliException.Usage("--url, --seeder, --invite and --keep require DIR, the folder for the site");
+        if (!writes && (request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0
+            || request.Gateways.Count > 0))
+            throw CliException.Usage(
+                "--url, --gateway, --seeder, --invite and --keep require DIR, the folder for the site");
         session.AfterInterrupt = "run the same command again to finish the update";
         var reply = await access.WriteAsync(request.Folder, folder => ProgressDisplay.ShowAsync(
             session.Terminal, report =>
@@ -94,6 +102,7 @@ internal static class PublishCommand
                 : site.LoopbackSeeder.Length > 0
                     ? $"no seeder. A daemon on loopback is not in the DHT, so add --seeder {site.LoopbackSeeder}"
                 : "no seeder's address; visitors find seeders through the DHT."));
+        if (site.Gateways.Count > 0) text.Line($"It links to the files at {string.Join(" and ", site.Gateways)}.");
         text.Line(site.KeptCurrent ? "The daemon keeps it current until you run `weightswarm publish --stop`."
             : "Add --keep to have the daemon keep it current.");
     }

@@ -55,6 +55,41 @@ public sealed class PublishTests : IDisposable
     }
 
     [Fact]
+    public async Task Gateways_AreInEveryLink_UntilTheyAreRemoved()
+    {
+        await using var node = await StartAsync();
+        var id = await AddAsync(node, 1);
+        (await node.RunAsync("publish", Site, "--gateway", "https://me:secret@example.org/")).Failed(2, "bad-url");
+        string[] gateways = ["https://a.example.org/files", "http://b.example.org"];
+
+        await PublishAsync(
+            node, "--keep", "--url", "https://example.org/", "--gateway", gateways[0] + "/", "--gateway", gateways[1]);
+        await PublishAsync(node);
+
+        Assert.Equal(gateways, ReadCatalogue().Gateways.Select(gateway => $"{gateway}"));
+        Assert.Equal([$"https://example.org/models/{id}/model-hybrid.torrent"], ReadEnclosures("feed.xml"));
+        var (model, page) = (ReadCatalogue().Models[0], File.ReadAllText($"{Site}/models/{id}/index.html"));
+        string[] links =
+        [
+            model.Magnet, model.Version1Magnet,
+            (await node.AskAsync("show", "lab/m1", "--magnet")).GetProperty("magnet").GetString()!,
+            File.ReadAllText($"{Site}/models/{id}/model-hybrid.torrent"),
+            File.ReadAllText($"{Site}/models/{id}/model-v1.torrent"),
+        ];
+        foreach (var gateway in gateways)
+        {
+            Assert.Contains($"href=\"{gateway}/seed/{id}/lab--m1/config.json\"", page, StringComparison.Ordinal);
+            Assert.Contains($"HF_ENDPOINT={gateway} hf download lab/m1 --revision ", page, StringComparison.Ordinal);
+            Assert.All(links, link => Assert.Contains(
+                $"{gateway}/seed/{id}/", Uri.UnescapeDataString(link), StringComparison.Ordinal));
+        }
+
+        await PublishAsync(node, "--gateway", "");
+        Assert.Empty(ReadCatalogue().Gateways);
+        Assert.DoesNotContain("a.example.org", ReadCatalogue().Models[0].Magnet, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task OtherFiles_AreNeverOverwrittenFollowedOrRemoved()
     {
         await using var node = await StartAsync();

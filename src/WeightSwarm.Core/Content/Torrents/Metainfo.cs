@@ -153,7 +153,7 @@ public sealed class Metainfo
     /// Returns a .torrent with only the info dictionary and piece layers, so that the torrent engine contacts no
     /// third-party trackers or web seeds.
     /// </summary>
-    /// <param name="hints">DHT nodes and a web seed to add for other BitTorrent clients; null for none.</param>
+    /// <param name="hints">DHT nodes and web seeds to add for other BitTorrent clients; null for none.</param>
     public byte[] ToEngineBytes(TorrentSourceHints? hints = null)
     {
         var hashes = Hashes;
@@ -161,7 +161,7 @@ public sealed class Metainfo
             .Dictionary().Bytes("info"u8).Raw(hashes.Info.Span);
         hints?.WriteNodes(writer);
         writer.Bytes("piece layers"u8).Raw(hashes.Layers.Span);
-        hints?.WriteWebSeed(writer);
+        hints?.WriteWebSeeds(writer);
         return writer.End().ToArray();
     }
 
@@ -169,7 +169,7 @@ public sealed class Metainfo
     /// Derives a v1-only torrent with the same files, pieces and padding, for clients that cannot read hybrids or that
     /// reject two pad files with one name. It has its own info-hash, and every node derives the same one.
     /// </summary>
-    /// <param name="hints">DHT nodes and a web seed to add for other BitTorrent clients; null for none.</param>
+    /// <param name="hints">DHT nodes and web seeds to add for other BitTorrent clients; null for none.</param>
     /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
     public byte[] ToVersion1Bytes(TorrentSourceHints? hints = null) => WriteVersion1(hints, hasUniquePads: true);
 
@@ -202,7 +202,7 @@ public sealed class Metainfo
         var writer = new BencodeWriter(hashes.Info.Length + SpareBytes).Dictionary().Bytes("info"u8)
             .Raw(WriteVersion1Head(hasUniquePads)).Raw(hashes.PiecesV1.Span).End();
         hints?.WriteNodes(writer);
-        hints?.WriteWebSeed(writer);
+        hints?.WriteWebSeeds(writer);
         return writer.End().ToArray();
     }
 

@@ -8,26 +8,29 @@ namespace WeightSwarm.Core.Content.Torrents;
 /// </summary>
 public sealed record TorrentSourceHints
 {
-    /// <summary>BitTorrent addresses of nodes that hold the model.</summary>
-    public IReadOnlyList<IPEndPoint> Peers { get; init; } = [];
+    /// <summary>BitTorrent addresses of nodes that hold the model. Only a magnet link has a field for them.</summary>
+    public IReadOnlyList<DnsEndPoint> Peers { get; init; } = [];
 
     /// <summary>DHT bootstrap nodes (BEP 5).</summary>
-    public IReadOnlyList<IPEndPoint> DhtNodes { get; init; } = [];
+    public IReadOnlyList<DnsEndPoint> DhtNodes { get; init; } = [];
 
-    /// <summary>The web seed URL, which is the parent of the torrent's folder (BEP 19), or null.</summary>
-    public Uri? WebSeed { get; init; }
+    /// <summary>The web seed URLs, each of which is the parent of the torrent's folder (BEP 19).</summary>
+    public IReadOnlyList<Uri> WebSeeds { get; init; } = [];
 
     internal void WriteNodes(BencodeWriter writer)
     {
         if (DhtNodes.Count == 0) return;
         writer.Bytes("nodes"u8).List();
-        foreach (var node in DhtNodes) writer.List().Text(node.Address.ToString()).Number(node.Port).End();
+        foreach (var node in DhtNodes) writer.List().Text(node.Host).Number(node.Port).End();
         writer.End();
     }
 
-    internal void WriteWebSeed(BencodeWriter writer)
+    internal void WriteWebSeeds(BencodeWriter writer)
     {
+        if (WebSeeds.Count == 0) return;
         // Written as a list, which all clients accept; only some accept a single string.
-        if (WebSeed is not null) writer.Bytes("url-list"u8).List().Text(WebSeed.AbsoluteUri).End();
+        writer.Bytes("url-list"u8).List();
+        foreach (var url in WebSeeds) writer.Text(url.AbsoluteUri);
+        writer.End();
     }
 }

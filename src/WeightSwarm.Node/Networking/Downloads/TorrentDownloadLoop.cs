@@ -36,6 +36,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     /// <summary>The web seed for the model's origin, and the model; null to download from peers only.</summary>
     public (WebSeedAttacher WebSeed, ModelContent Content)? Origin { get; set; }
 
+    /// <summary>The web seeds that published sites name; null if the model comes from no site.</summary>
+    public SiteWebSeedAttacher? SiteWebSeeds { get; init; }
+
     /// <summary>Payload bytes received, including data that was discarded.</summary>
     public long FetchedBytes { get; private set; }
 
@@ -82,6 +85,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
                 await SaveAtEndAsync(key);
                 await engine.RemoveAsync(key, CancellationToken.None);
                 Origin?.WebSeed.Dispose();
+                SiteWebSeeds?.RevokeAll();
             }
         }
     }
@@ -157,6 +161,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         var needsOrigin = await ConnectOthersAsync(key, cancellation);
         if (Origin is var (webSeed, content))
             await webSeed.UpdateAsync(key, content, _isChecked && needsOrigin, cancellation);
+        if (SiteWebSeeds is not null && _isChecked) await SiteWebSeeds.UpdateAsync(key, needsOrigin, cancellation);
 
         if (MaxSearchIntervalMs is not { } maxIntervalMs || IdleMs < SearchAfterMs) return;
         // TCP is faster, but some seeders behind NAT can be reached only over UDP.

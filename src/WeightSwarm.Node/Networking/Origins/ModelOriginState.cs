@@ -5,7 +5,8 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>The file URLs and circuit breaker for one model at its download origin. Thread-safe.</summary>
-internal sealed class ModelOriginState(ModelContent metadata, OriginUrl origin, OriginThrottle server)
+internal sealed class ModelOriginState(
+    ModelContent metadata, OriginUrl origin, OriginThrottle server, RestrictedHttpClient client)
 {
     private const int MaxVerifiers = 16;
 
@@ -20,6 +21,8 @@ internal sealed class ModelOriginState(ModelContent metadata, OriginUrl origin, 
     public OriginUrl Origin => origin;
 
     public OriginThrottle Server => server;
+
+    public RestrictedHttpClient Client => client;
 
     public OriginFileUrls Files { get; } =
         new(origin, file => (metadata.Metainfo.Files[file].Path, metadata.Metainfo.Files[file].Bytes));

@@ -31,17 +31,14 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     {
         (_options, _clock) = (options, clock);
         _client = CreateClient();
-        Relay = new WebSeedRangeProxy(_client, () => _timings, clock, log);
+        Relay = new WebSeedRangeProxy(() => _timings, clock, log);
     }
 
     internal WebSeedRangeProxy Relay { get; }
 
-    /// <summary>The addresses that origins may have; null to derive them from the daemon's options.</summary>
-    public OutboundAddressPolicy? Policy { get; init; }
-
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     private OutboundAddressPolicy Rule =>
-        Policy ?? OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
+        OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
 
     /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
     public TimingProfile Timings { get => _timings; set => _timings = value; }
@@ -52,7 +49,7 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
 
     /// <summary>
     /// Whether downloads from any server or model URL are backing off after a failure. If so, the result of
-    /// <see cref="IsUsable"/> can change just because time passes.
+    /// <see cref="IsUsable(CatalogueEntry)"/> can change just because time passes.
     /// </summary>
     internal bool HasBackoff => _servers.Select(server => server.Value.Health)
         .Concat(_models.Select(model => model.Value.Health))
@@ -80,12 +77,16 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     public bool IsUsable(CatalogueEntry entry)
     {
         if (entry.Origin.Length == 0 || OriginUrl.Parse(entry.Origin, out _) is not { } origin) return false;
+        return IsUsable(
+            _servers.GetValueOrDefault(origin.Server), _models.GetValueOrDefault((entry.ModelId, origin.ToString())));
+    }
+
+    /// <summary>Whether neither a server nor the model on it is backing off for long. Null means never tried.</summary>
+    internal bool IsUsable(OriginThrottle? server, ModelOriginState? model)
+    {
         var now = _clock.Now.MonotonicMs;
-        if (_servers.TryGetValue(origin.Server, out var server)
-            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginWaitMs)
-            return false;
-        return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
-            || model.Health.GetRemainingBackoffMs(now) == 0;
+        return (server is null || server.Health.GetRemainingBackoffMs(now) <= _timings.OriginWaitMs)
+            && (model is null || model.Health.GetRemainingBackoffMs(now) == 0);
     }
 
     /// <summary>Returns the origin's status, worded to follow "the origin is"; empty if there is none.</summary>
@@ -103,8 +104,13 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     {
         if (metadata.Entry.Origin.Length == 0 || OriginUrl.Parse(metadata.Entry.Origin, out _) is not { } origin)
             return null;
-        var model = _models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelOriginState(
-            metadata, origin, GetServer(origin)));
+        return IssueToken(_models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelOriginState(
+            metadata, origin, GetServer(origin), _client)));
+    }
+
+    /// <summary>Creates the secret token for a web seed URL that leads to the given server.</summary>
+    internal string IssueToken(ModelOriginState model)
+    {
         var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
         _modelsByToken[token] = model;
         return token;

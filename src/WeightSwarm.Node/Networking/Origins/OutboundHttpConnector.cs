@@ -37,6 +37,19 @@ public sealed class OutboundHttpConnector(
         }
     }
 
+    /// <summary>Like <see cref="SelectProxy"/>, but returns null for a URL whose request would be refused.</summary>
+    public ProxyEndpoint? FindProxy(Uri url)
+    {
+        try
+        {
+            return SelectProxy(url);
+        }
+        catch (Exception e) when (e is ForbiddenAddressException or ConnectionSetupException)
+        {
+            return null;
+        }
+    }
+
     /// <inheritdoc cref="ResolveAllowedAsync" path="/exception"/>
     internal async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         await connector.ConnectAsync(await ResolveAllowedAsync(host, cancellation), port, cancellation);

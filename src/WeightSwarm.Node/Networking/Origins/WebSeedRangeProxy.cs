@@ -9,19 +9,17 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// Relays a byte range from a download origin to the torrent engine. After a failure it backs off and resumes, and
 /// eventually gives up by sending nothing more. Uses one buffer per request.
 /// </summary>
-internal sealed partial class WebSeedRangeProxy(
-    RestrictedHttpClient client, Func<TimingProfile> timings, Clock clock, ILogger log)
+internal sealed partial class WebSeedRangeProxy(Func<TimingProfile> timings, Clock clock, ILogger log)
 {
     // A request that makes no progress is held for this many times OriginWaitMs; the engine's own timeout is longer.
     private const int HoldWaits = 3;
-
-    private readonly HttpRangeDownloader _downloader = new(client, clock);
 
     /// <summary>Streams a byte range of a file to the torrent engine; false if the engine should retry later.</summary>
     public async Task<bool> RunAsync(
         ModelOriginState model, int file, ByteRange range,
         Func<ReadOnlyMemory<byte>, CancellationToken, Task> write, CancellationToken cancellation)
     {
+        var downloader = new HttpRangeDownloader(model.Client, clock);
         var verifier = model.TakeVerifier(file, range.First);
         try
         {
@@ -29,7 +27,7 @@ internal sealed partial class WebSeedRangeProxy(
             while (verifier.Offset <= range.Last)
             {
                 if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
-                var (received, error) = await _downloader.CopyAsync(
+                var (received, error) = await downloader.CopyAsync(
                     model.Server.Slots, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
                     cancellation);
                 if (error is not null && verifier.BadPiece is null) RecordFailure(model, error);

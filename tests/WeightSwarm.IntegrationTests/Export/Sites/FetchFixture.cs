@@ -59,7 +59,8 @@ public sealed class FetchFixture : IAsyncLifetime
         Path.Combine(shelf ?? Shelf, "models", $"{Load(name).Entry.ModelId}", Load(name).Metainfo.Name);
 
     /// <summary>Writes a site with a new key, and returns its URL and folder. By default lists both models.</summary>
-    internal (string Url, string Folder) Publish(CatalogueEntry? only = null, bool listsSeeder = true)
+    internal (string Url, string Folder) Publish(
+        CatalogueEntry? only = null, bool listsSeeder = true, params string[] gateways)
     {
         var name = $"site{++_sites}";
         CatalogueEntry[] entries = only is null ? [Load(Proved).Entry, Load(Plain).Entry] : [only];
@@ -71,9 +72,22 @@ public sealed class FetchFixture : IAsyncLifetime
         }
         using var key = NodeKey.LoadOrCreate(Swarm.At($"{name}.key"));
         var models = entries.Select(entry => new SiteModel(entry) { Health = "safe", Copies = 1, Target = 1 });
-        File.WriteAllBytes(Swarm.At(name, SiteLayout.Catalogue), SiteCatalogueCodec.Write(
-            new SiteCatalogue("test", 1_700_000_000_000, [.. models]) { Seeders = listsSeeder ? [Seeder] : [] }, key));
+        var catalogue = new SiteCatalogue("test", 1_700_000_000_000, [.. models])
+        {
+            Seeders = listsSeeder ? [Seeder] : [],
+            Gateways = [.. gateways.Select(url => GatewayUrl.Parse(url, out _)!)],
+        };
+        File.WriteAllBytes(Swarm.At(name, SiteLayout.Catalogue), SiteCatalogueCodec.Write(catalogue, key));
         return ($"{HostUrl}{name}/", Swarm.At(name));
+    }
+
+    /// <summary>Copies a model to where a gateway would serve it. Returns the gateway's URL and the files.</summary>
+    internal async Task<(string Url, string Files)> CreateGatewayAsync(string model)
+    {
+        var (name, content) = ($"gateway{++_sites}", Load(model));
+        var folder = Directory.CreateDirectory(Swarm.At(name, "seed", $"{content.Entry.ModelId}")).FullName;
+        (await RunResult.RunAsync("cp", ["-r", GetFiles(model), folder])).Succeeded();
+        return (HostUrl + name, Path.Combine(folder, content.Metainfo.Name));
     }
 
     /// <summary>Runs a command with <c>--json</c>, and without a daemon or a home folder.</summary>

@@ -116,6 +116,34 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
         ModelFolder.AssertSame(rig.Swarm.At("plain"), Target);
     }
 
+    [Fact]
+    public async Task Gateway_IsEnoughWithoutASeeder_BesideOneThatIsGoneAndOneThatSendsWrongBytes()
+    {
+        var (good, bad) = (await rig.CreateGatewayAsync(Proved), await rig.CreateGatewayAsync(Proved));
+        foreach (var file in Directory.GetFiles(bad.Files)) Damage.Flip(file, 1);
+        var gone = rig.HostUrl + "gone";
+
+        (await rig.RunAsync("restore", Proved, Target, "--timeout", "2s", "--from", rig.Publish(null, false, gone).Url))
+            .Failed(7, "no-seeder", "404");
+        await AskAsync("restore", Proved, Target, "--from", rig.Publish(null, false, gone, bad.Url, good.Url).Url);
+
+        ModelFolder.AssertSame(rig.GetFiles(Proved), Target);
+    }
+
+    [Fact]
+    public async Task Mirror_UsesTheGateway_WithoutASeeder()
+    {
+        var url = rig.Publish(rig.Load(Proved).Entry, false, (await rig.CreateGatewayAsync(Proved)).Url).Url;
+        await using var mirror = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await mirror.DonateAsync(0, "100MB");
+
+        await mirror[0].AskAsync("follow", url, "--budget", "50MB");
+
+        await mirror.UntilAsync(
+            async () => (await mirror[0].RunAsync("restore", Proved, Target)).ExitCode == 0, "the mirror's copy");
+        ModelFolder.AssertSame(rig.GetFiles(Proved), Target);
+    }
+
     [Theory]
     [InlineData("45.7.1.1", false, false)]
     [InlineData("45.7.1.1 192.168.1.2", false, false)]

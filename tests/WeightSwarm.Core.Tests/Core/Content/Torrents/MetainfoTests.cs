@@ -116,8 +116,8 @@ public sealed class MetainfoTests
         var metainfo = AssertValid(NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b", Repeat('b', 7))));
         var hints = new TorrentSourceHints
         {
-            DhtNodes = [IPEndPoint.Parse("198.18.0.1:6891"), IPEndPoint.Parse("[2001:db8::1]:7")],
-            WebSeed = new Uri("https://hub.example/org/model/resolve/"),
+            DhtNodes = [new DnsEndPoint("198.18.0.1", 6891), new DnsEndPoint("2001:db8::1", 7)],
+            WebSeeds = [new Uri("https://hub.example/org/model/resolve/")],
         };
 
         var hybrid = metainfo.ToEngineBytes(hints);
