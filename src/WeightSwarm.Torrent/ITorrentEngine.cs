@@ -86,6 +86,21 @@ public interface ITorrentEngine : IAsyncDisposable
     Task SetLimitsAsync(int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation);
 
     /// <summary>
+    /// Replaces the members' addresses. Any other peer is an outsider; before the first call, none is. Members get most
+    /// of a limited upload, and the last quarter of the connections.
+    /// </summary>
+    Task SetMembersAsync(IReadOnlyCollection<AddressRange> members, CancellationToken cancellation);
+
+    /// <summary>
+    /// Limits the upload to all outsiders together; 0 is unlimited. Null refuses their requests, and disconnects those
+    /// that have no wanted piece.
+    /// </summary>
+    Task LimitOutsidersAsync(int? bytesPerSecond, CancellationToken cancellation);
+
+    /// <summary>Returns the piece data sent since the engine started. Never blocks.</summary>
+    UploadedPayload GetUploaded();
+
+    /// <summary>
     /// Pauses or resumes the engine. Pausing closes all peer connections and blocks new connections and file checks,
     /// but keeps the piece state. Idempotent.
     /// </summary>
@@ -128,6 +143,12 @@ public interface ITorrentEngine : IAsyncDisposable
     /// </summary>
     int? GetExternalPort(int localPort);
 }
+
+/// <summary>The addresses of one family from <c>First</c> to <c>Last</c>, inclusive.</summary>
+public sealed record AddressRange(IPAddress First, IPAddress Last);
+
+/// <summary>The bytes of piece data sent to members and to outsiders.</summary>
+public readonly record struct UploadedPayload(long Members, long Outsiders);
 
 /// <summary>The configuration of an engine. Immutable.</summary>
 public sealed record TorrentEngineOptions

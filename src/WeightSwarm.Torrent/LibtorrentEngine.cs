@@ -204,6 +204,17 @@ public sealed class LibtorrentEngine : ITorrentEngine
             cancellation);
 
     /// <inheritdoc />
+    public Task SetMembersAsync(IReadOnlyCollection<AddressRange> members, CancellationToken cancellation) =>
+        RunAsync(() => _session.SetMembers(members), cancellation);
+
+    /// <inheritdoc />
+    public Task LimitOutsidersAsync(int? bytesPerSecond, CancellationToken cancellation) =>
+        RunAsync(() => _session.LimitOutsiders(bytesPerSecond), cancellation);
+
+    /// <inheritdoc />
+    public UploadedPayload GetUploaded() => _session.GetUploaded();
+
+    /// <inheritdoc />
     public Task SetPausedAsync(bool isPaused, CancellationToken cancellation)
     {
         _isPaused = isPaused;

@@ -46,6 +46,7 @@ internal static class NetworkingServices
         .AddSingleton<BandwidthLimiter>()
         .AddSingleton<MonthlyTrafficCounter>()
         .AddHosted<SupersededLimitRemover>(StartupOrder.Limits)
+        .AddHosted<MemberAddressLoop>(StartupOrder.Limits)
         .AddSingleton<TrafficMeter>();
 
     private static IServiceCollection AddTunnels(this IServiceCollection services) => services

@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 8;
+    public const int AbiVersion = 9;
 
     private const string Library = "weightswarm_torrent";
 
@@ -39,6 +39,18 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_session_listen_again(LibtorrentSessionHandle session, out NativeError error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_session_set_members(
+        LibtorrentSessionHandle session, NativeSpan ranges, out NativeError error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_session_limit_outsiders(
+        LibtorrentSessionHandle session, int rate, out NativeError error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_session_uploaded(
+        LibtorrentSessionHandle session, out long members, out long outsiders, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_session_pause(LibtorrentSessionHandle session, out NativeError error);

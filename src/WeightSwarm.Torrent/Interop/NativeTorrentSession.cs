@@ -84,6 +84,23 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         Check(result, error, $"bind to the interface '{device}'");
     }
 
+    public void SetMembers(IEnumerable<AddressRange> ranges)
+    {
+        using var pins = new PinnedMemoryScope();
+        var text = string.Join('\n', ranges.Select(range => $"{range.First} {range.Last}"));
+        Check(ws_session_set_members(_handle, pins.Pin(text), out var error), error, "set the members' addresses");
+    }
+
+    public void LimitOutsiders(int? rate) =>
+        Check(ws_session_limit_outsiders(_handle, rate ?? -1, out var error), error, "limit the upload to outsiders");
+
+    public UploadedPayload GetUploaded()
+    {
+        var result = ws_session_uploaded(_handle, out var members, out var outsiders, out var error);
+        Check(result, error, "read the torrent engine's upload");
+        return new UploadedPayload(members, outsiders);
+    }
+
     public void ListenAgain() =>
         Check(ws_session_listen_again(_handle, out var error), error, "listen on this machine's addresses");
 

@@ -34,6 +34,7 @@ struct ws_tag;
 
 namespace ws {
 class binding;
+class peer_classes;
 }
 
 struct ws_session {
@@ -41,6 +42,7 @@ struct ws_session {
     std::shared_ptr<ws::span_layouts> span_layouts = std::make_shared<ws::span_layouts>();
     std::shared_ptr<ws::volume_monitor> volumes = std::make_shared<ws::volume_monitor>();
     std::unique_ptr<lt::session> session;
+    std::shared_ptr<ws::peer_classes> classes;
     // Null unless ws_session_bind was called.
     std::shared_ptr<ws::binding> binding;
 
@@ -122,6 +124,9 @@ using encrypted_fallback = std::function<lt::torrent const*(lt::sha1_hash)>;
 void set_encrypted_fallback(lt::session_handle const& session, encrypted_fallback fallback);
 
 void add_reconnect_plugin(lt::session_handle session);
+
+// Puts every peer in the members' class, until ws_session_set_members is called.
+std::shared_ptr<peer_classes> add_peer_classes(lt::session& session);
 
 lt::settings_pack parse_settings(std::string_view lines);
 

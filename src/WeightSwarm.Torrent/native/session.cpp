@@ -5,24 +5,12 @@
 #include <libtorrent/alert_types.hpp>
 #include <libtorrent/extensions/ut_metadata.hpp>
 #include <libtorrent/extensions/ut_pex.hpp>
-#include <libtorrent/ip_filter.hpp>
-#include <libtorrent/peer_class.hpp>
 #include <libtorrent/portmap.hpp>
 #include <libtorrent/session_params.hpp>
 #include <libtorrent/session_stats.hpp>
 #include <libtorrent/version.hpp>
 
 namespace {
-
-// By default, libtorrent exempts local peers from the session's rate limits. The owner's limits apply to all peers.
-void apply_limits_to_all_peers(lt::session& session)
-{
-    auto const global = std::uint32_t(1) << static_cast<std::uint32_t>(lt::session::global_peer_class_id);
-    lt::ip_filter filter;
-    filter.add_rule(lt::make_address("0.0.0.0"), lt::make_address("255.255.255.255"), global);
-    filter.add_rule(lt::make_address("::"), lt::make_address("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"), global);
-    session.set_peer_class_filter(filter);
-}
 
 // smart_ban is omitted because it bans the first of several peers at one address, whichever sent the bad block. Peers
 // that contributed to a corrupt piece are asked for whole pieces afterwards, which identifies the sender.
@@ -78,7 +66,7 @@ int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, 
             ws::with_spans(ws::with_cut_files(session->cut_folders), session->span_layouts, session->volumes);
         session->session = std::make_unique<lt::session>(std::move(params));
         add_extensions(*session->session, plain_peers != 0);
-        apply_limits_to_all_peers(*session->session);
+        session->classes = ws::add_peer_classes(*session->session);
         auto* raw = session.get();
         session->session->set_alert_notify([raw] {
             std::lock_guard<std::mutex> lock(raw->alerts_mutex);

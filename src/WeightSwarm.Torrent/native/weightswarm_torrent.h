@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 8
+#define WS_ABI_VERSION 9
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -189,6 +189,14 @@ WS_API int32_t ws_session_listen_again(ws_session* session, ws_error* error) WS_
  * from the address loopback. With a device, also disconnects and forgets all peers. The first call must precede the
  * first torrent. Not for concurrent use. */
 WS_API int32_t ws_session_bind(ws_session* session, ws_span device, ws_span loopback, ws_error* error) WS_NOEXCEPT;
+/* ranges is text with the first and last address of each range, separated by white space. Any peer at another address
+ * is an outsider. Before the first call, no peer is. */
+WS_API int32_t ws_session_set_members(ws_session* session, ws_span ranges, ws_error* error) WS_NOEXCEPT;
+/* Limits the upload to all outsiders, in bytes per second. 0 is unlimited, and a negative rate refuses them. */
+WS_API int32_t ws_session_limit_outsiders(ws_session* session, int32_t rate, ws_error* error) WS_NOEXCEPT;
+/* The payload bytes sent to each kind of peer since the session was created. Never blocks. */
+WS_API int32_t ws_session_uploaded(ws_session* session, int64_t* members, int64_t* outsiders,
+    ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_pause(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_session_resume(ws_session* session, ws_error* error) WS_NOEXCEPT;
 WS_API void ws_session_destroy(ws_session* session) WS_NOEXCEPT;

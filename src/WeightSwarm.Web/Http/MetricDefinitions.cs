@@ -58,6 +58,8 @@ internal static class MetricDefinitions
 
     public static readonly MetricDefinition
         MonthTraffic = new("weightswarm_month_traffic_bytes", "bytes", "uploaded and downloaded this calendar month"),
+        MonthOutsiders = new(
+            "weightswarm_month_outsider_traffic_bytes", "bytes", "this month's traffic that was for outsiders"),
         MonthCap = new("weightswarm_month_traffic_cap_bytes", "bytes", "the monthly traffic cap; 0 if there is none"),
         RelayOffered = new("weightswarm_relay_offered", "0 or 1", "whether this node relays for other members"),
         RelayCircuits = new("weightswarm_relay_circuits", "count", "connections being relayed"),
@@ -81,7 +83,7 @@ internal static class MetricDefinitions
         Models, MinCopies, MinOnlineCopies, Nodes, Peers,
         Donated, Used, Free, Held, Fetching, LastCheck, OldestCheck,
         Received, Sent, ProofRead,
-        MonthTraffic, MonthCap, RelayOffered, RelayCircuits, RelayRate, RelayLimit, RelayMonth,
+        MonthTraffic, MonthOutsiders, MonthCap, RelayOffered, RelayCircuits, RelayRate, RelayLimit, RelayMonth,
         FollowModels, FollowQueued, FollowIntake, FollowCheck,
     ];
 }

@@ -17,6 +17,7 @@ internal sealed class TrafficMetrics(
         text.Add(MetricDefinitions.ProofRead, table.BytesProved);
         var usage = await bandwidth.CountTrafficAsync(cancellation);
         text.Add(MetricDefinitions.MonthTraffic, usage.Bytes);
+        text.Add(MetricDefinitions.MonthOutsiders, usage.OutsiderBytes);
         text.Add(MetricDefinitions.MonthCap, usage.CapBytes);
         text.Add(MetricDefinitions.RelayOffered, relay.IsOffered ? 1 : 0);
         text.Add(MetricDefinitions.RelayCircuits, relay.Circuits);

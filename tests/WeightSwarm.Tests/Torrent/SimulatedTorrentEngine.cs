@@ -92,6 +92,14 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task FlushAsync(string key, CancellationToken cancellation) => Run(() => FindRunning(key));
 
+    // All simulated peers are on loopback, where every peer is a member.
+    public Task SetMembersAsync(IReadOnlyCollection<AddressRange> members, CancellationToken cancellation) =>
+        Task.CompletedTask;
+
+    public Task LimitOutsidersAsync(int? bytesPerSecond, CancellationToken cancellation) => Task.CompletedTask;
+
+    public UploadedPayload GetUploaded() => default;
+
     public Task SetLimitsAsync(
         int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) => Run(() =>
     {

@@ -22,6 +22,7 @@ public sealed class BandwidthLimiter
     private readonly LiveSettings _settings;
     private readonly Clock _clock;
     private readonly MonthlyTrafficCounter _monthly;
+    private readonly OutsiderLimiter _outsiders;
     private readonly List<RateLimitedConsumer> _members;
     // Kept after a consumer leaves, because a consumer may join again with the same counters.
     private readonly ConditionalWeakTable<IBandwidthConsumer, ConsumerByteCounter> _counted = [];
@@ -33,6 +34,7 @@ public sealed class BandwidthLimiter
     {
         (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
         _members = [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new(monthly, store))];
+        _outsiders = new OutsiderLimiter(host.Engine, monthly, clock);
         settings.Changed += _changed.Set;
     }
 
@@ -88,6 +90,7 @@ public sealed class BandwidthLimiter
         var member =
             new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new(_monthly, _store)));
         lock (_lock) _members.Add(member);
+        if (consumer is IOutsiderConsumer gateway) _outsiders.Gateway = gateway;
         _changed.Set();
         try
         {
@@ -105,6 +108,7 @@ public sealed class BandwidthLimiter
     public async Task<MonthlyUsage> CountTrafficAsync(CancellationToken cancellation)
     {
         foreach (var member in GetMembers()) await member.CountAsync(cancellation);
+        _outsiders.Count();
         _monthly.SaveIfDue();
         return _monthly.GetUsage();
     }
@@ -115,6 +119,10 @@ public sealed class BandwidthLimiter
         using var locked = await _applyLock.EnterAsync(cancellation);
         var members = GetMembers();
         foreach (var member in members) await member.MeasureAsync(_clock, cancellation);
+        _outsiders.Count();
+        var others = members.Skip(1).Where(m => !m.IsForOutsiders).ToList();
+        await _outsiders.ApplyAsync(
+            new MemberRates(members[0].DownRate, others.Sum(m => m.UpRate), others.Sum(m => m.DownRate)), cancellation);
         _monthly.SaveIfDue();
         var usage = _monthly.GetUsage();
         // At the cap, the pause stops all transfers except the owner's restores, which must not crawl.
@@ -133,12 +141,13 @@ public sealed class BandwidthLimiter
 
     /// <summary>
     /// Waits until it is time to reapply the rate limits and update the monthly traffic total. The wait is at most 1 s
-    /// if several consumers share the bandwidth or the monthly cap is near.
+    /// if several consumers share the bandwidth, outsiders are downloading or the monthly cap is near.
     /// </summary>
     internal Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
         var wait = maxWait;
-        if (GetMembers().Length > 1 || _monthly.GetUsage() is { MaxRate: > 0, IsCapReached: false })
+        if (GetMembers().Length > 1 || _outsiders.IsActive
+            || _monthly.GetUsage() is { MaxRate: > 0, IsCapReached: false })
             wait = TimeSpan.FromSeconds(1);
         if (GetCurrentDecision().NextChange is { } change && change - _clock.Time.GetUtcNow() < wait)
             wait = change - _clock.Time.GetUtcNow();
@@ -146,8 +155,8 @@ public sealed class BandwidthLimiter
         return _changed.WaitAsync(Task.Delay(wait, _clock.Time, cancellation));
     }
 
-    private static RateLimits Restrict(RateLimits limits, int maxRate) => new(
-        IsLess(maxRate, limits.Up) ? maxRate : limits.Up, IsLess(maxRate, limits.Down) ? maxRate : limits.Down);
+    private static RateLimits Restrict(RateLimits limits, int maxRate) =>
+        new(RateLimitAllocator.Lowest(limits.Up, maxRate), RateLimitAllocator.Lowest(limits.Down, maxRate));
 
     private static bool Shrinks(RateLimits before, RateLimits after) =>
         IsLess(after.Down, before.Down) || IsLess(after.Up, before.Up);
@@ -194,6 +203,7 @@ public sealed class BandwidthLimiter
         private (long Up, long Down, long Ms)? _last;
 
         public RateLimits Assigned { get; private set; }
+        public bool IsForOutsiders => consumer is IOutsiderConsumer;
         public long UpRate { get; private set; }
         public long DownRate { get; private set; }
 

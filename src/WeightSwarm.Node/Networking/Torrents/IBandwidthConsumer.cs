@@ -12,6 +12,19 @@ public interface IBandwidthConsumer
     Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation);
 }
 
+/// <summary>A consumer whose traffic is all for outsiders. At most one joins, and it never leaves.</summary>
+public interface IOutsiderConsumer : IBandwidthConsumer
+{
+    /// <summary>The bytes sent since the consumer was created.</summary>
+    long SentBytes { get; }
+
+    /// <summary>The bytes received since the consumer was created.</summary>
+    long ReceivedBytes { get; }
+
+    /// <summary>Sets the outsiders' limits, which apply in addition to the consumer's own; 0 means unlimited.</summary>
+    void Restrict(RateLimits spare);
+}
+
 /// <summary>Lets the <see cref="BandwidthLimiter"/> measure and limit a torrent engine's traffic.</summary>
 internal sealed class TorrentBandwidthConsumer(ITorrentEngine engine) : IBandwidthConsumer
 {

@@ -21,8 +21,21 @@ public sealed record MonthlyUsage(long Bytes, long RelayedBytes, long CapBytes, 
     /// a quarter of the remaining bytes per second, because traffic is measured every second and libtorrent may send
     /// three seconds' worth in one burst. It has a minimum, so that transfers do reach the cap.
     /// </summary>
-    public int MaxRate => CapBytes == 0 || (CapBytes - Bytes) / 4 >= int.MaxValue ? 0
-        : (int)Math.Max((CapBytes - Bytes) / 4, Math.Clamp(CapBytes / 100, MinTailRate, MaxTailRate));
+    public int MaxRate => GetRateFor(CapBytes - Bytes);
+
+    /// <summary>The part of <see cref="Bytes"/> that was moved for outsiders.</summary>
+    public long OutsiderBytes { get; init; }
+
+    /// <summary>Whether outsiders have had half of the cap, or only its last quarter is left.</summary>
+    public bool IsOutsiderShareUsed => CapBytes > 0 && OutsiderBytesLeft <= 0;
+
+    /// <summary>As <see cref="MaxRate"/>, for the outsiders' share of the cap.</summary>
+    internal int MaxOutsiderRate => GetRateFor(OutsiderBytesLeft);
+
+    private long OutsiderBytesLeft => Math.Min(CapBytes / 2 - OutsiderBytes, CapBytes - CapBytes / 4 - Bytes);
+
+    private int GetRateFor(long bytesLeft) => CapBytes == 0 || bytesLeft / 4 >= int.MaxValue ? 0
+        : (int)Math.Max(bytesLeft / 4, Math.Clamp(CapBytes / 100, MinTailRate, MaxTailRate));
 }
 
 /// <summary>
@@ -76,7 +89,10 @@ public sealed class MonthlyTrafficCounter
             var next = now.Year == 9999 ? now.Date : new DateTime(now.Year, now.Month, 1).AddMonths(1);
             return new MonthlyUsage(
                 _state.Current.Bytes, _state.Current.RelayedBytes, Cap,
-                new DateTimeOffset(next, _clock.Time.LocalTimeZone.GetUtcOffset(next)));
+                new DateTimeOffset(next, _clock.Time.LocalTimeZone.GetUtcOffset(next)))
+            {
+                OutsiderBytes = _state.Current.OutsiderBytes,
+            };
         }
     }
 
@@ -100,6 +116,12 @@ public sealed class MonthlyTrafficCounter
             if (cap == 0 || total < cap || total - bytes >= cap) return;
         }
         CapReached?.Invoke();
+    }
+
+    /// <summary>Attributes bytes that <see cref="Add"/> also counts to outsiders.</summary>
+    internal void AttributeToOutsiders(long bytes)
+    {
+        lock (_lock) Update(0, bytes);
     }
 
     /// <summary>Saves this month's traffic total if a crash would otherwise lose a significant part of it.</summary>
@@ -148,7 +170,7 @@ public sealed class MonthlyTrafficCounter
     /// Rolls the total over if the month has changed, then adds <paramref name="bytes"/> and the bytes relayed since
     /// the last call. Returns the local time from which it took the month.
     /// </summary>
-    private DateTimeOffset Update(long bytes)
+    private DateTimeOffset Update(long bytes, long outsiderBytes = 0)
     {
         var now = _clock.Time.GetLocalNow();
         var (current, previous, changedMs) = _state;
@@ -163,7 +185,8 @@ public sealed class MonthlyTrafficCounter
         else if (previous?.Month == month + 1 && nowMs - changedMs > DayMs) previous = null;
         var relayed = _relay.Bytes - _relayedBytes;
         _relayedBytes += relayed;
-        _state = new MonthlyTrafficState(current.Add(bytes, relayed), previous?.Add(bytes, relayed), changedMs);
+        _state = new MonthlyTrafficState(
+            current.Add(bytes, relayed, outsiderBytes), previous?.Add(bytes, relayed, outsiderBytes), changedMs);
         return now;
     }
 }

@@ -39,6 +39,9 @@ internal static class RateLimitAllocator
         return [.. result];
     }
 
+    /// <summary>Returns the strictest of several limits, where 0 is unlimited.</summary>
+    public static int Lowest(params int[] limits) => limits.Where(limit => limit > 0).DefaultIfEmpty().Min();
+
     private static long EstimateDemand(long rate, int share, int limit) =>
         share == 0 || rate * 5 >= share * 4L ? limit : rate + rate / 4;
 }

@@ -119,8 +119,7 @@ internal sealed class Relay(
         lock (_rateLock)
         {
             _limits = change(_limits);
-            int[] rates = [_limits.Own, _limits.Share.Up, _limits.Share.Down];
-            _limiter.Rate = rates.Where(rate => rate > 0).DefaultIfEmpty().Min();
+            _limiter.Rate = RateLimitAllocator.Lowest(_limits.Own, _limits.Share.Up, _limits.Share.Down);
         }
     }
 

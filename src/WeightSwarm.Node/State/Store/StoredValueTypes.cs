@@ -29,7 +29,11 @@ public sealed record UploadTotal(long Bytes, long SinceMs);
 /// <param name="RelayedBytes">Bytes forwarded for other nodes, each counted once.</param>
 internal sealed record MonthTraffic(int Month, long Bytes, long RelayedBytes)
 {
-    public MonthTraffic Add(long bytes, long relayedBytes) => new(Month, Bytes + bytes, RelayedBytes + relayedBytes);
+    /// <summary>The part of <see cref="Bytes"/> that was moved for outsiders.</summary>
+    public long OutsiderBytes { get; init; }
+
+    public MonthTraffic Add(long bytes, long relayedBytes, long outsiderBytes) =>
+        new(Month, Bytes + bytes, RelayedBytes + relayedBytes) { OutsiderBytes = OutsiderBytes + outsiderBytes };
 }
 
 /// <summary>The monthly traffic total, with the data needed to undo a month rollover caused by a wrong clock.</summary>

@@ -34,7 +34,7 @@ public sealed class StoredValues(Database database)
 
     internal StoredValue<MonthlyTrafficState?> MonthlyTraffic => Numbers<MonthlyTrafficState>(
         [.. GetMonthKeys("traffic"), .. GetMonthKeys("traffic_previous"), "traffic_changed_ms"],
-        n => ReadMonth(n) is { } current ? new(current, ReadMonth(n[3..]), n[6] ?? 0) : null,
+        n => ReadMonth(n) is { } current ? new(current, ReadMonth(n[4..]), n[8] ?? 0) : null,
         state => [.. WriteMonth(state.Current), .. WriteMonth(state.Previous), state.ChangedMs]);
 
     /// <summary>The monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
@@ -143,10 +143,12 @@ public sealed class StoredValues(Database database)
         database, session => session.GetMetaText(key) is { } text ? parse(text) : null,
         (session, value) => session.SetMeta(key, value is null ? null : FormattableString.Invariant(format(value))));
 
-    private static string[] GetMonthKeys(string prefix) => [$"{prefix}_month", $"{prefix}_bytes", $"{prefix}_relayed"];
+    private static string[] GetMonthKeys(string prefix) =>
+        [$"{prefix}_month", $"{prefix}_bytes", $"{prefix}_relayed", $"{prefix}_outsiders"];
 
     private static MonthTraffic? ReadMonth(long?[] n) =>
-        n[0] is { } month ? new MonthTraffic((int)month, n[1] ?? 0, n[2] ?? 0) : null;
+        n[0] is { } month ? new MonthTraffic((int)month, n[1] ?? 0, n[2] ?? 0) { OutsiderBytes = n[3] ?? 0 } : null;
 
-    private static long?[] WriteMonth(MonthTraffic? month) => [month?.Month, month?.Bytes, month?.RelayedBytes];
+    private static long?[] WriteMonth(MonthTraffic? month) =>
+        [month?.Month, month?.Bytes, month?.RelayedBytes, month?.OutsiderBytes];
 }

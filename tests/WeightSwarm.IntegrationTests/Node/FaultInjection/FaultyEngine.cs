@@ -114,6 +114,14 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         return pieces is not null && key == faults.Checking ? new bool[pieces.Length] : pieces;
     }
 
+    public Task SetMembersAsync(IReadOnlyCollection<AddressRange> members, CancellationToken cancellation) =>
+        engine.SetMembersAsync(members, cancellation);
+
+    public Task LimitOutsidersAsync(int? bytesPerSecond, CancellationToken cancellation) =>
+        engine.LimitOutsidersAsync(bytesPerSecond, cancellation);
+
+    public UploadedPayload GetUploaded() => engine.GetUploaded();
+
     public Task SetLimitsAsync(
         int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) =>
         engine.SetLimitsAsync(uploadBytesPerSecond, downloadBytesPerSecond, cancellation);

@@ -1,0 +1,49 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.IntegrationTests.Support.Clients;
+using WeightSwarm.IntegrationTests.Torrent;
+
+namespace WeightSwarm.IntegrationTests.Node.Bandwidth;
+
+/// <summary>Torrent clients that are not members get only a share of a node's monthly cap.</summary>
+public sealed class OutsiderTests
+{
+    private const int Holder = 0, Member = 1, Outsider = 2;
+
+    [NamespaceFact]
+    public async Task Outsider_GetsHalfOfTheCap_AndAMemberStillGetsItsCopy()
+    {
+        await using var sites = new NatSites();
+        var holder = await sites.StartAsync(await sites.Internet.AddServerAsync(Holder));
+        var member = await sites.StartAsync(await sites.Internet.AddHomeAsync(Member));
+        await NatSites.JoinAsync(member, await NatSites.CreateNetworkAsync(holder));
+        ModelFolder.Write(sites.Work.At("model"), "w.bin", 2 * ModelFolder.MiB, seed: 1);
+        await holder.AskAsync("add", sites.Work.At("model"), "--name", NatSites.Model, "--licence", "MIT");
+        await holder.AskAsync("limits", "set", "--monthly", "10MB");
+        var hash = Assert.Single(await holder.ListAsync("info_hash_v1")).Split(' ')[1];
+        var wrapper = (await sites.Internet.AddServerAsync(Outsider)).Wrapper;
+
+        // It asks for the same pieces for ever.
+        await using var outsider = ExternalProgram.Start(wrapper[0],
+        [
+            .. wrapper[1..], "/usr/bin/python3",
+            StockClient.GetScriptPath("../../../WeightSwarm.Benchmarks/Gateway/visitors.py"),
+            "torrent", "1", NatInternet.GetPublicAddress(Holder), hash, "2",
+        ]);
+        await sites.UntilAsync(async () => await ReadOutsiderBytesAsync(sites) >= 5_000_000, "half of the cap");
+        await sites.DonateAsync(member);
+
+        await sites.WaitForCopiesAsync(holder, 2);
+        Assert.InRange(await ReadOutsiderBytesAsync(sites), 5_000_000, 6_500_000);
+    }
+
+    private static async Task<long> ReadOutsiderBytesAsync(NatSites sites)
+    {
+        var metrics = await sites.Internet.RunAsync(
+            NatInternet.GetHost(Holder), "curl -fsS --noproxy '*' http://127.0.0.1:6892/metrics");
+        return long.Parse(
+            Regex.Match(metrics, @"\nweightswarm_month_outsider_traffic_bytes (\d+)").Groups[1].Value,
+            CultureInfo.InvariantCulture);
+    }
+}
