@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Export.Gateway;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Platform.Runtime;
 
@@ -8,16 +9,23 @@ namespace WeightSwarm.Export;
 /// <summary>The one place that registers the services of this project.</summary>
 public static class ExportServices
 {
-    /// <summary>Registers <c>restore</c> and the Hugging Face and Ollama endpoints.</summary>
+    /// <summary>Registers <c>restore</c>, the Hugging Face and Ollama endpoints and the public gateway.</summary>
     public static IServiceCollection AddExport(this IServiceCollection services) => services
         .AddSingleton<ServedModelLibrary>()
         .AddSingleton<OnDemandFetcher>()
+        .AddSingleton<PieceDamageReporter>()
         .AddSingleton<VerifiedFileStreamer>()
+        .AddSingleton<IModelFileStreamer>(provider => provider.GetRequiredService<VerifiedFileStreamer>())
         .AddSingleton<ModelFileRequestHandler>()
         .AddSingleton<InferenceTaskMetadataReader>()
         .AddSingleton<HuggingFaceFallbackProxy>()
         .AddSingleton<OllamaRegistryHandler>()
         .AddSingleton<HuggingFaceApiEndpoint>()
+        .AddSingleton<GatewayPolicy>()
+        .AddSingleton<GatewayPieceLoader>()
+        .AddSingleton<GatewayPieceBuffer>()
+        .AddSingleton<GatewayFileStreamer>()
+        .AddSingleton<GatewayEndpoint>()
         .AddSingleton<RestoreMetadataSource>()
         .AddSingleton<LocalRestoreSource>()
         .AddSingleton<RestorePieceFetcher>()

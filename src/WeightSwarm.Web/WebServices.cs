@@ -64,6 +64,7 @@ public static class WebServices
         .AddSingleton<ISettingsListener>(provider => provider.GetRequiredService<HttpServerRetryLoop>())
         .AddHosted<LoopbackHttpServer>(StartupOrder.Monitoring)
         .AddHosted<LanHttpServer>(StartupOrder.Monitoring)
+        .AddHosted<GatewayHttpServer>(StartupOrder.Monitoring)
         .AddHosted<RemoteDashboardServer>(StartupOrder.Monitoring)
         .AddHosted<HttpServerRetryLoop>(StartupOrder.Monitoring)
         .AddHosted<SitePublisher>(StartupOrder.Commands);

@@ -10,7 +10,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// </summary>
 public sealed class HuggingFaceApiEndpoint(
     ServedModelLibrary library, ModelFileRequestHandler files, InferenceTaskMetadataReader tasks,
-    OllamaRegistryHandler ollama, HuggingFaceFallbackProxy fallback)
+    OllamaRegistryHandler? ollama, HuggingFaceFallbackProxy fallback)
 {
     /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
     public const int ReadAheadBytes = 4 << 20;
@@ -22,7 +22,7 @@ public sealed class HuggingFaceApiEndpoint(
     {
         try
         {
-            await RouteAsync(context);
+            await HandleLocalAsync(context);
         }
         catch (Exception e) when (e is ModelEndpointException or IOException or UnauthorizedAccessException)
         {
@@ -37,7 +37,7 @@ public sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    private async Task RouteAsync(HttpContext context)
+    private async Task HandleLocalAsync(HttpContext context)
     {
         var request = context.Request;
         if (CrossSiteRequestDetector.IsCrossSite(request))
@@ -46,15 +46,9 @@ public sealed class HuggingFaceApiEndpoint(
                 "web pages on other sites may not use this node; paste the URL into the address bar, or use curl");
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         var parts = HuggingFaceRequestPath.GetSegments(request);
-        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)
-            || HttpMethods.IsPost(request.Method) && ProxiedHuggingFaceRoutes.IsPathsInfo(parts);
-        if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
-        await fallback.PrepareAsync(context);
         try
         {
-            if (OllamaRegistryHandler.IsRoute(parts)) await ollama.HandleAsync(context, parts);
-            else if (HuggingFaceRequestPath.Parse(parts) is { } target) await HandleModelAsync(context, target);
-            else await HandleOtherAsync(context, parts);
+            await RouteAsync(context, parts);
         }
         catch (ModelEndpointException error) when (error.IsUncatalogued)
         {
@@ -62,6 +56,20 @@ public sealed class HuggingFaceApiEndpoint(
                 throw error.WithRemedy(HuggingFaceFallbackProxy.Remedy);
             if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
         }
+    }
+
+    /// <summary>Answers a request without checking who sent it.</summary>
+    /// <exception cref="ModelEndpointException">The error to send instead.</exception>
+    internal async Task RouteAsync(HttpContext context, string[] parts)
+    {
+        var method = context.Request.Method;
+        var isRead = HttpMethods.IsGet(method) || HttpMethods.IsHead(method)
+            || HttpMethods.IsPost(method) && ProxiedHuggingFaceRoutes.IsPathsInfo(parts);
+        if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
+        await fallback.PrepareAsync(context);
+        if (ollama is not null && OllamaRegistryHandler.IsRoute(parts)) await ollama.HandleAsync(context, parts);
+        else if (HuggingFaceRequestPath.Parse(parts) is { } target) await HandleModelAsync(context, target);
+        else await HandleOtherAsync(context, parts);
     }
 
     private async Task HandleModelAsync(HttpContext context, HuggingFaceRequestPath target)
@@ -261,7 +269,7 @@ public sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    private static ModelEndpointException CreateReadOnlyError(int status) =>
+    internal static ModelEndpointException CreateReadOnlyError(int status) =>
         new(status, "", "a WeightSwarm node serves models read-only, and accepts no uploads or changes");
 
     private static bool IsSet(HttpContext context, string name) => IsTrue(context.Request.Query[name]);

@@ -72,7 +72,10 @@ public sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOption
 
     internal bool IsEnabled => Hub is not null;
 
-    private Uri? Hub => settings.Latest.GetAll<Uri>(SettingTable.HubFallback).FirstOrDefault();
+    /// <summary>Whether to ignore the setting and forward nothing.</summary>
+    internal bool IsForbidden { get; init; }
+
+    private Uri? Hub => IsForbidden ? null : settings.Latest.GetAll<Uri>(SettingTable.HubFallback).FirstOrDefault();
 
     /// <summary>Rejects forwarding loops, and buffers a POST body so that it can be both read and forwarded.</summary>
     /// <exception cref="ModelEndpointException">The request has looped back, or its body is too large.</exception>

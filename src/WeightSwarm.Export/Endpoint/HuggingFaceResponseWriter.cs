@@ -42,7 +42,8 @@ public static class HuggingFaceResponseWriter
             && context.Request.Headers.UserAgent.ToString().StartsWith("ollama/", StringComparison.Ordinal);
         context.Response.StatusCode = isHidden ? StatusCodes.Status400BadRequest : error.Status;
         if (error.Code.Length > 0) headers["X-Error-Code"] = error.Code;
-        if (error.Status == StatusCodes.Status503ServiceUnavailable) headers.RetryAfter = "30";
+        if (error.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
+            headers.RetryAfter = "30";
         headers["X-Error-Message"] = ToHeaderValue(error.Message);
         return WriteJsonAsync(context, json =>
         {

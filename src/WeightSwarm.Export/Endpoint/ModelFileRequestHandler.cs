@@ -5,8 +5,11 @@ using WeightSwarm.Node.Networking.Origins;
 namespace WeightSwarm.Export.Endpoint;
 
 /// <summary>Serves a model's files over HTTP, with ranges and the headers that Hugging Face clients rely on.</summary>
-public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
+public sealed class ModelFileRequestHandler(IModelFileStreamer streamer)
 {
+    /// <summary>The type in the Content-Disposition header.</summary>
+    internal string Disposition { get; init; } = "inline";
+
     /// <summary>Handles file downloads on Hugging Face's <c>resolve</c> and <c>raw</c> routes.</summary>
     internal async Task HandleAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
     {
@@ -24,7 +27,7 @@ public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
         headers.AcceptRanges = "bytes";
         headers.XContentTypeOptions = "nosniff";
         headers.ContentDisposition =
-            $"inline; filename*=UTF-8''{Uri.EscapeDataString(file.File.Path.Split('/')[^1])}";
+            $"{Disposition}; filename*=UTF-8''{Uri.EscapeDataString(file.File.Path.Split('/')[^1])}";
         headers.CacheControl = target.Revision == revision.Revision.Commit
             ? "public, max-age=31536000, immutable" : "no-cache";
         if (MatchesETag(context.Request.Headers.IfNoneMatch, tag))
@@ -59,7 +62,7 @@ public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
     }
 
     /// <summary>Selects the range to send and sets the matching headers. Returns null if there is no body.</summary>
-    private static ByteRange? SelectRange(HttpContext context, long bytes, string tag)
+    internal static ByteRange? SelectRange(HttpContext context, long bytes, string tag)
     {
         var (request, response) = (context.Request, context.Response);
         var requested = request.Headers.Range.ToString();

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
@@ -26,9 +27,13 @@ public sealed class ServedModelLibrary(
     private readonly Lock _lock = new();
     private readonly LinkedList<ServedModelRevision> _cache = new();
 
+    /// <summary>Selects the models to serve from a snapshot that has a view. By default, all of them.</summary>
+    internal Func<SwarmSnapshot, ImmutableArray<ModelView>> SelectModels { get; init; } =
+        snapshot => snapshot.View!.Models;
+
     /// <summary>Returns the catalogued models; none before the network's rules have arrived.</summary>
     public async Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
-        (await swarm.GetViewAsync(cancellation))?.Models ?? [];
+        await swarm.GetSnapshotAsync(cancellation) is { View: not null } snapshot ? SelectModels(snapshot) : [];
 
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>
@@ -121,8 +126,7 @@ public sealed class ServedModelLibrary(
         var listing = found.Count == 0 ? null
             : new CommitFileListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
         var served = new ServedModelRevision(named, files, listing);
-        if (isComplete) AddToCache(served);
-        return served;
+        return isComplete ? AddToCache(served) : served;
     }
 
     /// <summary>
@@ -167,12 +171,15 @@ public sealed class ServedModelLibrary(
         }
     }
 
-    private void AddToCache(ServedModelRevision served)
+    /// <summary>Returns the cached instance, so that concurrent first requests end up sharing one.</summary>
+    private ServedModelRevision AddToCache(ServedModelRevision served)
     {
         lock (_lock)
         {
+            if (FindCached(served.Revision) is { } cached) return cached;
             _cache.AddFirst(served);
             if (_cache.Count > MaxCached) _cache.RemoveLast();
+            return served;
         }
     }
 

@@ -2,9 +2,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Disks;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Endpoint;
@@ -14,8 +12,8 @@ namespace WeightSwarm.Export.Endpoint;
 /// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 public sealed partial class VerifiedFileStreamer(
-    IReadOnlyReplicaTable table, OnDemandFetcher fetcher, IStoredModelSource storedModels, Func<IScrubReader> readers,
-    Clock clock, ILogger<VerifiedFileStreamer> log)
+    IReadOnlyReplicaTable table, OnDemandFetcher fetcher, PieceDamageReporter damage, Clock clock,
+    ILogger<VerifiedFileStreamer> log) : IModelFileStreamer
 {
     private const int BlockBytes = 1 << 20, MaxMismatches = 2;
 
@@ -38,6 +36,9 @@ public sealed partial class VerifiedFileStreamer(
             throw ModelEndpointException.Unavailable($"{file.File.Path} is on a disk that is not responding");
         }
     }
+
+    Task IModelFileStreamer.SendAsync(ServedModelFile file, ByteRange range, HttpContext context) =>
+        SendAsync(file, range, context);
 
     private async Task SendRangeAsync(ServedModelFile file, ByteRange range, HttpContext context, PipeWriter output)
     {
@@ -64,7 +65,7 @@ public sealed partial class VerifiedFileStreamer(
             {
                 (damaged, mismatches) = (awaited, awaited == damaged ? mismatches + 1 : 1);
                 if (mismatches > MaxMismatches) throw CreateFailure(file, offset, "repeatedly fails verification");
-                await ReportDamageAsync(replica, awaited, cancellation);
+                await damage.ReportAsync(replica, awaited, cancellation);
                 continue;
             }
             if (fetcher.IsUnobtainable(file, awaited))
@@ -124,38 +125,6 @@ public sealed partial class VerifiedFileStreamer(
             if ((await output.FlushAsync(cancellation)).IsCompleted) return end;
         }
         return offset;
-    }
-
-    /// <summary>
-    /// Re-verifies a piece on disk. If corrupt, its model slice is no longer advertised and is repaired.
-    /// </summary>
-    private async Task ReportDamageAsync(IReadOnlyReplica replica, int piece, CancellationToken cancellation)
-    {
-        var model = replica.GetSnapshot(replica.Entry.GetSliceIndex(piece));
-        var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
-        if ((await model.Disk.RunAsync(reading.VerifyNextPiece)).Bad is not null)
-        {
-            await RepairAsync(model, reading.Finding).WaitAsync(cancellation);
-            return;
-        }
-        // That read bypassed the page cache, so the bad bytes may be there.
-        await model.Disk.RunAsync(() =>
-        {
-            using var cached = File.OpenHandle(model.Folder.Locate(piece).Path);
-            LinuxFileSyscalls.DropCached(cached, 0, 0);
-        });
-    }
-
-    /// <summary>
-    /// Reports a model slice as damaged and verifies all of it now, so that repair does not wait up to a minute for the
-    /// background scrub. Continues if the request is cancelled, so that the client's retry finds the slice repaired.
-    /// </summary>
-    private async Task RepairAsync(StoredModel model, SliceVerificationResult damage)
-    {
-        await storedModels.ReportFindingAsync(damage with { IsComplete = false });
-        var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
-        while (!slice.IsDone) await model.Disk.RunAsync(slice.VerifyNextPiece);
-        await storedModels.ReportFindingAsync(slice.Finding);
     }
 
     private ModelEndpointException CreateFailure(ServedModelFile file, long offset, string problem)

@@ -4,6 +4,7 @@ using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Settings;
@@ -47,6 +48,8 @@ internal static class NetworkingServices
         .AddSingleton<MonthlyTrafficCounter>()
         .AddHosted<SupersededLimitRemover>(StartupOrder.Limits)
         .AddHosted<MemberAddressLoop>(StartupOrder.Limits)
+        .AddSingleton<GatewayTraffic>()
+        .AddSingleton<HolderPieceFetcher>()
         .AddSingleton<TrafficMeter>();
 
     private static IServiceCollection AddTunnels(this IServiceCollection services) => services

@@ -70,6 +70,9 @@ public sealed record DaemonOptions
     /// <summary>TCP port that serves models to the LAN; null disables it, 0 picks a free port.</summary>
     public int? LanPort { get; init; }
 
+    /// <summary>TCP port of the public gateway; 0 disables it.</summary>
+    public int GatewayPort { get; init; }
+
     /// <summary>
     /// The address that servers bind to; :: covers all IPv4 and IPv6 addresses. For a daemon bound to one interface,
     /// this is a loopback address, and the servers also listen on that interface while it is up.

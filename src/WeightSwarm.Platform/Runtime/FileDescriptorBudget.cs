@@ -76,11 +76,11 @@ public sealed record FileDescriptorBudget(int Limit, int RuntimeDescriptors = 0)
     public int FolderWatchers => Math.Min(GetShare(2), 32);
 
     /// <summary>
-    /// Returns the connection limit of the LAN model server and of the remote dashboard, which split one allowance if
-    /// the former is enabled. The dashboard can be turned on at any time.
+    /// Returns the connection limit of each of the LAN model server, the public gateway and the remote dashboard. Those
+    /// that are enabled split one allowance. The dashboard can be turned on at any time.
     /// </summary>
     public int GetLanConnections(DaemonOptions options) =>
-        options.LanPort is not null ? HttpConnections / 2 : HttpConnections;
+        HttpConnections / (1 + (options.LanPort is null ? 0 : 1) + (options.GatewayPort == 0 ? 0 : 1));
 
     private int Fixed => RuntimeDescriptors + Reserved + (1 + DownloadEngines) * PerIdleEngine;
 

@@ -6,10 +6,10 @@ namespace WeightSwarm.Web.Http;
 
 /// <summary>Updates the HTTP servers after a reload of the settings, and retries those that are unavailable.</summary>
 internal sealed class HttpServerRetryLoop(
-    LoopbackHttpServer local, LanHttpServer lan, RemoteDashboardServer remote, HttpServerProblems problems,
-    LiveSettings settings, Clock clock) : PeriodicLoop(clock), ISettingsListener
+    LoopbackHttpServer local, LanHttpServer lan, GatewayHttpServer gateway, RemoteDashboardServer remote,
+    HttpServerProblems problems, LiveSettings settings, Clock clock) : PeriodicLoop(clock), ISettingsListener
 {
-    private readonly OptionalHttpServer[] _servers = [local, lan, remote];
+    private readonly OptionalHttpServer[] _servers = [local, lan, gateway, remote];
     private readonly WakeSignal _reloaded = new();
 
     protected override long IntervalMs => 10_000;

@@ -112,6 +112,7 @@ internal static class DaemonCommand
             TorrentPort = settings.Get<int>(SettingTable.TorrentPort),
             HttpPort = settings.Get<int>(SettingTable.HttpPort),
             LanPort = GetOptionalPort(settings, SettingTable.LanPort),
+            GatewayPort = settings.Get<int>(SettingTable.GatewayPort),
             AnnouncedHost = settings.GetAll<string>(SettingTable.AnnounceHost).FirstOrDefault(""),
             AnnouncedGossipPort = GetOptionalPort(settings, SettingTable.AnnounceGossipPort),
             AnnouncedTorrentPort = GetOptionalPort(settings, SettingTable.AnnounceTorrentPort),

@@ -25,7 +25,7 @@ public sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher se
     }
 
     /// <summary>Whether a rule matches, or may match because the model's manifest is not on this node.</summary>
-    internal bool MayMatch(CatalogueEntry entry) =>
+    public bool MayMatch(CatalogueEntry entry) =>
         MatchFiles(_index, entry.ManifestHash) is null || Match(entry).Any();
 
     /// <summary>Fetches the manifests that <see cref="Match"/> needs and lacks, for at most 15 seconds.</summary>

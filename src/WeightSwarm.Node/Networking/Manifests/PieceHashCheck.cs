@@ -8,6 +8,10 @@ internal static class PieceHashCheck
     public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
         metainfo.GetPieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
 
+    /// <summary>Whether these are the hashes of the piece's 16 KiB blocks.</summary>
+    public static bool HasLeaves(Metainfo metainfo, int piece, ReadOnlySpan<byte> leaves) =>
+        metainfo.GetPieceHashV2(piece) == ComputeRoot(metainfo, piece, leaves);
+
     /// <summary>Computes the hash that these bytes would have as the given piece.</summary>
     public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
         ComputeRoot(metainfo, piece, MerkleTree.HashLeaves(bytes));

@@ -82,9 +82,9 @@ internal sealed partial class TunnelAcceptor(
         if (namesModel) await host.Engine.ExpectPeerAsync(model.ToString(), peerAddress, cancellation);
         // libtorrent treats two peers with the same address and listen port as one, and drops the second. A peer that
         // names no model keeps one address, so that the engine notices its repeated attempts.
-        if (address.AddressFamily == AddressFamily.InterNetwork)
-            socket.Bind(new IPEndPoint(
-                namesModel ? ToLoopbackAddress(RandomNumberGenerator.GetBytes(3)) : peerAddress, 0));
+        var source = namesModel ? ToLoopbackAddress(RandomNumberGenerator.GetBytes(3)) : peerAddress;
+        if (request.ForOutsiders) source = MemberAddressLoop.ToOutsiderAddress(source);
+        if (address.AddressFamily == AddressFamily.InterNetwork) socket.Bind(new IPEndPoint(source, 0));
         await socket.ConnectAsync(address, host.Engine.ListenPort, cancellation);
     }
 

@@ -3,7 +3,9 @@ using Google.Protobuf;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Tunnels;
@@ -17,7 +19,7 @@ internal enum TunnelRouting { DirectFirst, DirectOnly, RelayFirst }
 /// </summary>
 public sealed partial class TunnelDialer(
     TunnelTransport transport, TunnelRendezvous rendezvous, SwarmHandle swarm, IHostApplicationLifetime lifetime,
-    ILogger<TunnelDialer> log)
+    DaemonOptions options, ILogger<TunnelDialer> log)
 {
     private const int MaxRelaysTried = 3;
 
@@ -64,10 +66,13 @@ public sealed partial class TunnelDialer(
     /// <see cref="GetRoutes"/> fail. The caller must first take a slot from <see cref="TunnelTransport.Quota"/>.
     /// </summary>
     internal async Task<TunnelConnection?> OpenAsync(
-        NodeId target, Hash256? model, TunnelRouting routing, NodeId? relay, CancellationToken cancellation)
+        NodeId target, Hash256? model, TunnelRouting routing, NodeId? relay, CancellationToken cancellation,
+        bool forOutsiders = false)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null, relay));
+        // A daemon that listens on loopback uses no relays and contacts no other machine, but does accept tunnels.
+        if (forOutsiders && options.IsLoopbackOnly) routes = IsOnLoopback(snapshot, target) ? [target] : [];
         bool IsDirect(NodeId via) => via == self || via == target;
         foreach (var via in routes.Where(via => routing != TunnelRouting.DirectOnly || IsDirect(via))
             .OrderBy(via => routing == TunnelRouting.RelayFirst && IsDirect(via)))
@@ -81,7 +86,8 @@ public sealed partial class TunnelDialer(
                 tunnel = await transport.SecureAsClientAsync(outer, target, timeout.Token);
                 var modelId = ByteString.CopyFrom(model?.ToArray() ?? []);
                 await tunnel.Stream.WriteMessageAsync(
-                    new TunnelRequest { Bittorrent = model is not null, Model = modelId }, timeout.Token);
+                    new TunnelRequest { Bittorrent = model is not null, Model = modelId, ForOutsiders = forOutsiders },
+                    timeout.Token);
                 LogOpened(model is null ? "gossip" : "BitTorrent", target.ShortId, via.ShortId);
                 if (IsDirect(via)) return tunnel;
                 _relayed[tunnel] = (model, via);
@@ -100,6 +106,9 @@ public sealed partial class TunnelDialer(
         }
         return null;
     }
+
+    private static bool IsOnLoopback(SwarmSnapshot? snapshot, NodeId node) =>
+        PeerAddressReader.GetGossipAddresses(snapshot, node).All(address => IPAddress.IsLoopback(address.Address));
 
     private async Task<TunnelConnection> RequestAsync(
         NodeId via, NodeId target, Hash256? model, CancellationToken cancellation)

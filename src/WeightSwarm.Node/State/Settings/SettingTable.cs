@@ -58,6 +58,15 @@ public static class SettingTable
         Example = "6893",
     };
 
+    /// <summary>TCP port of the public gateway.</summary>
+    public static Setting GatewayPort { get; } = new(
+        "network.gateway-port", SettingValueType.Port, "0",
+        "TCP port on which anyone can download a public network's models over HTTP; 0 turns it off")
+    {
+        Variable = "WEIGHTSWARM_GATEWAY_PORT",
+        Flag = "--gateway-port",
+    };
+
     /// <summary>Whether models may be downloaded from URLs on this machine or at private addresses.</summary>
     public static Setting LocalOrigins { get; } = new(
         "network.local-origins", SettingValueType.Boolean, "false",
@@ -357,7 +366,7 @@ public static class SettingTable
     public static ImmutableArray<Setting> All { get; } =
     [
         Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
-        HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
+        HttpPort, LanPort, GatewayPort, LocalOrigins, WatchOrigins, DhtNodes,
         DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile, DashboardHub,
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,

@@ -20,7 +20,7 @@ public sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, s
     /// Space kept free for the user: 2% of the volume, at most 5 GiB. A fixed size would take up all of a small
     /// volume.
     /// </summary>
-    internal long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
+    public long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
 }
 
 /// <summary>Reads the size, free space and capabilities of the volume that holds a folder. Thread-safe.</summary>
