@@ -38,7 +38,10 @@ public sealed class FollowSiteReader(
             follower.Update(state => state with { CheckedMs = nowMs });
             return;
         }
-        var catalogue = await CreateReader(client, follower).ReadCatalogueAsync(cancellation);
+        // The key is checked alone first, so that a stranger's catalogue is never built in memory.
+        var catalogue = await CreateReader(client, follower).ReadCatalogueAsync(
+            key => rule.Site!.Accept(rule.Source, new SiteCatalogue("", long.MaxValue, []) { Key = key }, nowMs),
+            cancellation);
         var pin = rule.Site!.Accept(rule.Source, catalogue, nowMs);
         var models = catalogue.Models.Where(model => model.Entry.Active).DistinctBy(model => model.Entry.ModelId)
             .ToDictionary(model => $"{model.Entry.ModelId}");

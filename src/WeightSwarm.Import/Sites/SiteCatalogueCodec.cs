@@ -24,10 +24,15 @@ public static class SiteCatalogueCodec
     private const string Schema = "weightswarm.catalogue/1";
     private const int SignatureDigits = 128, MaxTextLength = 200;
 
+    // The limit for one model, and for any other field.
+    private const int MaxValueBytes = 4 << 20;
+
     // Far beyond any archive, and low enough that sums of sizes times copies cannot overflow.
     private const long MaxTotalBytes = 1L << 56;
 
     private static readonly EcdsaVerifier _verifier = new();
+    private static readonly string[] _fields =
+        ["schema", "public_key", "name", "updated", "seeders", "gateways", "models"];
 
     private static ReadOnlySpan<byte> Prefix => "{\"signature\":\""u8;
 
@@ -75,25 +80,31 @@ public static class SiteCatalogueCodec
     /// Parses untrusted bytes and checks their signature; the caller decides whether to trust the key. On failure,
     /// returns null and a predicate for the file's name, such as "is not valid".
     /// </summary>
-    public static SiteCatalogue? Read(byte[] bytes, out string problem)
+    public static SiteCatalogue? Read(byte[] bytes, out string problem) => Read(bytes, _ => { }, out problem, out _);
+
+    /// <summary>
+    /// Reads a catalogue. Its models are built only once the signature is valid and <paramref name="checkKey"/> has
+    /// accepted the key's fingerprint by returning. <paramref name="isCatalogue"/> is false for another kind of file.
+    /// </summary>
+    internal static SiteCatalogue? Read(byte[] bytes, Action<string> checkKey, out string problem, out bool isCatalogue)
     {
-        problem = "is incomplete, or is not a WeightSwarm catalogue";
+        (problem, isCatalogue) = ("is incomplete, or is not a WeightSwarm catalogue", false);
         try
         {
-            using var document = JsonDocument.Parse(bytes);
-            var json = document.RootElement;
-            if (ReadText(json, "schema") is not Schema and var schema)
+            var fields = FindFields(bytes);
+            if (ReadText(Parse(fields["schema"])) is not Schema and var schema)
             {
                 problem = $"has the format '{schema}', which may need a newer version of WeightSwarm";
                 return null;
             }
 
-            var key = json.GetProperty("public_key").GetBytesFromBase64();
-            problem = "was changed after it was signed";
+            var key = Parse(fields["public_key"]).GetBytesFromBase64();
+            (problem, isCatalogue) = ("was changed after it was signed", true);
             if (!IsSigned(bytes, key)) return null;
+            checkKey(GetFingerprint(key));
 
             problem = "has an invalid entry";
-            var catalogue = ReadCatalogue(json) with { Key = GetFingerprint(key) };
+            var catalogue = ReadCatalogue(fields) with { Key = GetFingerprint(key) };
             problem = "";
             return catalogue;
         }
@@ -103,6 +114,35 @@ public static class SiteCatalogueCodec
             return null;
         }
     }
+
+    /// <summary>Locates the known fields without building a document, which can take ten times a file's size.</summary>
+    private static Dictionary<string, ReadOnlyMemory<byte>> FindFields(byte[] bytes)
+    {
+        var fields = new Dictionary<string, ReadOnlyMemory<byte>>();
+        var json = new Utf8JsonReader(bytes);
+        if (!json.Read() || json.TokenType != JsonTokenType.StartObject) throw new FormatException("not an object");
+        while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+        {
+            string? name = null;
+            foreach (var known in _fields)
+                if (json.ValueTextEquals(known)) name = known;
+            json.Read();
+            var value = SkipValue(ref json, bytes);
+            if (name is not null) fields[name] = value;
+        }
+
+        return json.Read() ? throw new FormatException("data follows the object") : fields;
+    }
+
+    private static ReadOnlyMemory<byte> SkipValue(ref Utf8JsonReader json, ReadOnlyMemory<byte> bytes)
+    {
+        var start = (int)json.TokenStartIndex;
+        json.Skip();
+        return bytes[start..(int)json.BytesConsumed];
+    }
+
+    private static JsonElement Parse(ReadOnlyMemory<byte> value) =>
+        value.Length <= MaxValueBytes ? JsonElement.Parse(value.Span) : throw new FormatException("too large");
 
     private static bool IsSigned(ReadOnlySpan<byte> bytes, byte[] key) =>
         bytes.Length > BodyOffset && bytes.StartsWith(Prefix)
@@ -131,23 +171,31 @@ public static class SiteCatalogueCodec
         json.WriteEndObject();
     }
 
-    private static SiteCatalogue ReadCatalogue(JsonElement json)
+    private static SiteCatalogue ReadCatalogue(Dictionary<string, ReadOnlyMemory<byte>> fields)
     {
-        var models = json.GetProperty("models").EnumerateArray().Select(ReadModel)
-            .DistinctBy(model => model.Entry.ModelId).ToList();
+        var models = ReadModels(fields["models"]).DistinctBy(model => model.Entry.ModelId).ToList();
         if (models.Sum(model => (double)model.Entry.Bytes) > MaxTotalBytes) throw new FormatException("too large");
-        var seeders = json.GetProperty("seeders").EnumerateArray()
-            .Select(seeder => HostAndPort.Parse(seeder.GetString() ?? "")?.ToString()).OfType<string>();
-        return new SiteCatalogue(ReadText(json, "name"), ReadMs(json, "updated"), models)
+        var seeders = ReadTexts("seeders").Select(seeder => HostAndPort.Parse(seeder)?.ToString()).OfType<string>();
+        // Sites of earlier versions have no such field.
+        var gateways = fields.ContainsKey("gateways") ? ReadTexts("gateways") : [];
+        return new SiteCatalogue(ReadText(Parse(fields["name"])), ReadMs(Parse(fields["updated"])), models)
         {
             Seeders = [.. seeders.Take(MaxSeeders)],
-            // Sites of earlier versions have no such field.
-            Gateways = !json.TryGetProperty("gateways", out var gateways) ? [] :
-            [
-                .. gateways.EnumerateArray().Select(one => GatewayUrl.Parse(one.GetString() ?? "", out _))
-                    .OfType<GatewayUrl>().Take(MaxGateways),
-            ],
+            Gateways = [.. gateways.Select(url => GatewayUrl.Parse(url, out _)).OfType<GatewayUrl>().Take(MaxGateways)],
         };
+
+        IEnumerable<string> ReadTexts(string name) =>
+            Parse(fields[name]).EnumerateArray().Select(item => item.GetString() ?? "");
+    }
+
+    private static List<SiteModel> ReadModels(ReadOnlyMemory<byte> array)
+    {
+        var models = new List<SiteModel>();
+        var json = new Utf8JsonReader(array.Span);
+        if (!json.Read() || json.TokenType != JsonTokenType.StartArray) throw new FormatException("not an array");
+        while (json.Read() && json.TokenType != JsonTokenType.EndArray)
+            models.Add(ReadModel(Parse(SkipValue(ref json, array))));
+        return models;
     }
 
     private static SiteModel ReadModel(JsonElement json)
@@ -161,25 +209,24 @@ public static class SiteCatalogueCodec
 
         return new SiteModel(entry)
         {
-            AddedMs = ReadMs(json, "added"),
-            Health = ReadText(json, "health"),
+            AddedMs = ReadMs(json.GetProperty("added")),
+            Health = ReadText(json.GetProperty("health")),
             Copies = Math.Max(0, json.GetProperty("copies").GetInt32()),
             Target = Math.Max(0, json.GetProperty("target_copies").GetInt32()),
-            OriginState = ReadText(json, "origin_state"),
+            OriginState = ReadText(json.GetProperty("origin_state")),
             IsVanished = json.GetProperty("vanished").GetBoolean(),
-            Magnet = ReadText(json, "magnet", int.MaxValue),
-            Version1Magnet = ReadText(json, "magnet_v1", int.MaxValue),
+            Magnet = ReadText(json.GetProperty("magnet"), int.MaxValue),
+            Version1Magnet = ReadText(json.GetProperty("magnet_v1"), int.MaxValue),
         };
     }
 
-    private static string ReadText(JsonElement json, string name, int maxLength = MaxTextLength)
+    private static string ReadText(JsonElement json, int maxLength = MaxTextLength)
     {
-        var text = json.GetProperty(name).GetString() ?? "";
+        var text = json.GetString() ?? "";
         return PlainText.Sanitise(text.Length <= maxLength ? text : text[..maxLength]);
     }
 
-    private static long ReadMs(JsonElement json, string name) =>
-        Math.Max(0, json.GetProperty(name).GetDateTimeOffset().ToUnixTimeMilliseconds());
+    private static long ReadMs(JsonElement json) => Math.Max(0, json.GetDateTimeOffset().ToUnixTimeMilliseconds());
 
     private static DateTime ToDate(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(unixMs).UtcDateTime;
 }

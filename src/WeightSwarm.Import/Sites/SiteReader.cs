@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
@@ -12,6 +13,10 @@ namespace WeightSwarm.Import.Sites;
 /// </summary>
 public sealed record SiteModelMetadata(ModelContent Content, byte[] Torrent, byte[]? Proof);
 
+/// <summary>Thrown when a site's address serves something other than a catalogue, as a parked domain does.</summary>
+public sealed class NoCatalogueException(string message)
+    : CommandException(CommandExitCode.VerificationFailed, ErrorCode.SiteInvalid, message);
+
 /// <summary>
 /// Reads an untrusted site. The catalogue must match its signature and the link's key, and every other file its hash in
 /// the catalogue. Every failure is a <see cref="CommandException"/>. Thread-safe.
@@ -24,14 +29,16 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     internal SiteAddress Site => site;
 
     /// <summary>Fetches the catalogue and checks its signature, or throws <see cref="CommandException"/>.</summary>
-    public async Task<SiteCatalogue> ReadCatalogueAsync(CancellationToken cancellation)
+    public Task<SiteCatalogue> ReadCatalogueAsync(CancellationToken cancellation) =>
+        ReadCatalogueAsync(CheckLinkKey, cancellation);
+
+    /// <summary>Reads the catalogue, unless <paramref name="checkKey"/> throws for its key's fingerprint.</summary>
+    internal async Task<SiteCatalogue> ReadCatalogueAsync(Action<string> checkKey, CancellationToken cancellation)
     {
         var bytes = await GetAsync(SiteLayout.Catalogue, SiteCatalogueCodec.MaxBytes, cancellation);
-        var catalogue = SiteCatalogueCodec.Read(bytes, out var problem) ?? throw Refuse(SiteLayout.Catalogue, problem);
-        return site.Key is null || site.Key == catalogue.Key ? catalogue : throw new CommandException(
-            CommandExitCode.VerificationFailed, ErrorCode.WrongSiteKey,
-            $"{site.Root.AbsoluteUri} is signed with the key {catalogue.Key}, but {site.Key} was expected. Someone " +
-            "else may have replaced the site; ask its publisher for the current link");
+        return SiteCatalogueCodec.Read(bytes, checkKey, out var problem, out var isCatalogue)
+            ?? throw (isCatalogue ? Refuse(SiteLayout.Catalogue, problem)
+                : new NoCatalogueException(Refuse(SiteLayout.Catalogue, problem).Message));
     }
 
     /// <summary>Fetches a manifest and checks it against its entry, or throws <see cref="CommandException"/>.</summary>
@@ -56,6 +63,15 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         return commit is not null ? new SiteModelMetadata(content, torrent, proof) : throw Refuse(
             SiteLayout.GetPath(entry.ModelId, SiteLayout.Proof),
             $"does not prove the commit of {entry.Model}: {PlainText.Sanitise(problem)}");
+    }
+
+    private void CheckLinkKey(string key)
+    {
+        if (site.Key is not null && site.Key != key)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.WrongSiteKey,
+                $"{site.Root.AbsoluteUri} is signed with the key {key}, but {site.Key} was expected. Someone else " +
+                "may have replaced the site; ask its publisher for the current link");
     }
 
     private Task<byte[]> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
@@ -86,7 +102,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
             {
                 throw Fail("the server is not responding");
             }
-            catch (Exception e) when (e is HttpRequestException or IOException)
+            catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException)
             {
                 if (attempt == MaxAttempts || !IsTransient(e)) throw Fail(PlainText.Sanitise(e.Message));
             }
@@ -116,8 +132,11 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         if (response.StatusCode != HttpStatusCode.OK)
             throw new HttpRequestException($"HTTP status {(int)response.StatusCode}", null, response.StatusCode);
 
-        await using var body = await response.Content.ReadAsStreamAsync(linked.Token);
-        using var content = new MemoryStream();
+        var (headers, sent) = (response.Content.Headers, await response.Content.ReadAsStreamAsync(linked.Token));
+        // Object stores send a file that was uploaded compressed as it is, whatever the request accepts.
+        await using var body = headers.ContentEncoding.Intersect(["gzip", "x-gzip"], StringComparer.OrdinalIgnoreCase)
+            .Any() ? new GZipStream(sent, CompressionMode.Decompress) : sent;
+        using var content = new MemoryStream((int)Math.Min(headers.ContentLength ?? 0, maxBytes));
         var chunk = new byte[ChunkBytes];
         // Only a full chunk extends the timeout, so that a server cannot hold a reader by sending single bytes.
         while (await body.ReadAtLeastAsync(chunk, ChunkBytes, false, linked.Token) is > 0 and var read)
@@ -127,7 +146,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
             timeout.CancelAfter(_chunkTimeout);
         }
 
-        return content.ToArray();
+        return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
     }
 
     private async Task<HttpResponseMessage> FollowRedirectsAsync(Uri url, CancellationToken cancellation)

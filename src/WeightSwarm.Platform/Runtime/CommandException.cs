@@ -20,7 +20,7 @@ public enum CommandExitCode
 }
 
 /// <summary>An expected command failure, with an exit code, a stable error code for scripts and a message.</summary>
-public sealed class CommandException(CommandExitCode exit, ErrorCode code, string message) : Exception(message)
+public class CommandException(CommandExitCode exit, ErrorCode code, string message) : Exception(message)
 {
     /// <summary>The CLI's exit code.</summary>
     public CommandExitCode Exit => exit;

@@ -58,6 +58,42 @@ public sealed class SiteCatalogueCodecTests
     }
 
     [Fact]
+    public void UnsignedOrStrangersCatalogue_IsNotBuiltInMemory()
+    {
+        using var key = NodeKey.Generate();
+        var text = Encoding.UTF8.GetString(SiteCatalogueCodec.Write(Sample with { Models = [] }, key));
+        var bytes = Encoding.UTF8.GetBytes($"{text[..^2]}{string.Concat(Enumerable.Repeat("0,", 4 << 20))}0]}}");
+        var start = "{\"signature\":\"".Length;
+        var signature = Convert.ToHexStringLower(key.Sign(bytes.AsSpan(start + 128)));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Null(SiteCatalogueCodec.Read(bytes, out var problem));
+        Assert.Equal("was changed after it was signed", problem);
+        Encoding.ASCII.GetBytes(signature, bytes.AsSpan(start));
+        Assert.Throws<OperationCanceledException>(
+            () => SiteCatalogueCodec.Read(bytes, _ => throw new OperationCanceledException(), out _, out _));
+        Assert.Null(SiteCatalogueCodec.Read(bytes, out problem));
+
+        Assert.Equal("has an invalid entry", problem);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, bytes.Length / 8);
+    }
+
+    [Fact]
+    public void CatalogueOfAnEarlierVersion_HasNoGateways()
+    {
+        using var key = NodeKey.Generate();
+        var text = Encoding.UTF8.GetString(SiteCatalogueCodec.Write(Sample, key));
+        var body = text[text.IndexOf("\",\"schema", StringComparison.Ordinal)..]
+            .Replace("\"gateways\":[],", "", StringComparison.Ordinal);
+        var signature = Convert.ToHexStringLower(key.Sign(Encoding.UTF8.GetBytes(body)));
+
+        var read = SiteCatalogueCodec.Read(Encoding.UTF8.GetBytes($"{{\"signature\":\"{signature}{body}"), out _)!;
+
+        Assert.DoesNotContain("gateways", body, StringComparison.Ordinal);
+        Assert.Equal((1, 0), (read.Models.Count, read.Gateways.Count));
+    }
+
+    [Fact]
     public void PublishersText_CannotControlATerminal()
     {
         using var key = NodeKey.Generate();
