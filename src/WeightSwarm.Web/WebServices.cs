@@ -23,6 +23,7 @@ public static class WebServices
     public static IServiceCollection AddWeb(this IServiceCollection services) => services
         .Add<DashboardCommandHandler>()
         .Add<SiteRequestValidator>()
+        .Add<ModelCardStore>()
         .Add<SiteModelWriter>()
         .Add<SiteWriter>()
         .Add<SitePublisher>()

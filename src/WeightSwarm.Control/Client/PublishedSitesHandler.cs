@@ -35,7 +35,7 @@ public sealed class PublishedSitesHandler : IDisposable
     /// <summary>Whether a value of <c>--from</c> names a site instead of a disk.</summary>
     public static bool IsUrl(string text) => SiteAddress.IsUrl(text);
 
-    /// <summary>Reads the sites' catalogues concurrently. Unreachable sites go to <paramref name="warn"/>.</summary>
+    /// <summary>Reads the catalogues concurrently. Dead or parked sites go to <paramref name="warn"/>.</summary>
     /// <exception cref="CommandException">A URL is invalid, a site fails verification, or none responds.</exception>
     public static async Task<PublishedSitesHandler> OpenAsync(
         IEnumerable<string> urls, ProxyEnvironmentVariables proxies, TimeProvider time, Action<string> warn,
@@ -123,7 +123,8 @@ public sealed class PublishedSitesHandler : IDisposable
         foreach (var site in _sites) site.Client.Dispose();
     }
 
-    private static bool IsForgery(CommandException error) => error.Exit == CommandExitCode.VerificationFailed;
+    private static bool IsForgery(CommandException error) =>
+        error is { Exit: CommandExitCode.VerificationFailed } and not NoCatalogueException;
 
     /// <summary>Finds the one model that a name means on each site that has it, and the files to restore.</summary>
     private async Task<(List<(PublishedSite Site, CatalogueEntry Entry)>, ImmutableArray<FileGlob>)> ChooseAsync(
@@ -240,17 +241,23 @@ public sealed class PublishedSitesHandler : IDisposable
         $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
         "lists the models");
 
-    private static ModelOnSite Map(PublishedSite site, SiteModel model) => new()
+    private static ModelOnSite Map(PublishedSite site, SiteModel model)
     {
-        Model = new ModelInfo(ModelReplyMapper.Map(null, [model.Entry])[0])
+        var info = new ModelInfo(ModelReplyMapper.Map(null, [model.Entry])[0])
         {
             State = ModelState.Active.ToName(),
             TargetCopies = (uint)model.Target,
             AddedMs = (ulong)model.AddedMs,
-        },
-        Site = site.PinnedLink,
-        Health = model.Health,
-        Copies = (uint)model.Copies,
-        Vanished = model.IsVanished,
-    };
+        };
+        info.Warnings.Clear();
+        info.Warnings.Add(ModelWarnings.List(model));
+        return new ModelOnSite
+        {
+            Model = info,
+            Site = site.PinnedLink,
+            Health = model.Health,
+            Copies = (uint)model.Copies,
+            Vanished = model.IsVanished,
+        };
+    }
 }

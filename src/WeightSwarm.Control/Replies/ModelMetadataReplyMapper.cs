@@ -28,6 +28,10 @@ public static class ModelMetadataReplyMapper
         entry.WeightMetadata is not { } facts || facts.ShardsPresent == facts.ShardsExpected ? null
         : new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent), Paths = { facts.Missing } };
 
+    /// <summary>Lists the quantisations of a model's GGUF files, as ORG/MODEL:TAG accepts them.</summary>
+    public static ImmutableArray<string> ListQuantisations(IEnumerable<Core.Content.Models.ManifestFile> files) =>
+        GgufQuantisationSelector.ListTags(files.Select(file => file.Path));
+
     private static ModelFactsInfo Map(ModelWeightMetadata facts, IEnumerable<string> missing) => new()
     {
         Parameters = (ulong)facts.Parameters,

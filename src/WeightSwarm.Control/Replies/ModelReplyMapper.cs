@@ -74,6 +74,7 @@ internal static class ModelReplyMapper
             AddedMs = (ulong)(view?.AddedMs ?? 0),
             Missing = ModelMetadataReplyMapper.MapMissingFiles(entry),
             Extent = FormatExtent(entry),
+            Warnings = { ModelWarnings.List(entry) },
             Pinned = snapshot?.Pinned.Contains(entry.ModelId) ?? false,
         };
     }

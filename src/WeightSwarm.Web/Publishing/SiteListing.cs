@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -15,6 +16,21 @@ internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRi
 
     /// <summary>Whether the site has the model's torrents and manifest.</summary>
     public bool HasMetadata => Site.Version1Magnet.Length > 0;
+
+    /// <summary>The folder in which a BitTorrent client saves the model.</summary>
+    public string TorrentName
+    {
+        // Until the torrent has been read, the name is the one that this program would have given it.
+        get => field is { Length: > 0 } ? field
+            : ModelName.Parse(Entry.Model, out _)?.GetTorrentName(Entry.Revision) ?? Entry.Model;
+        init;
+    } = "";
+
+    /// <summary>The quantisations of the model's GGUF files, such as Q4_K_M.</summary>
+    public ImmutableArray<string> Quantisations { get; init; } = [];
+
+    /// <summary>Other revisions and quantisations, and the models that it was made from or into.</summary>
+    public IReadOnlyList<ListedModel> Relatives { get; init; } = [];
 
     public string GetPath(string name) => SiteLayout.GetPath(Entry.ModelId, name);
 }

@@ -1,7 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
@@ -14,7 +13,8 @@ namespace WeightSwarm.Web.Publishing;
 internal static class SiteModelPage
 {
     /// <summary>Renders the page. The content is null if unavailable, and the proof null unless it is valid.</summary>
-    public static Html Render(SitePages pages, ListedModel model, ModelContent? content, V1.ProofInfo? proof)
+    public static Html Render(
+        SitePages pages, ListedModel model, ModelContent? content, V1.ProofInfo? proof, string card)
     {
         var (entry, site) = (model.Entry, model.Site);
         return pages.Render(entry.Model, "../../", $"""
@@ -29,6 +29,9 @@ internal static class SiteModelPage
                 <dl class="facts">
                 {RenderRow("Licence", entry.Licence)}
                 {RenderRow("Size", $"{ByteSize.Format(entry.Bytes)} in {Plural.Format(entry.Files, "file")}")}
+                {RenderRow("Parameters", SiteModelList.FormatParameters(entry))}
+                {RenderRow("Quantisation", SiteModelList.FormatQuantisation(model))}
+                {RenderRow("Architecture", entry.WeightMetadata?.Architecture ?? "")}
                 {RenderRow("Version", entry.Revision)}
                 {RenderRow("Proof", DescribeProof(proof))}
                 {RenderRow("Origin", entry.Origin.Length > 0 ? entry.Origin : entry.Source)}
@@ -37,10 +40,24 @@ internal static class SiteModelPage
                 {RenderRow("Model id", entry.ModelId.ToString())}
                 </dl>
                 """)}
+            {RenderRelatives(model)}
             {(content is null ? Html.None : RenderFiles(content, pages.Sources.Gateways))}
+            {(card.Length == 0 ? Html.None : Html.Card("model-card", "Model card", "", $"""
+                <p class="small">Written by the model's authors. Images and HTML are left out, and a very long card is
+                cut short.</p>
+                <div class="markdown">{Html.FromMarkdown(card)}</div>
+                """))}
             </div>
             """);
     }
+
+    public static Html RenderRelatives(ListedModel model) => model.Relatives.Count == 0 ? Html.None
+        : Html.Card("related", "Other versions and related models", "", $"""
+            <ul class="versions">{Html.Each(model.Relatives, other => Html.Of($"""
+                <li><a href="../../{other.GetPath(SitePages.Index)}"><bdi>{other.Entry.Model}</bdi></a>
+                <span class="small">{SiteModelList.FormatVersion(other)}</span></li>
+                """))}</ul>
+            """);
 
     private static Html RenderFetching(SitePages pages, ListedModel model)
     {
@@ -50,6 +67,10 @@ internal static class SiteModelPage
         return Html.Card("fetch", "Fetch this model", "", $"""
             <p>With <a href="../../{SitePages.Index}#fetch">WeightSwarm</a>, which verifies every file:</p>
             {pages.RenderCommand(command)}
+            {(model.Quantisations.Length < 2 ? Html.None : Html.Of($"""
+                <p class="small">For one quantisation, append it to the model's name, such as
+                <code>:{model.Quantisations[0]}</code>.</p>
+                """))}
             {(pages.Sources.Gateways.Count == 0 ? Html.None : Html.Of($"""
                 <p>With a browser or curl, use the <a href="#files">file links</a>. With Hugging Face's tools:</p>
                 {Html.Each(pages.Sources.Gateways, gateway => ShellCommandMarkup.Line(
@@ -63,6 +84,10 @@ internal static class SiteModelPage
                 <p class="chips"><a href="{model.Site.Version1Magnet}">v1 magnet link</a>
                 <a href="{SiteLayout.Version1Torrent}">v1 .torrent file</a>
                 """))}</p>
+            {(ModelName.IsCommit(model.TorrentName) ? Html.None : Html.Of($"""
+                <p class="small">Every version of this model has the same folder name in a torrent, so save each in a
+                different place.</p>
+                """))}
             """);
     }
 
@@ -90,19 +115,10 @@ internal static class SiteModelPage
             """);
     }
 
-    private static IEnumerable<string> ListWarnings(ListedModel model)
-    {
-        if (model.Site.IsLost)
-            yield return "This network has no complete copy. If you have one, please seed it";
-        if (!model.HasMetadata)
-            yield return "No online member could supply this model's file list and .torrent. Try the magnet link";
-        if (ModelMetadataReplyMapper.MapMissingFiles(model.Entry) is { } missing)
-            yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
-        if (model.Entry.Completeness == ModelFileSetCompleteness.Selection)
-            yield return "Only selected files of this commit are preserved";
-        if (model.Entry.WeightMetadata?.Hazards.Contains(ModelSafetyLabels.DangerousPickle) == true)
-            yield return "It contains a pickle file that can run arbitrary code when it is loaded";
-    }
+    private static IEnumerable<string> ListWarnings(ListedModel model) => model.HasMetadata
+        ? ModelWarnings.List(model.Site)
+        : ModelWarnings.List(model.Site)
+            .Append("No online member could supply this model's file list and .torrent. Try the magnet link");
 
     // Files outside Git LFS can be compared with the commit only by a node that has them.
     private static string DescribeProof(V1.ProofInfo? proof) => (proof?.FilesBySha256 + proof?.FilesCompared) switch

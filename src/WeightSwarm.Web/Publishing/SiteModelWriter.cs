@@ -16,7 +16,7 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>Fetches the metadata of published models, and writes each model's folder of a site.</summary>
 internal sealed class SiteModelWriter(
     NodeStore store, ModelContentProvider contents, CommitProofProvider proofs, CommitProofMapper verifier,
-    WorkPauseGate pause, Clock clock)
+    ModelCardStore cards, WorkPauseGate pause, Clock clock)
 {
     private const int ParallelFetches = 8;
     private static readonly TimeSpan _stallTimeout = TimeSpan.FromSeconds(15);
@@ -64,10 +64,13 @@ internal sealed class SiteModelWriter(
         SiteFolder folder, SitePages pages, ListedModel model, SiteModel? published, CancellationToken cancellation)
     {
         var (entry, site, page) = (model.Entry, model.Site, model.GetPath(SitePages.Index));
+        // The record keeps the torrent's name, which the feeds need on every update.
+        var torrent = model.GetPath(SiteLayout.Torrent);
         var inputs = string.Join(
             '\n', pages.Version, Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray()), model.Reference,
             site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
-            proofs.FindRejection(entry), model.IsStoredHere);
+            proofs.FindRejection(entry), model.IsStoredHere, cards.HasCard(entry),
+            SiteModelPage.RenderRelatives(model));
         if (published is not null && folder.Record[page] == ComputeStamp(published))
             return WithLinks(published.Magnet, published.Version1Magnet);
 
@@ -83,10 +86,11 @@ internal sealed class SiteModelWriter(
             folder.Write(model.GetPath(SiteLayout.Version1Torrent), links.BuildTorrent(version1: true));
             if (entry.ProofHash is { } hash && Copy(SiteLayout.Proof, hash))
                 proof = await VerifyAsync(content, cancellation);
+            folder.Record[torrent] = PlainText.Sanitise(content.Metainfo.Name);
         }
 
         model = WithLinks(links.BuildMagnet(version1: false), content is null ? "" : links.BuildMagnet(version1: true));
-        var html = SiteModelPage.Render(pages, model, content, proof);
+        var html = SiteModelPage.Render(pages, model, content, proof, cards.ReadCard(entry));
         folder.Write(page, Encoding.UTF8.GetBytes(html.ToString()));
         folder.Record[page] = ComputeStamp(model.Site);
         return model;
@@ -97,7 +101,11 @@ internal sealed class SiteModelWriter(
             var lacksProof = version1.Length > 0
                 && (GetVersion(SiteLayout.Proof).Length == 0 || proofs.FindRejection(entry) is not null);
             var listed = lacksProof ? entry with { ProofHash = null } : entry;
-            return model with { Site = site with { Entry = listed, Magnet = magnet, Version1Magnet = version1 } };
+            return model with
+            {
+                Site = site with { Entry = listed, Magnet = magnet, Version1Magnet = version1 },
+                TorrentName = folder.Record[torrent],
+            };
         }
 
         string ComputeStamp(SiteModel links) => Hash256.Compute(Encoding.UTF8.GetBytes(string.Join(

@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Models;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.State.Diagnostics;
@@ -89,31 +88,12 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
             <p class="lead">Volunteers keep verified copies of openly released model weights. Anyone can fetch them,
             without an account.</p>
             <p class="small">Copies as of {Date} (UTC).</p></section>
-            {(models.Count == 0 ? Html.None : Html.Of($"""
-                <div class="finder" role="search">
-                <label hidden>Search by name, licence or tag<input type="search"></label>
-                <p class="small" role="status">Every model is listed here: search with your browser's Find in page.</p>
-                </div>
-                """))}
-            {RenderList("vanished", "Vanished from their origin", byVanished[true])}
-            {RenderList("listed", byVanished.Contains(true) ? "Other models" : "Models", byVanished[false])}
+            {(models.Count == 0 ? Html.None : SiteModelList.Finder)}
+            {SiteModelList.Render("vanished", "Vanished from their origin", byVanished[true])}
+            {SiteModelList.Render("listed", byVanished.Contains(true) ? "Other models" : "Models", byVanished[false])}
             <div class="stack">{RenderFetching(packages)}{RenderHelp(invite)}</div>
             """);
     }
-
-    private static Html RenderList(string id, string heading, IEnumerable<ListedModel> models) => !models.Any()
-        ? Html.None : Html.Of($"""
-            <section class="models {id}" aria-labelledby="{id}"><h2 id="{id}">{heading}</h2>
-            <ul>{Html.Each(models, model => RenderRow(model, model.Entry, model.Site))}</ul></section>
-            """);
-
-    private static Html RenderRow(ListedModel model, CatalogueEntry entry, SiteModel site) => Html.Of($"""
-        <li class="model {site.Health}" data-words="{string.Join(' ', entry.Tags.Concat(entry.Aliases.Names))}">
-        <div class="name"><a href="{model.GetPath(Index)}"><bdi>{entry.Model}</bdi></a>
-        <p class="small">{ByteSize.Format(entry.Bytes)} · {entry.Licence} ·
-        {entry.Revision[..Math.Min(entry.Revision.Length, 12)]}{(site.IsVanished ? $" · {FormatOrigin(site)}" : "")}</p>
-        </div><p class="copies">{FormatCopies(site)} <span>{site.Health}</span></p></li>
-        """);
 
     private Html RenderFetching(string[] packages) => Html.Card("fetch", "How to fetch", "", $"""
         {(sources.Gateways.Count == 0 ? Html.None : Html.Of($"""
@@ -123,7 +103,8 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
         <p>Each model's page has a magnet link and a .torrent file for a BitTorrent client such as qBittorrent,
         Transmission or aria2. You need nothing else.</p>
         <p>The WeightSwarm program also checks this site's signature and each model's commit. It needs no service, root
-        access or invite for that.</p>
+        access or invite for that. A key that you copy from this page protects you only against later changes; if you
+        have the publisher's link from elsewhere, use that.</p>
         {(packages.Length > 0 ? Html.Of($"""
             <p class="chips">{Html.Each(
                 packages, name => Html.Of($"""<a href="{Uri.EscapeDataString(name)}">{name}</a>"""))}</p>

@@ -4,7 +4,6 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 using WeightSwarm.V1;
@@ -13,8 +12,8 @@ namespace WeightSwarm.Web.Publishing;
 
 /// <summary>Handles <c>publish</c>, and keeps one site current.</summary>
 internal sealed class SitePublisher(
-    SiteRequestValidator validator, SiteWriter writer, SiteModelWriter models, SwarmHandle swarm, NodeStore store,
-    Clock clock) : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
+    SiteRequestValidator validator, SiteWriter writer, SiteModelWriter models, ModelCardStore cards, SwarmHandle swarm,
+    NodeStore store, Clock clock) : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
 {
     private const long PollMs = 5_000;
 
@@ -33,18 +32,19 @@ internal sealed class SitePublisher(
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        if (Kept?.Request is not { } site || _last is not { Problem.Length: > 0 } last) yield break;
-        var options = (site.Url.Length > 0 ? $" --url {ShellQuoting.Quote(site.Url)}" : "")
-            + (site.Invite ? " --invite" : "")
-            + string.Concat(site.Seeders.Select(seeder => $" --seeder {ShellQuoting.Quote(seeder)}"))
-            + string.Concat(site.Gateways.Select(gateway => $" --gateway {ShellQuoting.Quote(gateway)}"));
+        if (Kept is not { Request: var site } kept) yield break;
+        if (site.Gateways.Count == 0 && $"{swarm.Network}" == kept.Network && snapshot?.Reach is { } reach
+            && VisitorReachCheck.Diagnose(site, snapshot, reach) is { } unreachable)
+            yield return unreachable;
+        if (_last is not { Problem.Length: > 0 } last) yield break;
         yield return new(
             DiagnosticKinds.PublishFailing, site.Folder,
             $"The site in '{site.Folder}' is not being updated: {last.Problem}",
             last.KeptCurrent
-                ? $"Fix the cause and retry with `weightswarm publish {ShellQuoting.Quote(site.Folder)}{options}`, " +
+                ? $"Fix the cause and retry with `{PublishCommandText.Format(site)}`, " +
                     "or run `weightswarm publish --stop`"
-                : "Take the site offline if it should no longer be public, and run `weightswarm publish --stop`");
+                : "Take the site offline if it should no longer be public, and run `weightswarm publish --stop`. " +
+                    $"In a successor network, `{PublishCommandText.Format(site)}` continues it with the same links");
     }
 
     protected override Task WaitAsync(CancellationToken stopping) =>
@@ -61,18 +61,26 @@ internal sealed class SitePublisher(
         try
         {
             await models.FetchMissingAsync(await GetPublicSnapshotAsync(kept.Network, stopping), stopping);
-            using var turn = await _lock.EnterAsync(stopping);
-            if (!ReferenceEquals(kept, Kept)) return;
-            var snapshot = await GetPublicSnapshotAsync(kept.Network, stopping);
-            // Parents are never created here: the volume may have been unmounted.
-            if (Directory.Exists(Path.GetDirectoryName(kept.Request.Folder))) SiteFolder.Create(kept.Request.Folder);
-            _last = new(await writer.WriteAsync(kept.Request, snapshot, stopping)) { KeptCurrent = true };
+            await UpdateAsync(kept, stopping);
+            // Cards come afterwards, because a withdrawal must not wait for them.
+            if (await cards.FetchMissingAsync(await GetPublicSnapshotAsync(kept.Network, stopping), stopping))
+                _dueMs = long.MinValue;
         }
         catch (Exception e) when (e is DaemonSetupException || ControlService.ToExpectedError(e) is not null)
         {
             var willRetry = $"{swarm.Network}" == kept.Network && !swarm.IsPrivate;
             if (ReferenceEquals(kept, Kept)) _last = new(GetState()) { Problem = e.Message, KeptCurrent = willRetry };
         }
+    }
+
+    private async Task UpdateAsync(KeptSite kept, CancellationToken stopping)
+    {
+        using var turn = await _lock.EnterAsync(stopping);
+        if (!ReferenceEquals(kept, Kept)) return;
+        var snapshot = await GetPublicSnapshotAsync(kept.Network, stopping);
+        // Parents are never created here: the volume may have been unmounted.
+        if (Directory.Exists(Path.GetDirectoryName(kept.Request.Folder))) SiteFolder.Create(kept.Request.Folder);
+        _last = new(await writer.WriteAsync(kept.Request, snapshot, stopping)) { KeptCurrent = true };
     }
 
     private async Task<PublishReply> PublishAsync(PublishRequest request, ServerCallContext call)
@@ -88,6 +96,7 @@ internal sealed class SitePublisher(
         request = validator.Validate(request, call.GetCaller());
         SiteFolder.Create(request.Folder);
         await models.FetchMissingAsync(snapshot, cancellation);
+        await cards.FetchMissingAsync(snapshot, cancellation);
         using var turn = await _lock.EnterAsync(cancellation);
         var reply = await writer.WriteAsync(request, await GetPublicSnapshotAsync(network, cancellation), cancellation);
         reply.KeptCurrent = request.Keep || Kept?.Request.Folder == request.Folder;

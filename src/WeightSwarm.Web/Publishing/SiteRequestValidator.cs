@@ -37,8 +37,18 @@ internal sealed class SiteRequestValidator(StateFolder state)
                     $"--gateway '{UrlPasswordRedactor.Mask(gateway)}' {error}; give the address at which visitors " +
                     "reach the gateway, such as https://files.example.org");
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(request.Folder));
-        valid.Folder = Resolve(ServiceSandbox.ResolveServiceFolder(path), caller);
+        var writable = ServiceSandbox.ResolveServiceFolder(path);
+        valid.Folder = Resolve(writable, caller);
+        if (writable != path && valid.Url.Length > 0) valid.Url = AddSubfolder(valid.Url, writable);
         return valid;
+    }
+
+    /// <summary>Turns the URL of a folder into that of the service's subfolder, unless it already is.</summary>
+    internal static string AddSubfolder(string url, string subfolder)
+    {
+        var (name, parent) = (Path.GetFileName(subfolder), Path.GetFileName(Path.GetDirectoryName(subfolder)));
+        var end = parent == name ? $"/{name}/{name}/" : $"/{name}/";
+        return new Uri(url).AbsolutePath.EndsWith(end, StringComparison.Ordinal) ? url : $"{url}{name}/";
     }
 
     private string Resolve(string path, UnixUser caller)

@@ -5,6 +5,7 @@ using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -17,10 +18,11 @@ namespace WeightSwarm.Web.Publishing;
 /// interrupted update leaves a working site.
 /// </summary>
 internal sealed class SiteWriter(
-    SiteModelWriter models, SigningKeySelector keys, InviteBuilder invites, DaemonOptions options, SwarmHandle swarm,
-    Clock clock)
+    SiteModelWriter models, ModelCardStore cards, SigningKeySelector keys, InviteBuilder invites, NodeStore store,
+    DaemonOptions options, SwarmHandle swarm, Clock clock)
 {
     private const string UrlSetting = ":url";
+    private const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
 
     /// <summary>Updates the existing folder of a validated request, from the snapshot of a public network.</summary>
     /// <exception cref="CommandException">The folder holds another site, or files with the same names.</exception>
@@ -28,12 +30,12 @@ internal sealed class SiteWriter(
     public async Task<PublishReply> WriteAsync(
         PublishRequest request, SwarmSnapshot snapshot, CancellationToken cancellation)
     {
-        using var key = keys.DeriveSiteKey(snapshot.Network);
         using var folder = new SiteFolder(request.Folder);
-        var fingerprint = SiteCatalogueCodec.GetFingerprint(key.PublicKey);
         var oldBytes = folder.Read(SiteLayout.Catalogue);
         var old = oldBytes is null ? null : SiteCatalogueCodec.Read(oldBytes, out _);
-        if (old is not null) await CheckReplaceableAsync(old, fingerprint, request.Folder, snapshot, cancellation);
+        using var key = await ChooseKeyAsync(old, request.Folder, snapshot, cancellation);
+        var fingerprint = SiteCatalogueCodec.GetFingerprint(key.PublicKey);
+        if (old is not null) await CheckCaughtUpAsync(old, request.Folder, snapshot, cancellation);
         var published = (old?.Models ?? []).ToDictionary(model => model.Entry.ModelId);
         // The signature identifies the site's own files even if the record was lost.
         if (old is not null && !folder.Record.ContainsKey(UrlSetting))
@@ -43,7 +45,9 @@ internal sealed class SiteWriter(
         folder.Record[UrlSetting] = url;
 
         var now = clock.Now;
-        var listed = SiteListing.Create(snapshot, snapshot.GetReachability(now)!, options.AnnouncedHost);
+        var reach = snapshot.GetReachability(now)!;
+        var listed = SiteListing.Create(snapshot, reach, options.AnnouncedHost)
+            .ConvertAll(model => model with { Quantisations = cards.ListQuantisations(model.Entry) });
         // The gateways are remembered in the signed catalogue, because other users may be able to edit the record.
         var gateways = request.Gateways.Count == 0 ? old?.Gateways ?? []
             : [.. request.Gateways.Select(text => GatewayUrl.Parse(text, out _)).OfType<GatewayUrl>().Distinct()];
@@ -52,11 +56,13 @@ internal sealed class SiteWriter(
         var paths = ListPaths(listed.Select(model => model.Entry.ModelId)).ToHashSet();
         folder.Claim(paths);
         foreach (var name in SitePages.Assets) folder.Write($"assets/{name}", DashboardAssets.GetBytes(name));
+        var relatives = new ModelRelatives(listed);
         for (var i = 0; i < listed.Count; i++)
         {
             cancellation.ThrowIfCancellationRequested();
             listed[i] = await models.WriteAsync(
-                folder, pages, listed[i], published.GetValueOrDefault(listed[i].Entry.ModelId), cancellation);
+                folder, pages, listed[i] with { Relatives = relatives.Find(listed[i]) },
+                published.GetValueOrDefault(listed[i].Entry.ModelId), cancellation);
         }
 
         var catalogue = new SiteCatalogue(snapshot.Charter.Name, now.UnixMs, [.. listed.Select(model => model.Site)])
@@ -67,8 +73,9 @@ internal sealed class SiteWriter(
         if (old is null || SitePages.FormatDate(old.UpdatedMs) != pages.Date || !SiteCatalogueCodec.IsSame(
             oldBytes!, SiteCatalogueCodec.Write(catalogue with { UpdatedMs = old.UpdatedMs }, key)))
             folder.Write(SiteLayout.Catalogue, SiteCatalogueCodec.Write(catalogue, key));
+        var items = SiteFeedItems.Select(listed, folder.Record, published.ContainsKey, store.Content, now.UnixMs);
         foreach (var feed in SiteFeed.All)
-            folder.Write(feed.File, Encoding.UTF8.GetBytes(feed.Render(catalogue.Name, url, listed)));
+            folder.Write(feed.File, Encoding.UTF8.GetBytes(feed.Render(catalogue.Name, url, items)));
         var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
         // The node may have moved to a private network during the update.
         if (invite?.Invite.Network != snapshot.Network) invite = null;
@@ -78,8 +85,11 @@ internal sealed class SiteWriter(
         foreach (var path in folder.Record.Keys.Where(path => !paths.Contains(path) && IsModelFile(path)).ToList())
             folder.Remove(path);
         folder.SaveRecord();
+        var unreachable = gateways.Count > 0 ? null : VisitorReachCheck.Diagnose(request, snapshot, reach);
         return new PublishReply
         {
+            Unreachable = { unreachable?.Items ?? [] },
+            UnreachableAdvice = unreachable?.ToString() ?? "",
             Folder = request.Folder,
             Link = url.Length > 0 ? pages.Link : "",
             Key = fingerprint,
@@ -96,15 +106,30 @@ internal sealed class SiteWriter(
         };
     }
 
-    /// <summary>Refuses to replace another publisher's site, or one that knows more than a rebuilt node does.</summary>
-    private async Task CheckReplaceableAsync(
-        SiteCatalogue old, string key, string folder, SwarmSnapshot snapshot, CancellationToken cancellation)
+    /// <summary>
+    /// Returns this network's key for a new site. An existing site keeps its key in a successor network, so that its
+    /// links last. Refuses to replace the site of another publisher, or of an unrelated network.
+    /// </summary>
+    private async Task<NodeKey> ChooseKeyAsync(
+        SiteCatalogue? old, string folder, SwarmSnapshot snapshot, CancellationToken cancellation)
     {
-        const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
-        if (old.Key != key)
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.OtherSite,
-                $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}");
+        var current = keys.DeriveSiteKey(snapshot.Network);
+        if (old is null || HasSigned(current)) return current;
+        current.Dispose();
+        var isSuccessor = old.Models.Count == 0 || await swarm.QueryNetworkAsync(
+            core => old.Models.Any(model => core.GetEntries(model.Entry.ModelId).Any()), cancellation);
+        return (isSuccessor ? keys.FindSiteKey(HasSigned) : null) ?? throw new CommandException(
+            CommandExitCode.Refused, ErrorCode.OtherSite,
+            $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}, " +
+            "which breaks the links that contain its key");
+
+        bool HasSigned(NodeKey key) => SiteCatalogueCodec.GetFingerprint(key.PublicKey) == old?.Key;
+    }
+
+    /// <summary>Refuses to replace a site that knows more than a rebuilt node does.</summary>
+    private async Task CheckCaughtUpAsync(
+        SiteCatalogue old, string folder, SwarmSnapshot snapshot, CancellationToken cancellation)
+    {
         var dropped = old.Models.Select(one => one.Entry.ModelId).Where(id => snapshot.View!.Find(id) is null).ToList();
         // A withdrawn model still has an entry.
         if (!snapshot.IsCaughtUp

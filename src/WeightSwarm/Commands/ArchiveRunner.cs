@@ -75,6 +75,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
         session.Print(_output, text => text.Line(
             ($"{result.Model.Name}@{DisplayFormatter.Abbreviate(result.Model.Revision)}: {change}. " +
                 GitCommitProofReport.FormatResult("The files", result.Proof)).TrimEnd()));
+        foreach (var warning in result.Model.Warnings) session.PrintHint($"Warning: {result.Model.Name}: {warning}.");
     }
 
     private void AddFailure(string model, CliException error)

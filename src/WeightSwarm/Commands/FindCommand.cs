@@ -105,6 +105,7 @@ internal static class FindCommand
             text.Line(
                 $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
                 FormatState(found) + (found.Superseded ? "; superseded by another entry of this commit" : ""));
+            foreach (var warning in model.Warnings) text.Line($"  Warning: {warning}.");
             foreach (var file in found.Files)
                 text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
             if (!found.Watched || found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");

@@ -65,12 +65,12 @@ internal static class PublishCommand
             throw CliException.Usage(
                 "--url, --gateway, --seeder, --invite and --keep require DIR, the folder for the site");
         session.AfterInterrupt = "run the same command again to finish the update";
-        var reply = await access.WriteAsync(request.Folder, folder => ProgressDisplay.ShowAsync(
+        // The daemon finds its subfolder of DIR itself, and adds it to the URL.
+        var reply = await access.WriteAsync(request.Folder, _ => ProgressDisplay.ShowAsync(
             session.Terminal, report =>
             {
                 if (writes) report("publishing", 0, 0);
-                return session.CallAsync(
-                    daemon => daemon.Client.PublishAsync(new(request) { Folder = folder }, daemon.Streaming()));
+                return session.CallAsync(daemon => daemon.Client.PublishAsync(request, daemon.Streaming()));
             }));
         return session.Print(reply, text => WriteText(text, reply));
     }
@@ -103,6 +103,7 @@ internal static class PublishCommand
                     ? $"no seeder. A daemon on loopback is not in the DHT, so add --seeder {site.LoopbackSeeder}"
                 : "no seeder's address; visitors find seeders through the DHT."));
         if (site.Gateways.Count > 0) text.Line($"It links to the files at {string.Join(" and ", site.Gateways)}.");
+        if (site.Unreachable.Count > 0) text.Line($"Warning: {site.UnreachableAdvice}");
         text.Line(site.KeptCurrent ? "The daemon keeps it current until you run `weightswarm publish --stop`."
             : "Add --keep to have the daemon keep it current.");
     }

@@ -115,6 +115,8 @@ internal static class RestoreCommand
         CliSession session, RestoreRequest request, RestoreResult result, StandaloneSession? standalone)
     {
         if (standalone is { HasSites: true }) result.Proof ??= new ProofInfo { Problem = "the site lists no proof" };
+        if (!request.Drill && !session.Json)
+            foreach (var warning in result.Model.Warnings) session.PrintHint($"Warning: {warning}.");
         if (request.Verify) return RestoreVerificationReport.Print(session, result);
         if (request.Drill) PrintDrill(session, result);
         else PrintRestored(session, result, standalone);

@@ -40,6 +40,7 @@ internal static class PublishedSitesReport
         text.Line(
             $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
             $"{Plural.Format(found.Copies, "copy", "copies")}, {found.Health}");
+        foreach (var warning in model.Warnings) text.Line($"  Warning: {warning}.");
         foreach (var file in found.MatchingFiles)
             text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
         var files = string.Concat(found.MatchingFiles.Select(file => $" --files {ShellQuoting.Quote(file.Path)}"));

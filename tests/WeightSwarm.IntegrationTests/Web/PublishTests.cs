@@ -133,6 +133,46 @@ public sealed class PublishTests : IDisposable
     }
 
     [Fact]
+    public async Task Site_KeepsItsKeyInSuccessors_ButIsNotReplacedByAnUnrelatedNetwork()
+    {
+        await using var node = await StartAsync();
+        await AddAsync(node, 1);
+        await PublishAsync(node);
+        var key = ReadCatalogue().Key;
+
+        foreach (var name in new[] { "second", "third" })
+        {
+            await node.AskAsync("network", "create", name, "--from-current", "--yes");
+            await PublishAsync(node);
+            Assert.Equal((name, key), (ReadCatalogue().Name, ReadCatalogue().Key));
+        }
+
+        await node.AskAsync("network", "leave", "--yes");
+        await node.AskAsync("network", "create", "unrelated", "--pace", "drill");
+        (await node.RunAsync("publish", Site)).Failed(5, "other-site");
+    }
+
+    [Fact]
+    public async Task MemberWithoutCopies_ShowsTheCard_AndKeepsItsKeyInASuccessor()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
+        var files = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, 1000);
+        File.WriteAllText($"{files}/README.md", "# A *small* model\n<script>alert(1)</script>");
+        await swarm.AddAsync(0, files, "acme/model");
+        await swarm.WaitForCopiesAsync(swarm[1], "acme/model", 1);
+
+        await swarm[1].AskAsync("publish", Site);
+
+        var (key, id) = (ReadCatalogue().Key, ReadCatalogue().Models[0].Entry.ModelId);
+        var page = File.ReadAllText($"{Site}/models/{id}/index.html");
+        Assert.Contains("<h3>A <em>small</em> model</h3>", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("alert", page, StringComparison.Ordinal);
+        await swarm[1].AskAsync("network", "create", "next", "--from-current", "--yes");
+        await swarm[1].AskAsync("publish", Site);
+        Assert.Equal(("next", key), (ReadCatalogue().Name, ReadCatalogue().Key));
+    }
+
+    [Fact]
     public async Task NodeThatLacksTheCatalogue_DoesNotEmptyTheSite()
     {
         await (await StartAsync()).DisposeAsync();

@@ -91,6 +91,53 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
     }
 
     [Fact]
+    public async Task Index_GroupsSortsAndFindsVersions_AndAPageShowsItsCard()
+    {
+        const string Commit = "0123456789abcdef0123456789abcdef01234567";
+        await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await node.AskAsync("network", "create", "Open Weights", "--copies", "1");
+        foreach (var (name, revision, file, bytes) in new[]
+        {
+            ("acme/Wizard-7B", Commit, "w-Q4_K_M.gguf", 9_000), ("acme/Wizard-7B", "v2", "w-Q8_0.gguf", 8_000),
+            ("zeta/small", "v1", "weights.bin", 100),
+        })
+        {
+            ModelFolder.Write(_folder.At(revision), file, bytes, seed: bytes);
+            File.WriteAllText(
+                _folder.At(revision, "README.md"),
+                "# Usage\n![logo](https://example.org/a.png)\n\n|task|score|\n|-|-:|\n|reading|71|\n\n```\n" +
+                new string('x', 300));
+            await node.AskAsync(
+                "add", _folder.At(revision), "--name", name, "--revision", revision, "--licence", "MIT", "--force");
+        }
+        await node.AskAsync("publish", Site, "--gateway", "https://files.example.org");
+        await using var server = await ServeAsync();
+        await using var tab = await OpenAsync(server, DisplayProfile.Phone);
+        var (names, versions) = (tab.Page.Locator(".model:visible bdi"), tab.Page.Locator(".versions li:visible"));
+
+        await Assertions.Expect(names).ToHaveTextAsync(["acme/Wizard-7B", "zeta/small"]);
+        await tab.Page.GetByRole(AriaRole.Combobox).SelectOptionAsync(new SelectOptionValue { Label = "Smallest" });
+        await Assertions.Expect(names).ToHaveTextAsync(["zeta/small", "acme/Wizard-7B"]);
+        await tab.CheckLayoutAsync("site-versions");
+        foreach (var (text, count) in new[]
+        {
+            ("https://huggingface.co/acme/Wizard-7B/tree/main", 2), ("hf.co/acme/wizard-7b:Q8_0", 1),
+            ("https://hf-mirror.com/acme/Wizard-7B/resolve/main/w.gguf?download=true", 2), (Commit, 1),
+            ("git@hf.co:acme/Wizard-7B.git", 2), ("Q2_K", 0), ("models--acme--Wizard-7B", 2), ("Q4_K_M", 1),
+        })
+        {
+            await tab.Page.GetByRole(AriaRole.Searchbox).FillAsync(text);
+            await Assertions.Expect(versions).ToHaveCountAsync(count);
+            await Assertions.Expect(names).ToHaveCountAsync(Math.Min(count, 1));
+        }
+
+        await versions.GetByRole(AriaRole.Link).ClickAsync();
+        await Assertions.Expect(tab.Page.Locator(".markdown td")).ToHaveTextAsync(["reading", "71"]);
+        await Assertions.Expect(versions).ToContainTextAsync("Q8_0");
+        await tab.CheckLayoutAsync("site-card");
+    }
+
+    [Fact]
     public async Task MemberWithoutCopies_FetchesTheMetadata_AndKeepsItWhenTheHolderIsOffline()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);

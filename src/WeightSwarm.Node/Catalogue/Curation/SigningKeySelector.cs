@@ -52,7 +52,28 @@ public sealed class SigningKeySelector(
     public NodeKey DeriveSiteKey(NetworkId id)
     {
         using var founder = network.IsFounder ? NodeKey.Load(state.GetFounderKeyPath(id)) : null;
+        if (founder is null && (store.Values.SiteNetworks.Get() ?? []) is var earlier && !earlier.Contains(id))
+            store.Values.SiteNetworks.Save(earlier.Add(id));
         return (founder ?? own).DeriveSiteKey(id);
+    }
+
+    /// <summary>Finds a key with which this node signed sites in any network; null if none matches.</summary>
+    public NodeKey? FindSiteKey(Func<NodeKey, bool> matches)
+    {
+        var keys = (store.Values.SiteNetworks.Get() ?? []).Select(own.DeriveSiteKey)
+            .Concat(state.ListFounderKeys().Select(DeriveFromFounder));
+        foreach (var key in keys)
+        {
+            if (matches(key)) return key;
+            key.Dispose();
+        }
+        return null;
+
+        static NodeKey DeriveFromFounder(string path)
+        {
+            using var founder = NodeKey.Load(path);
+            return founder.DeriveSiteKey(new NetworkId(founder.Id.Hash));
+        }
     }
 
     /// <summary>Loads the founder's key. Throws <see cref="CommandException"/> if this node does not have it.</summary>

@@ -42,6 +42,9 @@ public sealed class StateFolder : IDisposable
         return !File.Exists(plain) && (File.Exists(hashed) || SecretFiles.IsOpen(FolderPath)) ? hashed : plain;
     }
 
+    /// <summary>Lists the founder's keys of all the networks that this node created, even if it left them.</summary>
+    internal string[] ListFounderKeys() => Directory.GetFiles(FolderPath, $"{FounderPrefix}*.key");
+
     /// <summary>Lists the database with its WAL, backup and damaged copies.</summary>
     internal static string[] ListDatabaseFiles(string folder) =>
         Directory.GetFiles(folder, NodeStore.DatabaseName + "*");

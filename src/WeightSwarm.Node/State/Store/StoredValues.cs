@@ -64,6 +64,12 @@ public sealed class StoredValues(Database database)
         SiteKey, text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
+    /// <summary>The networks for which this node has signed a site with a key derived from its own.</summary>
+    internal StoredValue<ImmutableList<NetworkId>?> SiteNetworks => Text<ImmutableList<NetworkId>>(
+        $"{SiteKey}_networks",
+        text => [.. text.Split(' ').SelectMany(id => NetworkId.TryParse(id, out var one) ? new[] { one } : [])],
+        networks => $"{string.Join(' ', networks)}");
+
     /// <summary>The download folders that are to be deleted once their hung disks respond; null if none.</summary>
     public StoredValue<ImmutableList<PostponedDeletion>?> PostponedDeletions => Text<ImmutableList<PostponedDeletion>>(
         "postponed_download_deletions",

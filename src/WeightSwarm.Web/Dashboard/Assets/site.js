@@ -1,4 +1,4 @@
-// Optional additions to the published site: search, and the site's own URL in commands.
+// Optional additions to the published site: search, sorting, and the site's own URL in commands.
 "use strict";
 
 function fillInUrl() {
@@ -11,28 +11,62 @@ function fillInUrl() {
   for (const hint of document.querySelectorAll(".url-hint")) hint.hidden = true;
 }
 
+// Reduces an address on a hub, or the name of a cache folder, to ORG/MODEL. Any revision of it is worth showing.
+function findName(word) {
+  if (word.startsWith("magnet:")) return word.match(/btmh:1220([0-9a-f]{64})/)?.[1] ?? word;
+  const host = /^(https?:\/\/[^/]+\/|hf:\/\/|git@[^:/]+:|(www\.)?(huggingface|hf)\.co\/)/;
+  if (!host.test(word)) return word.replace(/^(?:models|datasets)--(.+?)--/, "$1/");
+  const own = word.match(/\/(?:models|seed)\/([0-9a-f]{64})(\/|$)/);
+  if (own) return own[1];
+  const path = word.replace(host, "").replace(/[?#].*/, "").replace(/^(api\/)?(models|datasets)\//, "");
+  const [organisation, model = ""] = path.split("/");
+  // The pages of early models have no organisation.
+  if (["", "tree", "blob", "resolve"].includes(model)) return organisation;
+  return `${organisation}/${model.replace(/\.git$|@.*/, "")}`;
+}
+
+function enableSorting(select) {
+  const lists = [...document.querySelectorAll(".models > ul")].map(list => ({ list, rows: [...list.children] }));
+  const sort = () => {
+    const [sign, key] = select.value.startsWith("-") ? [-1, select.value.slice(1)] : [1, select.value];
+    for (const { list, rows } of lists)
+      list.append(...key ? [...rows].sort((a, b) => sign * (a.dataset[key] - b.dataset[key])) : rows);
+  };
+  select.addEventListener("change", sort);
+  addEventListener("pageshow", () => select.value && sort());
+}
+
 function enableSearch(finder) {
   const input = finder.querySelector("input");
-  const rows = [...document.querySelectorAll(".model")].map(row => ({
-    row,
-    text: `${row.textContent} ${row.dataset.words}`.toLowerCase(),
-    id: row.querySelector("a").getAttribute("href").split("/")[1],
-  }));
+  const rows = [...document.querySelectorAll(".model")];
+  // A row with several versions has an element for each.
+  const versions = rows.flatMap(row => {
+    const listed = [...row.querySelectorAll(".versions li")];
+    return (listed.length > 0 ? listed : [row]).map(element => ({
+      element,
+      text: `${row.querySelector(".name").textContent} ${element.textContent} ${element.dataset.words}`.toLowerCase(),
+      id: element.querySelector("a").getAttribute("href").split("/")[1],
+    }));
+  });
   const filter = () => {
-    const words = input.value.toLowerCase().replace(/https?:\/\/[^/]+\//, "").split(/[\s@]+/).filter(Boolean);
-    for (const { row, text, id } of rows)
-      row.hidden = !words.every(word => text.includes(word) || word.length >= 8 && id.startsWith(word));
+    const words = input.value.toLowerCase().split(/\s+/).flatMap(word => findName(word).split(/[@:]/))
+      .filter(word => word && !(["main", "latest"].includes(word) && /[@:]/.test(input.value)));
+    for (const { element, text, id } of versions)
+      element.hidden = !words.every(word => text.includes(word) || word.length >= 8 && id.startsWith(word));
+    for (const row of rows.filter(row => row.querySelector(".versions")))
+      row.hidden = !row.querySelector(".versions li:not([hidden])");
     for (const list of document.querySelectorAll(".models")) list.hidden = !list.querySelector(".model:not([hidden])");
-    const found = rows.filter(({ row }) => !row.hidden).length;
+    const found = rows.filter(row => !row.hidden).length;
     finder.querySelector("p").textContent =
       words.length === 0 ? "" : found === 0 ? "No model matches." : `${found} of ${rows.length} shown`;
   };
   input.addEventListener("input", filter);
   // The browser restores the search text when the visitor comes back.
   addEventListener("pageshow", filter);
-  finder.querySelector("label").hidden = false;
+  for (const label of finder.querySelectorAll("label")) label.hidden = false;
   filter();
 }
 
 fillInUrl();
 document.querySelectorAll(".finder").forEach(enableSearch);
+document.querySelectorAll(".finder select").forEach(enableSorting);

@@ -6,7 +6,7 @@ namespace WeightSwarm.Web.Dashboard.Markup;
 
 /// <summary>
 /// Safe markup. It can be created only from an interpolated string, <c>Html.Of($"&lt;b&gt;{name}&lt;/b&gt;")</c>, in
-/// which every value is escaped unless it is already safe markup.
+/// which every value is escaped unless it is already safe markup, or from Markdown.
 /// </summary>
 internal sealed class Html
 {
@@ -30,6 +30,9 @@ internal sealed class Html
 
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>
         new(string.Concat(items.Select(item => part(item)._markup)));
+
+    /// <summary>Renders someone else's Markdown; see <see cref="MarkdownRenderer"/>.</summary>
+    public static Html FromMarkdown(string text) => new(MarkdownRenderer.Render(text));
 
     public override string ToString() => _markup;
 }

@@ -3,7 +3,7 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
-/// <summary>Runs the remedy for a published site that cannot be updated.</summary>
+/// <summary>Runs the remedies for the problems of a published site.</summary>
 public sealed class PublishRemedyTests
 {
     [RemedyFact("publish-failing")]
@@ -24,5 +24,31 @@ public sealed class PublishRemedyTests
         await rig.RunAsync(problem.Command);
         await rig.Machine.MustAsync("grep", "-q", "seed.example.org.*org/new", $"{disk}/site/catalogue.json");
         await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyFact("visitors-shut-out")]
+    public async Task HolderBehindNat_IsReported_UntilAGatewayIsListed()
+    {
+        await using var sites = new NatSites();
+        var home = await sites.StartAsync(await sites.Internet.AddHomeAsync(0));
+        await NatSites.CreateNetworkAsync(home, copies: 1);
+        await sites.AddModelAsync(home);
+        await home.AskAsync("publish", sites.Work.At("site"), "--keep", "--seeder", "seed.example.org:6891");
+        await sites.UntilAsync(async () => await FindAsync() is not null, "visitors-shut-out");
+        var published = await home.AskAsync("publish", sites.Work.At("site"), "--seeder", "seed.example.org:6891");
+        Assert.StartsWith(
+            NatSites.Model, Assert.Single(NatSites.GetStrings(published, "unreachable")), StringComparison.Ordinal);
+
+        var command = (await FindAsync())!.Command.Replace(" URL", " https://example.org", StringComparison.Ordinal);
+        published = (await CommandLineUnderTest.RunAsync(["--json", .. command.Split(' ')[1..]])).Succeeded().Json;
+
+        Assert.Empty(NatSites.GetStrings(published, "unreachable"));
+        await sites.UntilAsync(async () => await FindAsync() is null, "visitors-shut-out to clear");
+        var torrent = File.ReadAllText(
+            Directory.GetFiles(sites.Work.At("site"), "model-v1.torrent", SearchOption.AllDirectories).Single());
+        Assert.Matches("5:nodesl.*router.bittorrent.com.*seed.example.org.*8:url-listl.*https://example.org/", torrent);
+
+        async Task<ReportedProblem?> FindAsync() => ReportedProblem.ReadAll((await home.RunAsync("doctor")).Json)
+            .FirstOrDefault(problem => problem.Name == "visitors-shut-out");
     }
 }

@@ -41,7 +41,16 @@ public sealed class FetchFixture : IAsyncLifetime
         builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         builder.Logging.ClearProviders();
         _host = builder.Build();
-        _host.UseStaticFiles(new StaticFileOptions { ServeUnknownFileTypes = true });
+        _host.UseStaticFiles(new StaticFileOptions
+        {
+            ServeUnknownFileTypes = true,
+            // As an object store does with files that were uploaded compressed.
+            OnPrepareResponse = sent =>
+            {
+                if (sent.Context.Request.Path.Value!.Split('/')[1].EndsWith("-gzip", StringComparison.Ordinal))
+                    sent.Context.Response.Headers.ContentEncoding = "gzip";
+            },
+        });
         await _host.StartAsync();
     }
 

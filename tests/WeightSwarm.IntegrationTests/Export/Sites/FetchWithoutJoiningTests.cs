@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -33,6 +34,63 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
         (await rig.RunAsync("ls", "--from", pinned, rig.Publish().Url + new Uri(pinned).Fragment))
             .Failed(6, "wrong-site-key");
         Assert.False(Path.Exists(rig.Swarm.At("no-state")));
+    }
+
+    [Fact]
+    public async Task ParkedSite_IsAWarning_ButAnAlteredOneIsAnError()
+    {
+        var (good, (url, folder)) = (rig.Publish().Url, rig.Publish());
+        var catalogue = Path.Combine(folder, SiteLayout.Catalogue);
+        var signed = File.ReadAllText(catalogue);
+        foreach (var text in new[] { "<h1>This domain is for sale</h1>", "{\"parked\":true}", "", signed[..^9] })
+        {
+            File.WriteAllText(catalogue, text);
+            Assert.Single((await AskAsync("ls", "--from", url, good)).GetProperty("warnings").EnumerateArray());
+        }
+        (await rig.RunAsync("ls", "--from", url)).Failed(6, "site-invalid");
+
+        File.WriteAllText(catalogue, signed.Replace("safe", "lost", StringComparison.Ordinal));
+        (await rig.RunAsync("ls", "--from", url, good)).Failed(6, "site-invalid", "changed");
+    }
+
+    [Fact]
+    public async Task HostThatAlwaysSendsGzip_Works()
+    {
+        var (url, folder) = rig.Publish();
+        Directory.Move(folder, folder += "-gzip");
+        url = url.TrimEnd('/') + "-gzip/";
+        (await rig.RunAsync("ls", "--from", url)).Failed(7, "site-unreachable");
+        foreach (var path in Directory.GetFiles(folder, "*", SearchOption.AllDirectories))
+        {
+            var bytes = File.ReadAllBytes(path);
+            using var gzip = new GZipStream(File.Create(path), CompressionLevel.Fastest);
+            gzip.Write(bytes);
+        }
+
+        await AskAsync("restore", Proved, Target, "--from", url);
+
+        ModelFolder.AssertSame(rig.GetFiles(Proved), Target);
+    }
+
+    [Fact]
+    public async Task RestoreAndFind_RepeatThePagesWarnings()
+    {
+        var url = rig.Publish(rig.Load(Plain).Entry with
+        {
+            WeightMetadata = new() { Hazards = ["dangerous-pickle"], ShardsPresent = 1, ShardsExpected = 3 },
+        }).Url;
+        string[][] commands =
+            [["restore", Plain, Target], ["restore", Plain, _work.At("shelf"), "--archive"], ["find", Plain]];
+        foreach (var command in commands)
+        {
+            var run = await RunResult.RunAsync(
+                ProgramUnderTest.Path, ["--state", _work.At("none"), .. command, "--from", url]);
+            Assert.Matches(
+                "(?s)Warning: .*dangerous pickle.*Warning: .*2 files missing", run.Succeeded().Output + run.Error);
+        }
+
+        var restored = await AskAsync("restore", Plain, Target, "--from", url);
+        Assert.Equal(2, restored.GetProperty("model").GetProperty("warnings").GetArrayLength());
     }
 
     [Fact]

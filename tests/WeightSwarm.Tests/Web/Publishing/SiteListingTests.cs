@@ -58,6 +58,30 @@ public sealed class SiteListingTests
     public void OllamaName_LosesOnlyAPrivateRegistry(string source, string shown) =>
         Assert.Equal(shown, _redactor.Redact(Model(0, 2) with { Model = "org/llama", Source = source }).Source);
 
+    [Theory]
+    [InlineData(new[] { 0, 1 }, 0, false)]
+    [InlineData(new[] { 0, 1 }, 8 * Hour, false)]
+    [InlineData(new[] { 0, 1 }, 30 * Hour, true)]
+    [InlineData(new[] { 0 }, 0, true)]
+    public void Visitors_NeedEverySlice_OnANodeWithOpenPorts(int[] openSlices, long absentMs, bool isShutOut)
+    {
+        var view = Create(copies: 2).Node(1).Node(2, absentMs).Holds(1, 0, 1).Holds(2, openSlices).SeenBy(1);
+        var reach = new PeerReachability(view, PeerReachability.FromView(view, Now).Connectivity, Now)
+        {
+            AwakeMs = 99 * Hour,
+        };
+
+        Assert.Equal(isShutOut, VisitorReachCheck.Find(reach, node => node == Id(2)).Any());
+    }
+
+    [Theory]
+    [InlineData("https://example.org/", "/www/html/weightswarm", "https://example.org/weightswarm/")]
+    [InlineData("https://example.org/weightswarm/", "/www/html/weightswarm", "https://example.org/weightswarm/")]
+    [InlineData("https://weightswarm/", "/www/html/weightswarm", "https://weightswarm/weightswarm/")]
+    [InlineData("http://x.org/weightswarm/", "/www/weightswarm/weightswarm", "http://x.org/weightswarm/weightswarm/")]
+    public void Url_LeadsToTheServicesSubfolder(string given, string subfolder, string used) =>
+        Assert.Equal(used, SiteRequestValidator.AddSubfolder(given, subfolder));
+
     private static SwarmFixture Create(int copies) =>
         new SwarmFixture().WithCopies(copies, timings: TimingProfile.Real).With(Model(0, slices: 2));
 

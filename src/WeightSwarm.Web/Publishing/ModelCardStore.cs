@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Web.Publishing;
+
+/// <summary>
+/// Supplies what a page shows from a model's files: its card (README.md) and its quantisations. A card is kept with the
+/// node's other metadata, because the publisher may store no weights. Thread-safe.
+/// </summary>
+internal sealed class ModelCardStore(
+    NodeStore store, IStoredModelSource stored, ModelRestorer restorer, StateFolder state, WorkPauseGate pause,
+    Clock clock)
+{
+    private const int MaxCardBytes = 1 << 20, MaxQuantisations = 40;
+    private const long StartDownloadsForMs = 5_000, RetryMs = 3_600_000;
+    private static readonly TimeSpan _downloadTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly ConcurrentDictionary<Hash256, Summary> _byManifest = new();
+    private readonly Dictionary<Hash256, long> _retryAtMs = [];
+    private readonly AsyncLock _lock = new();
+
+    /// <summary>Lists the quantisations of a model's GGUF files; none while its manifest is missing.</summary>
+    public ImmutableArray<string> ListQuantisations(CatalogueEntry entry) => Describe(entry)?.Quantisations ?? [];
+
+    public bool HasCard(CatalogueEntry entry) =>
+        Describe(entry)?.Card is { } card && store.Content.GetSize(card.Sha256) is not null;
+
+    /// <summary>Returns a model's card; empty if it has none, or the card has not been fetched.</summary>
+    public string ReadCard(CatalogueEntry entry) =>
+        Describe(entry)?.Card is { } card && store.Content.Read(card.Sha256).Bytes is { } bytes
+            ? Encoding.UTF8.GetString(bytes) : "";
+
+    /// <summary>
+    /// Copies the missing cards that are on this node, and downloads others for a few seconds. Returns whether any
+    /// arrived. A card that cannot be had is left out, and a failed download is repeated after an hour.
+    /// </summary>
+    public async Task<bool> FetchMissingAsync(SwarmSnapshot snapshot, CancellationToken cancellation)
+    {
+        using var turn = await _lock.EnterAsync(cancellation);
+        var (hasNew, downloadUntilMs) = (false, (long?)null);
+        foreach (var entry in snapshot.View!.Models.Select(model => model.Entry))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (Describe(entry)?.Card is not { } card || HasCard(entry) || pause.IsPaused
+                || snapshot.Declines.FindMatchingRule(entry) is not null) continue;
+            try
+            {
+                SiteFolder.RequireSpace(store.Content.Folder, card.Bytes);
+                var path = LocalModelFileLocator.CreatePathResolver(stored, entry.ModelId)(card);
+                if (path is not null && Put(card, DiskFiles.TryRead(path, MaxCardBytes))) hasNew = true;
+                else if (IsDue(entry)) hasNew |= await DownloadAsync(entry, card, cancellation);
+            }
+            catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException
+                or TorrentEngineException or OperationCanceledException && !cancellation.IsCancellationRequested)
+            {
+                // The page works without its card.
+            }
+        }
+
+        return hasNew;
+
+        bool IsDue(CatalogueEntry entry)
+        {
+            var nowMs = clock.Now.MonotonicMs;
+            return nowMs >= _retryAtMs.GetValueOrDefault(entry.ModelId, long.MinValue)
+                && ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty
+                && nowMs < (downloadUntilMs ??= nowMs + StartDownloadsForMs);
+        }
+    }
+
+    private async Task<bool> DownloadAsync(CatalogueEntry entry, ManifestFile card, CancellationToken cancellation)
+    {
+        _retryAtMs[entry.ModelId] = clock.Now.MonotonicMs + RetryMs;
+        using var timeout = new CancellationTokenSource(_downloadTimeout, clock.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var folder = Path.Combine(state.FolderPath, "model-card");
+        try
+        {
+            var job = new RestoreJob(entry, folder, [new FileGlob(card.Path)], SwarmOnly: true);
+            await restorer.RestoreAsync(job, _ => { }, either.Token);
+            return Put(card, await File.ReadAllBytesAsync(Path.Combine(folder, card.Path), cancellation));
+        }
+        finally
+        {
+            ScratchFiles.DeleteFolder(folder);
+        }
+    }
+
+    private bool Put(ManifestFile card, byte[]? bytes)
+    {
+        if (bytes is null || Hash256.Compute(bytes) != card.Sha256) return false;
+        store.Content.Put(bytes);
+        return true;
+    }
+
+    private Summary? Describe(CatalogueEntry entry)
+    {
+        if (_byManifest.TryGetValue(entry.ManifestHash, out var known)) return known;
+        if (store.Content.Read(entry.ManifestHash).Bytes is not { } bytes
+            || Manifest.Parse(bytes).Manifest?.Files is not { } files) return null;
+        return _byManifest[entry.ManifestHash] = new Summary(
+            files.FirstOrDefault(file => file.Bytes is > 0 and <= MaxCardBytes
+                && file.Path.Equals("README.md", StringComparison.OrdinalIgnoreCase)),
+            [.. ModelMetadataReplyMapper.ListQuantisations(files).Take(MaxQuantisations)]);
+    }
+
+    private sealed record Summary(ManifestFile? Card, ImmutableArray<string> Quantisations);
+}
