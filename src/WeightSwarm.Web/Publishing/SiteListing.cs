@@ -1,6 +1,5 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;

@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Manifests;
