@@ -43,9 +43,10 @@ public sealed class ModelLinks
         _hints = new TorrentSourceHints
         {
             Peers = Parse([.. sources.Seeders, .. holders.Take(MaxHolderPeers)]),
-            // A newly installed aria2 knows no DHT node. Every daemon's BitTorrent port is one.
+            // A newly installed aria2 knows no DHT node. Every daemon's BitTorrent port is one. The standard
+            // nodes come last, because aria2 waits for each name to resolve before it tries the next node.
             DhtNodes = !sources.IsInDht ? [] : Parse(
-                [.. TorrentEngineOptions.StandardDhtNodes, .. sources.Seeders, .. holders.Take(MaxHolderNodes)]),
+                [.. sources.Seeders, .. holders.Take(MaxHolderNodes), .. TorrentEngineOptions.StandardDhtNodes]),
             WebSeeds =
                 [.. sources.Gateways.Select(gateway => gateway.GetWebSeed(entry.ModelId)).Append(origin).OfType<Uri>()],
         };
@@ -68,7 +69,7 @@ public sealed class ModelLinks
         link.Append(CultureInfo.InvariantCulture, $"&xl={_entry.Bytes}");
         foreach (var peer in _hints.Peers) link.Append("&x.pe=").Append(Format(peer));
         foreach (var url in _hints.WebSeeds) link.Append("&ws=").Append(Uri.EscapeDataString(url.AbsoluteUri));
-        foreach (var node in _hints.DhtNodes.Take(MaxMagnetNodes)) link.Append("&dht=").Append(Format(node));
+        foreach (var node in _hints.DhtNodes.TakeLast(MaxMagnetNodes)) link.Append("&dht=").Append(Format(node));
         return link.ToString();
     }
 
