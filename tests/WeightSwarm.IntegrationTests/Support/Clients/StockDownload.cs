@@ -6,9 +6,10 @@ namespace WeightSwarm.IntegrationTests.Support.Clients;
 /// <summary>A download by a stock client on its own machine, with default encryption and transports.</summary>
 /// <param name="wrapper">The prefix that runs a command on that machine.</param>
 /// <param name="home">A new folder for the client's settings and files.</param>
-/// <param name="dht">The DHT to join.</param>
-internal sealed class StockDownload(string[] wrapper, string home, StockDht dht) : IAsyncDisposable
+/// <param name="dht">The DHT to join; null for none.</param>
+internal sealed class StockDownload(string[] wrapper, string home, StockDht? dht) : IAsyncDisposable
 {
+    private readonly string _dhtNode = dht?.Addresses[0] ?? "127.0.0.1";
     private readonly string _target = Directory.CreateDirectory(Path.Combine(home, "downloads")).FullName;
     private IAsyncDisposable? _client;
 
@@ -17,7 +18,7 @@ internal sealed class StockDownload(string[] wrapper, string home, StockDht dht)
     {
         if (client == "qbittorrent")
         {
-            var started = await QBittorrent.StartAsync(wrapper, home, _target, dht.Addresses[0]);
+            var started = await QBittorrent.StartAsync(wrapper, home, _target, _dhtNode);
             _client = started;
             await started.AddAsync(source);
         }
@@ -68,7 +69,7 @@ internal sealed class StockDownload(string[] wrapper, string home, StockDht dht)
             case "aria2":
                 return
                 [
-                    "aria2c", "--no-conf", "--seed-time=0", $"--dht-entry-point={dht.Bootstrap}",
+                    "aria2c", "--no-conf", "--seed-time=0", $"--dht-entry-point={_dhtNode}:{StockDht.Port}",
                     $"--dht-file-path={home}/dht.dat", $"--dir={_target}", source,
                 ];
             case "rtorrent":
@@ -77,12 +78,12 @@ internal sealed class StockDownload(string[] wrapper, string home, StockDht dht)
                     directory.default.set = {_target}
                     session.path.set = {home}
                     dht.mode.set = on
-                    schedule2 = bootstrap, 0, 0, "dht.add_node={dht.Bootstrap}"
+                    schedule2 = bootstrap, 0, 0, "dht.add_node={_dhtNode}:{StockDht.Port}"
 
                     """);
                 return ["rtorrent", "-n", "-o", $"import={home}/rtorrent.rc", source];
             case "transmission":
-                dht.SaveForTransmission(home);
+                dht?.SaveForTransmission(home);
                 return ["transmission-cli", "-M", "-g", home, "-w", _target, source];
             default:
                 throw new ArgumentException($"unknown client '{client}'", nameof(client));

@@ -35,6 +35,23 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
     }
 
     [Theory]
+    [InlineData(499, 499, false)]
+    [InlineData(500, 500, true)]
+    [InlineData(749, 0, false)]
+    [InlineData(750, 0, true)]
+    public void Outsiders_GetHalfOfTheCap_AndNoneOfItsLastQuarter(long total, long forOutsiders, bool isUsed)
+    {
+        var counter = Start();
+        counter.SetCliCap(1_000);
+        counter.Add(total);
+        counter.AttributeToOutsiders(forOutsiders);
+        counter.Save();
+
+        Assert.Equal(isUsed, Start().GetUsage().IsOutsiderShareUsed);
+        Assert.False(counter.GetUsage().IsCapReached);
+    }
+
+    [Theory]
     [InlineData("1970-01-02")]
     [InlineData("2027-02-15")]
     [InlineData("2027-04-15")]
