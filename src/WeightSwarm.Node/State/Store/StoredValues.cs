@@ -156,5 +156,5 @@ public sealed class StoredValues(Database database)
         n[0] is { } month ? new MonthTraffic((int)month, n[1] ?? 0, n[2] ?? 0) { OutsiderBytes = n[3] ?? 0 } : null;
 
     private static long?[] WriteMonth(MonthTraffic? month) =>
-        [month?.Month, month?.Bytes, month?.RelayedBytes, month?.OutsiderBytes];
+        [month?.Month, month?.Bytes, month?.RelayedBytes, month?.OutsiderBytes is > 0 and var bytes ? bytes : null];
 }
