@@ -37,7 +37,7 @@ public sealed class VisitorTests
     {
         await using var internet = await StartAsync();
 
-        await internet.DownloadTorrentAsync("qbittorrent", "model.torrent");
+        await internet.DownloadTorrentAsync("qbittorrent", "model-hybrid.torrent");
         await internet.DownloadTorrentAsync("transmission", "model-v1.torrent");
     }
 
