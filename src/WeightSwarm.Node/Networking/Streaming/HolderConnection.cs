@@ -32,8 +32,27 @@ internal sealed class HolderConnection(Metainfo metainfo, GatewayTraffic traffic
     /// <summary>Whether the connection ended while pieces were wanted from it.</summary>
     public bool HasFailed { get; private set; }
 
+    /// <summary>Whether the connection was closed because nothing was wanted from it.</summary>
+    public bool IsRetired
+    {
+        get
+        {
+            lock (_lock) return _hasEnded && !HasFailed;
+        }
+    }
+
     private int MaxRequests =>
         (int)Math.Clamp(TimeSpan.TicksPerSecond / Math.Max(1, _blockTime.Ticks), MinInFlight, MaxInFlight);
+
+    /// <summary>Closes the connection within a second if nothing is wanted from it; returns whether it did.</summary>
+    public bool TryRetire()
+    {
+        lock (_lock)
+        {
+            if (_hasEnded || _downloads.Count > 0) return false;
+            return _hasEnded = true;
+        }
+    }
 
     /// <summary>Estimates when one more piece would be complete. An untried connection gets one piece first.</summary>
     public TimeSpan EstimateWait()
@@ -105,7 +124,10 @@ internal sealed class HolderConnection(Metainfo metainfo, GatewayTraffic traffic
         using var timer = new PeriodicTimer(_checkInterval, time);
         while (await timer.WaitForNextTickAsync(cancellation))
             lock (_lock)
-                if (time.GetElapsedTime(_progressAt) > (_downloads.Count > 0 ? _stallTimeout : _idleTimeout)) return;
+            {
+                var quiet = time.GetElapsedTime(_progressAt);
+                if (_hasEnded || quiet > _stallTimeout || quiet > _idleTimeout && TryRetire()) return;
+            }
     }
 
     private async Task RequestAsync(Stream stream, CancellationToken cancellation)

@@ -45,10 +45,8 @@ public sealed class HolderPieceFetcher(
     {
         lock (_lock)
         {
-            // Only spare tunnels are used, so that members' fetches always get one.
-            var usable = holders
-                .Select(id => (Id: id, Connection: _connections.GetValueOrDefault((id, metainfo.InfoHashV2))))
-                .Where(holder => holder.Connection is { } open ? !open.HasFailed : dialer.HasSpareSlot(holder.Id))
+            var usable = holders.Select(id => (Id: id, Connection: FindConnection(id, metainfo.InfoHashV2)))
+                .Where(holder => holder.Connection is not { HasFailed: true })
                 .OrderBy(holder => holder.Connection is null).Take(MaxHoldersPerPiece)
                 .OrderBy(holder => holder.Connection?.EstimateWait() ?? TimeSpan.Zero).ToList();
             foreach (var (id, connection) in usable)
@@ -61,8 +59,14 @@ public sealed class HolderPieceFetcher(
         }
     }
 
+    private HolderConnection? FindConnection(NodeId holder, Hash256 model) =>
+        _connections.GetValueOrDefault((holder, model)) is { IsRetired: false } connection ? connection : null;
+
     private HolderConnection? TryConnect(NodeId holder, Metainfo metainfo)
     {
+        // Only spare tunnels are used, so that members' fetches get one. An idle connection gives way to another model.
+        if (!dialer.HasSpareSlot(holder) && !_connections.OrderBy(open => open.Key.Holder != holder)
+            .Any(open => open.Value.TryRetire())) return null;
         if (transport.Quota.TryTake(holder) is not { } slot) return null;
         var connection = new HolderConnection(metainfo, traffic, clock.Time);
         _connections[(holder, metainfo.InfoHashV2)] = connection;
@@ -84,7 +88,8 @@ public sealed class HolderPieceFetcher(
         }
         finally
         {
-            lock (_lock) _connections.Remove((holder, model));
+            lock (_lock)
+                if (_connections.GetValueOrDefault((holder, model)) == connection) _connections.Remove((holder, model));
         }
     }
 }

@@ -97,6 +97,24 @@ public sealed class GatewayTests
     }
 
     [Fact]
+    public async Task ManyModels_OfOneHolder_AreServedOneAfterAnother()
+    {
+        await using var network = await StartAsync();
+        var names = Enumerable.Range(0, 10).Select(number => $"small{number}").ToList();
+        foreach (var (seed, name) in names.Index())
+        {
+            ModelFolder.Write(network.Swarm.At(name), "w.bin", 1_000, seed);
+            await network.Swarm.AddAsync(0, network.Swarm.At(name), $"org/{name}");
+        }
+        foreach (var name in names) await network.Swarm.WaitForCopyCountAsync(network.Gateway, $"org/{name}", 1);
+
+        foreach (var name in names)
+            Assert.Equal(
+                await File.ReadAllBytesAsync(network.Swarm.At(name, "w.bin")),
+                await network.Client.GetByteArrayAsync($"/org/{name}/resolve/main/w.bin"));
+    }
+
+    [Fact]
     public async Task DamagedPiece_OfAHolder_IsNeverSent()
     {
         await using var network = await StartAsync();
