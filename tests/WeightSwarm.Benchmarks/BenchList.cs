@@ -3,6 +3,7 @@ using WeightSwarm.Benchmarks.Bandwidth;
 using WeightSwarm.Benchmarks.Copies;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Follow;
+using WeightSwarm.Benchmarks.Gateway;
 using WeightSwarm.Benchmarks.Ingest;
 using WeightSwarm.Benchmarks.Lines;
 using WeightSwarm.Benchmarks.Loading;
@@ -68,6 +69,13 @@ internal static class BenchList
             {Folder}
             {Json}
             """, FollowBench.Run),
+        ["gateway"] = new("the public gateway's speed and memory, and a repair beside outsiders; needs root", $"""
+              --bytes SIZE      size of each of four models (256M)
+              --mbit N          speed of every link in each direction, in Mbit/s (50)
+              --rounds N        rounds of the download and of the restore (3)
+            {Folder}
+            {Json}
+            """, GatewayBench.Run),
         ["ingest"] = new("hashing a model: ours, libtorrent, and sha256sum as the processor's limit", $"""
               --size SIZE       model size (2G)
               --rounds N        rounds per program (5)
