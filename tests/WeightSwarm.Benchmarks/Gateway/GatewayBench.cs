@@ -10,7 +10,7 @@ namespace WeightSwarm.Benchmarks.Gateway;
 /// <summary>
 /// Measures a gateway that holds nothing. One model is held behind symmetric NAT, for the speed and the memory. Three
 /// more are on a holder with an open port, which a member copies alone, beside 40 torrent clients and beside 40 of the
-/// gateway's visitors. No node has a rate limit, so only the lines are short.
+/// gateway's visitors, who want a larger model from the same holder. No node has a rate limit, only its line.
 /// </summary>
 internal sealed class GatewayBench(ShapedInternet internet, string work, long bytes)
 {
@@ -51,7 +51,10 @@ internal sealed class GatewayBench(ShapedInternet internet, string work, long by
         var invite = RelayBench.ReadText(Ask(GatewaySite, "invite"), "invite");
         foreach (var site in new[] { HiddenSite, OpenSite, MemberSite }) Ask(site, "network", "join", invite);
         string[] models = ["hidden", "alone", "torrents", "visitors"];
-        for (var i = 0; i < models.Length; i++) await AddAsync(i == 0 ? HiddenSite : OpenSite, models[i], i);
+        for (var i = 0; i < models.Length; i++) await AddAsync(i == 0 ? HiddenSite : OpenSite, models[i], i, bytes);
+        // The gateway must still be fetching it when the repair ends.
+        var popularBytes = 4 * bytes;
+        await AddAsync(OpenSite, "popular", models.Length, popularBytes);
 
         var addedBytes = await MeasureMemoryAsync(gateway);
         var (gatewaySeconds, restoreSeconds) = await MeasureSpeedAsync(rounds);
@@ -60,15 +63,14 @@ internal sealed class GatewayBench(ShapedInternet internet, string work, long by
         var hash = FindModel(OpenSite, "alone").GetProperty("info_hash_v1").GetString()!;
         var torrents = await RepairAsync("torrents", StartCrowd(
             VisitorSite, "torrent", "40", ShapedInternet.GetServerAddress(OpenSite), hash, $"{bytes >> 20}"));
-        // The member has the first model by now, so these visitors want the one that is being copied.
         var visitors = await RepairAsync(
-            "visitors", StartCrowd(GatewaySite, "http", "40", GetUrl("127.0.0.1", "visitors"), $"{bytes}", "0"));
+            "visitors", StartCrowd(GatewaySite, "http", "40", GetUrl("127.0.0.1", "popular"), $"{popularBytes}", "0"));
         return new Result(gatewaySeconds, restoreSeconds, addedBytes, alone, torrents, visitors);
     }
 
-    private async Task AddAsync(int site, string model, int number)
+    private async Task AddAsync(int site, string model, int number, long size)
     {
-        using var files = new BenchFiles(work, model, shards: 1, bytes + number);
+        using var files = new BenchFiles(work, model, shards: 1, size + number);
         Directory.Move(files.Folder, Path.Combine(work, model));
         var id = RelayBench.ReadText(Ask(site, "status"), "node_id");
         if (number < 2) await RelayBench.RetryAsync(() => Ask(GatewaySite, "network", "curator", "add", id));
