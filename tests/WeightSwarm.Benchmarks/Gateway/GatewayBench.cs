@@ -112,13 +112,21 @@ internal sealed class GatewayBench(ShapedInternet internet, string work, long by
         return (Cost.Median(downloads), Cost.Median(restores));
     }
 
-    /// <summary>Returns the seconds from <c>pin</c> until the member holds the model. Stops the crowd.</summary>
+    /// <summary>Returns the seconds from the planner's decision to the complete copy. Stops the crowd.</summary>
     private async Task<double> RepairAsync(string model, PeerProcess? crowd)
     {
         await using var stopped = crowd;
         if (crowd is not null) await crowd.WaitForLineAsync("bytes").WaitAsync(_cut);
-        var (started, before) = (Stopwatch.GetTimestamp(), CountReceived());
+        var pinned = Stopwatch.GetTimestamp();
         Ask(MemberSite, "pin", $"org/{model}");
+        while (JsonSerializer.Deserialize<JsonElement>(Ask(MemberSite, "status"))
+            .GetProperty("slices_fetching").GetInt32() == 0)
+        {
+            if (Stopwatch.GetElapsedTime(pinned) > _cut) throw new TimeoutException($"{model} was not planned");
+            await Pause.WhileMeasuringAsync(TimeSpan.FromMilliseconds(200));
+        }
+        var (started, before) = (Stopwatch.GetTimestamp(), CountReceived());
+        Console.WriteLine($"planned   after {Stopwatch.GetElapsedTime(pinned).TotalSeconds:0.0} s");
         while (FindModel(MemberSite, model) is var held
             && held.GetProperty("slices_held").GetInt32() < held.GetProperty("slices").GetInt32())
         {
