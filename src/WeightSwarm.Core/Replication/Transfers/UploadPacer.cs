@@ -38,7 +38,7 @@ public sealed class UploadPacer
     private const long DrainPeriodMs = 15_000, DrainMs = 2 * IntervalMs;
 
     private TcpSample _last;
-    private long? _rate;
+    private long? _rate, _seenBytes;
     private long _sentAtMs = long.MinValue / 2, _createdAtMs = long.MinValue / 2, _lastQueueUs;
 
     /// <summary>Whether the connection has recently sent more than small messages.</summary>
@@ -55,13 +55,18 @@ public sealed class UploadPacer
             ? Math.Max(MinRate, active.Sum(other => other._rate!.Value) / (active.Count + 2)) : null,
     };
 
+    /// <summary>Returns the bytes delivered since the last <see cref="Update"/>; 0 before the first.</summary>
+    public long CountNewBytes(TcpSample sample) => Math.Max(0, sample.DeliveredBytes - (_seenBytes ?? long.MaxValue));
+
     /// <summary>Returns the connection's rate limit in bytes per second, or null for none.</summary>
     /// <param name="sample">The current measurements.</param>
     /// <param name="activeConnections">The number of this node's connections that are active.</param>
     /// <param name="nowMs">Monotonic time.</param>
-    public long? Update(TcpSample sample, int activeConnections, long nowMs)
+    /// <param name="isLineFree">See <see cref="UploadUsage.IsBelowHalf"/>.</param>
+    public long? Update(TcpSample sample, int activeConnections, long nowMs, bool isLineFree = false)
     {
         var (bytes, busyUs) = (sample.DeliveredBytes - _last.DeliveredBytes, sample.BusyUs - _last.BusyUs);
+        _seenBytes = sample.DeliveredBytes;
         var isDraining = _rate is not null && nowMs % DrainPeriodMs < DrainMs;
         if (sample.HasBacklog) _sentAtMs = nowMs;
         if (isDraining) _last = sample;
@@ -70,14 +75,14 @@ public sealed class UploadPacer
             _last = sample;
             var delivered = Math.Max(0, bytes) * Second / busyUs;
             if (delivered >= MinBulkRate) _sentAtMs = nowMs;
-            if (_sentAtMs == nowMs) Adjust(delivered, sample, Math.Max(1, activeConnections));
+            if (_sentAtMs == nowMs) Adjust(delivered, sample, Math.Max(1, activeConnections), isLineFree);
         }
         IsActive = nowMs - _sentAtMs < IdleMs;
         if (!IsActive && nowMs - _createdAtMs >= IdleMs) _rate = null;
         return isDraining ? _rate * 2 / 3 : _rate;
     }
 
-    private void Adjust(long delivered, TcpSample sample, int connections)
+    private void Adjust(long delivered, TcpSample sample, int connections, bool isLineFree)
     {
         var (queueUs, lastQueueUs) = (sample.RttUs - sample.MinRttUs, _lastQueueUs);
         _lastQueueUs = queueUs;
@@ -86,6 +91,12 @@ public sealed class UploadPacer
         // While there is a queue, the delivered rate is this connection's share of the line. Without one, only a limit
         // that is being used may grow.
         if ((queueUs > TargetUs ? delivered : _rate <= 2 * delivered ? _rate : null) is not { } rate) return;
+        // A connection that started among forty would otherwise take half a minute to use the line that they leave it.
+        if (isLineFree && queueUs < TargetUs / 4)
+        {
+            _rate = 2 * rate;
+            return;
+        }
         var burst = MaxBurstBytes >> (int)Math.Min(sample.MinRttUs / BurstStepUs, 32);
         var allowance = AllowanceBytes / connections + burst / Math.Max(4, connections + 1);
         var correctionUs = Math.Max(MinCorrectionUs, CorrectionRoundTrips * sample.MinRttUs);

@@ -13,6 +13,7 @@ public sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
 {
     private const long MaxLanRttUs = 3_000, LingerMs = 10_000;
 
+    private readonly UploadUsage _usage = new();
     private Dictionary<long, UploadPacer> _pacers = [];
     private long _activeUntilMs, _yieldingUntilMs;
 
@@ -30,7 +31,7 @@ public sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
         var (previous, active) = (_pacers, _pacers.Values.Where(pacer => pacer.IsActive).ToList());
-        var now = Clock.Now.MonotonicMs;
+        var (now, delivered) = (Clock.Now.MonotonicMs, 0L);
         _pacers = [];
         foreach (var peer in TcpSocket.ReadAll().GroupBy(socket => socket.Peer))
         {
@@ -40,12 +41,15 @@ public sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
             {
                 var pacer = _pacers[socket.Cookie] =
                     previous.GetValueOrDefault(socket.Cookie) ?? UploadPacer.CreateBeside(active, now);
+                var sample = ToSample(socket.Info, minRttUs);
+                delivered += pacer.CountNewBytes(sample);
                 var rate = IsLocal(peer.Key, minRttUs) ? null
-                    : pacer.Update(ToSample(socket.Info, minRttUs), active.Count, now);
+                    : pacer.Update(sample, active.Count, now, _usage.IsBelowHalf);
                 if (rate != socket.PacingRate) socket.SetPacingRate(rate);
                 if (rate is not null && socket.Info.UnsentBytes > 0) _yieldingUntilMs = now + LingerMs;
             }
         }
+        _usage.Update(delivered, now);
         // The next upload often follows the last one, on a new connection.
         if (_pacers.Values.Any(pacer => pacer.IsActive)) _activeUntilMs = now + LingerMs;
         return Task.CompletedTask;

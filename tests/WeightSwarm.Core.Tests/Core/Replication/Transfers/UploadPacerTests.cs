@@ -44,6 +44,25 @@ public sealed class UploadPacerTests
     }
 
     [Fact]
+    public void Connection_TakesOverTheLineWithinSeconds_WhenFortyOthersStop()
+    {
+        var line = new Line(5_000_000, 20);
+        for (var i = 0; i < 41; i++)
+        {
+            line.Connect();
+            line.Run(1);
+        }
+        line.Run(10);
+
+        line.KeepOnlyTheLast();
+        line.Run(5);
+        var (rate, maxQueueMs) = line.Run(3);
+
+        Assert.InRange(rate, 4_500_000, 5_050_000);
+        Assert.InRange(maxQueueMs, 0, 110);
+    }
+
+    [Fact]
     public void ConnectionThatLossKeepsSlow_IsNotLimited()
     {
         var pacer = new UploadPacer();
@@ -81,13 +100,16 @@ public sealed class UploadPacerTests
         private const int StepMs = 10, MaxQueueMs = 600;
 
         private readonly List<Connection> _connections = [];
+        private readonly UploadUsage _usage = new();
         private double _queueMs;
-        private long _nowMs;
+        private long _nowMs, _newBytes;
 
         public int ForeignDelayMs { get; set; }
 
         public void Connect() => _connections.Add(
             new Connection(UploadPacer.CreateBeside([.. _connections.Select(other => other.Pacer)], _nowMs)));
+
+        public void KeepOnlyTheLast() => _connections.RemoveRange(0, _connections.Count - 1);
 
         public (double Rate, double MaxQueueMs) Run(int seconds)
         {
@@ -100,6 +122,9 @@ public sealed class UploadPacerTests
                 maxQueueMs = Math.Max(maxQueueMs, _queueMs);
                 foreach (var connection in _connections)
                     Step(connection, GetRate(connection) / load * usage * StepMs / 1000);
+                if (_nowMs % UploadPacer.IntervalMs != 0) continue;
+                _usage.Update(_newBytes, _nowMs);
+                _newBytes = 0;
             }
             return ((_connections.Sum(connection => connection.Delivered) - before) / seconds, maxQueueMs);
         }
@@ -117,7 +142,8 @@ public sealed class UploadPacerTests
             connection.MinRttUs = Math.Min(connection.MinRttUs, rttUs);
             if (_nowMs % UploadPacer.IntervalMs != 0) return;
             var sample = new TcpSample((long)delivered, connection.BusyUs, rttUs, connection.MinRttUs, true);
-            connection.Limit = connection.Pacer.Update(sample, _connections.Count, _nowMs);
+            _newBytes += connection.Pacer.CountNewBytes(sample);
+            connection.Limit = connection.Pacer.Update(sample, _connections.Count, _nowMs, _usage.IsBelowHalf);
         }
     }
 
