@@ -1,14 +1,18 @@
 using WeightSwarm.Tests.Support;
+using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
 public sealed class ReconnectTests : EngineContract<LibtorrentTestFactory>
 {
-    [Fact]
-    public async Task FinishedTorrent_ThatWantsMorePieces_DialsItsSourceAgain()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3600)]
+    public async Task FinishedTorrent_ThatWantsMorePieces_DialsItsSourceAgain(int reconnectSeconds)
     {
         var seeder = await StartSeederAsync();
-        var leecher = await StartAsync();
+        await using var leecher = new EngineProbe(await LibtorrentEngine.CreateAsync(
+            LibtorrentTestFactory.Options with { Settings = [$"min_reconnect_time={reconnectSeconds}"] }));
         await leecher.AddAndCheckAsync(Spec("leecher") with { PiecePriorities = Priorities() });
         await leecher.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
         await Eventually.True(
