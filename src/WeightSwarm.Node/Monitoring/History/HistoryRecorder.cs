@@ -60,11 +60,14 @@ public sealed partial class HistoryRecorder(
         _detector.Observe(new NetworkObservation(
             $"network:{snapshot.Network}", snapshot.GetReachability(now)!, health, !snapshot.Peers.IsEmpty, unheard!,
             snapshot.GetName));
-        if (_detector.IsSettled)
-            store.CopyHistory.Record(
-                models.Select(model => (model.Entry.ModelId, model.Counted))
-                    .Append((ReplicaCountHistoryStore.AllModels, Total.Copies)),
-                now.UnixMs);
+        if (!_detector.IsSettled) return;
+        // A new entry can arrive before the record of its first copy, and the chart keeps each hour's minimum.
+        bool IsArriving(ModelHealth model) => model.Counted == 0
+            && Math.Abs(now.UnixMs - view.Find(model.Entry.ModelId)!.AddedMs) < swarm.Timings.StartupQuietMs;
+        store.CopyHistory.Record(
+            models.Where(model => !IsArriving(model)).Select(model => (model.Entry.ModelId, model.Counted))
+                .Append((ReplicaCountHistoryStore.AllModels, Total.Copies)),
+            now.UnixMs);
     }
 
     [LoggerMessage(2120, LogLevel.Warning, "Could not save the history: {Problem}")]
