@@ -173,7 +173,19 @@ public sealed class GatewayTests
         var download = network.GetUntilFailureAsync(Weights);
         await network.Swarm.UntilAsync(
             async () => await ReadMonthAsync(node, "outsider_") >= 4_000_000, "half the cap");
-        await network.WaitForStatusAsync("/org/m/resolve/main/notes/read me.txt", HttpStatusCode.ServiceUnavailable);
+        // A piece that arrives just before the holder refuses stays in the buffer, so each attempt wants another.
+        var offset = 0;
+        await network.Swarm.UntilAsync(
+            async () =>
+            {
+                using var request = new HttpRequestMessage(
+                    HttpMethod.Get, "/org/m/resolve/main/model-00002-of-00002.bin");
+                request.Headers.Range = new(offset, offset);
+                offset += ModelFolder.MiB;
+                using var response = await network.Client.SendAsync(request);
+                return response.StatusCode == HttpStatusCode.ServiceUnavailable;
+            },
+            "the gateway to refuse");
 
         Assert.InRange(await ReadMonthAsync(node, ""), 4_000_000, 6_000_000);
         // Members are still served, and the share stays used after a restart.
