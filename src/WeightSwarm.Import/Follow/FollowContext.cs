@@ -14,7 +14,7 @@ public sealed record FollowJob(StoredDownloadJob Stored, string WaitReason)
     /// <summary>Whether its seeder left. Its files stay, so it still uses space and budget.</summary>
     internal bool IsStalled => Stored.Code == ErrorCode.SeederLeft;
 
-    /// <summary>What is downloaded, in the form of <see cref="ListedRepository.Commit"/>.</summary>
+    /// <summary>The commit or model id being downloaded, as in <see cref="ListedRepository.Commit"/>.</summary>
     internal string Commit => Stored is CataloguedTorrentJob ? Stored.FollowKey : Stored.Revision;
 }
 

@@ -57,7 +57,7 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
     /// <summary>The size of the commit; 0 until it has been inspected.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>What the inspection of the commit found; null before it, and on a site.</summary>
+    /// <summary>The commit's inspection result; null until it is inspected, and for a site.</summary>
     public InspectedCommit? Head { get; init; }
 
     /// <summary>Null until the commit has been inspected.</summary>
