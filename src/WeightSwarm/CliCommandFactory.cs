@@ -13,21 +13,21 @@ internal static class CliCommandFactory
     [
         ("Get started",
         [
-            new("setup", SetupCommand.Create),
-            new("network", NetworkCommand.Create),
-            new("invite", InviteCommand.Create),
-            new("donate", DonateCommand.Create),
-            new("add", AddCommand.Create),
+            new("setup", SetupCommand.Create) { IsEveryday = true },
+            new("network", NetworkCommand.Create) { IsEveryday = true },
+            new("invite", InviteCommand.Create) { IsEveryday = true },
+            new("donate", DonateCommand.Create) { IsEveryday = true },
+            new("add", AddCommand.Create) { IsEveryday = true },
         ]),
         ("Monitor the node",
         [
-            new("open", OpenDashboardCommand.Create),
-            new("status", StatusCommand.Create),
+            new("open", OpenDashboardCommand.Create) { IsEveryday = true },
+            new("status", StatusCommand.Create) { IsEveryday = true },
             new("doctor", DoctorCommand.Create),
             new("acknowledge", AcknowledgeCommand.Create),
-            new("notify", NotifyCommand.Create),
-            new("health", HealthCommand.Create),
-            new("ls", LsCommand.Create, Alias: "list"),
+            new("notify", NotifyCommand.Create) { IsEveryday = true },
+            new("health", HealthCommand.Create) { IsEveryday = true },
+            new("ls", LsCommand.Create, Alias: "list") { IsEveryday = true },
             new("show", ShowModelCommand.Create, Alias: "info"),
             new("jobs", JobsCommand.Create),
             new("history", HistoryCommand.Create),
@@ -36,7 +36,7 @@ internal static class CliCommandFactory
         ]),
         ("Restore, use and verify models",
         [
-            new("restore", RestoreCommand.Create, Alias: "get"),
+            new("restore", RestoreCommand.Create, Alias: "get") { IsEveryday = true },
             new("env", EnvCommand.Create),
             new("export", ExportCommand.Create),
             new("find", FindCommand.Create),
@@ -45,11 +45,11 @@ internal static class CliCommandFactory
         ("Control what this node shares",
         [
             new("adopt", AdoptLocalModelsCommand.Create),
-            new("pin", PinCommand.CreatePin),
+            new("pin", PinCommand.CreatePin) { IsEveryday = true },
             new("unpin", PinCommand.CreateUnpin),
             // "rm" does not mean `withdraw`: cleaning up a disk must not remove a model from the network.
-            new("unshare", UnshareCommand.Create, Alias: "rm"),
-            new("limits", LimitsCommand.Create),
+            new("unshare", UnshareCommand.Create, Alias: "rm") { IsEveryday = true },
+            new("limits", LimitsCommand.Create) { IsEveryday = true },
             new("pause", PauseCommand.Create),
             new("resume", PauseCommand.CreateResume),
             new("decline", DeclineModelsCommand.Create),
@@ -78,7 +78,7 @@ internal static class CliCommandFactory
             new("service", ServiceCommand.Create),
             new("config", ConfigCommand.Create),
             new("dashboard", DashboardCommand.Create),
-            new("keys", KeysCommand.Create),
+            new("keys", KeysCommand.Create) { IsEveryday = true },
             new("completion", CompletionCommand.Create),
             new("manual", CompletionCommand.CreateManual),
             new("version", VersionCommand.Create),
@@ -99,6 +99,10 @@ internal static class CliCommandFactory
     public static string GetHeading(Command command) =>
         _groups.First(group => group.Commands.Any(registration => registration.Name == command.Name)).Heading;
 
+    /// <summary>Whether the short help lists a command.</summary>
+    public static bool IsEveryday(Command command) =>
+        Registrations.First(registration => registration.Name == command.Name).IsEveryday;
+
     private static Command Create(Registration registration, CommandLine commandLine)
     {
         var command = registration.Create(commandLine);
@@ -106,5 +110,8 @@ internal static class CliCommandFactory
         return command;
     }
 
-    private sealed record Registration(string Name, Func<CommandLine, Command> Create, string? Alias = null);
+    private sealed record Registration(string Name, Func<CommandLine, Command> Create, string? Alias = null)
+    {
+        public bool IsEveryday { get; init; }
+    }
 }

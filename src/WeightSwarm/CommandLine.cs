@@ -49,8 +49,11 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             return (int)ExitCode.Usage;
         }
         var parsed = Parse(args);
-        // `help COMMAND` and `COMMAND help` mean `COMMAND --help`, wherever "help" cannot be an argument.
-        if (parsed.UnmatchedTokens is ["help", ..]) parsed = Parse([.. args.Where(word => word != "help"), "--help"]);
+        if (TopLevelHelpAction.AsksForAll(parsed))
+        {
+            TopLevelHelpAction.WriteAll(Root, terminal);
+            return (int)ExitCode.Ok;
+        }
         if (ParseErrorFormatter.Describe(parsed) is { } problem)
             return (int)Report(CliException.Usage(problem), parsed.Tokens.Any(t => t.Value == "--json"), terminal);
         var configuration = new InvocationConfiguration
@@ -61,6 +64,15 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             ProcessTerminationTimeout = null,
         };
         return await parsed.InvokeAsync(configuration, cancellation);
+    }
+
+    /// <summary>Parses a command line without running it. See <see cref="ParseErrorFormatter"/> for errors.</summary>
+    public ParseResult Parse(string[] args)
+    {
+        var parsed = ParseWords(args);
+        // `help COMMAND` and `COMMAND help` mean `COMMAND --help`, wherever "help" cannot be an argument.
+        return parsed.UnmatchedTokens is ["help", ..]
+            ? ParseWords([.. args.Where(word => word != "help"), "--help"]) : parsed;
     }
 
     /// <summary>Sets the action of a command that makes one call to the daemon and prints the reply.</summary>
@@ -138,8 +150,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
 
     private RootCommand CreateRoot(IEnumerable<Command> commands)
     {
-        var root = new RootCommand(
-            "Keeps open model weights available by sharing them and maintaining enough copies.")
+        var root = new RootCommand("Keeps open model weights available by storing copies on many machines.")
         {
             _state, _json, _wide,
         };
@@ -152,7 +163,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
     /// Parses the arguments. For speed, first builds only the commands that they mention; if that fails, parses again
     /// with the full command tree.
     /// </summary>
-    private ParseResult Parse(string[] args)
+    private ParseResult ParseWords(string[] args)
     {
         var parsed = Parse(CreateRoot(CliCommandFactory.CreateNamed(this, args)), args);
         return parsed.CommandResult.Parent is not null && ParseErrorFormatter.Describe(parsed) is null

@@ -12,10 +12,10 @@ internal static class ParseErrorFormatter
         var command = parsed.CommandResult;
         var help = $"see '{string.Join(' ', GetPath(command).Prepend("weightswarm"))} --help'";
         // The parser reports an unknown command as a missing one, and may take an unknown option for an argument.
-        var unknown = parsed.UnmatchedTokens.Concat(parsed.Tokens
-            .TakeWhile(token => token.Type != TokenType.DoubleDash)
+        var suspects = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
             .Where(token => token.Type == TokenType.Argument && token.Value is ['-', _, ..])
-            .Select(token => token.Value)).FirstOrDefault();
+            .Select(token => token.Value).Concat(parsed.UnmatchedTokens).ToHashSet();
+        var unknown = parsed.Tokens.Select(token => token.Value).FirstOrDefault(suspects.Contains);
         if (unknown is not null)
             return $"unknown command or option '{unknown}': " +
                 $"{NameSuggestions.FormatQuestion(Suggest(unknown, command))}{help}";
@@ -28,6 +28,8 @@ internal static class ParseErrorFormatter
     {
         if (input.StartsWith('-')) return NameSuggestions.Find(input.Split('=')[0], ListOptions(at));
         if (at.Command.Subcommands.Count == 0) return [];
+        // Subcommands have this name too, but on its own it is almost always meant for a model.
+        if (at.Parent is null && input is ("remove" or "delete")) return ["unshare"];
         var here = ListSubcommands(at.Command, GetPath(at), recursive: false).ToList();
         var everywhere = ListSubcommands(GetAncestors(at).Last().Command, [], recursive: true).ToList();
         // Prefer exact matches at any level: "join" more likely means "network join" than "jobs".

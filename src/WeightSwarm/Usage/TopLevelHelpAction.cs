@@ -3,15 +3,29 @@ using System.CommandLine.Invocation;
 
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>The top-level help, which groups commands by task. Subcommands use the default help action.</summary>
+/// <summary>
+/// The top-level help: the everyday commands, on a screen of 80 by 24 characters, or with <c>--all</c> every command.
+/// Subcommands use the default help action.
+/// </summary>
 internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) : SynchronousCommandLineAction
 {
+    private static readonly (string Command, string Comment)[] _examples =
+    [
+        ("sudo weightswarm setup", "join a network, donate a disk"),
+        ("weightswarm add Qwen/Qwen3-8B", "preserve a model"),
+        ("weightswarm restore Qwen/Qwen3-8B ~/qwen", "get it back"),
+    ];
+
     /// <summary>Replaces the parser's default top-level help.</summary>
     public static void Attach(RootCommand root, Terminal terminal)
     {
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new TopLevelHelpAction(terminal, (HelpAction)help.Action!);
     }
+
+    /// <summary>Whether the command line is <c>help --all</c>. No other use of the root accepts that option.</summary>
+    public static bool AsksForAll(ParseResult parsed) =>
+        parsed is { Action: TopLevelHelpAction, UnmatchedTokens: ["--all"], CommandResult.Parent: null };
 
     /// <summary>Lets help be shown even if required arguments are missing.</summary>
     public override bool ClearsParseErrors => true;
@@ -24,6 +38,20 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
     }
 
     public static void Write(RootCommand root, Terminal terminal)
+    {
+        var text = terminal.CreateOutput(isWide: false);
+        text.Line(root.Description ?? "");
+        text.Line();
+        foreach (var command in root.Subcommands.Where(CliCommandFactory.IsEveryday))
+            text.Hanging($"  {command.Name,-9} ", GetShortDescription(command));
+        text.Line();
+        foreach (var (command, comment) in _examples) text.Line($"  {command,-42} # {comment}");
+        text.Line();
+        text.Line("More: 'weightswarm help COMMAND', 'weightswarm help --all', 'man weightswarm'");
+        terminal.Out.Flush();
+    }
+
+    public static void WriteAll(RootCommand root, Terminal terminal)
     {
         var text = terminal.CreateOutput(isWide: false);
         text.Line(root.Description ?? "");
@@ -40,8 +68,7 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HelpAction others) :
         foreach (var option in root.Options.Where(option => option.Recursive || option is VersionOption))
             text.Hanging($"  {option.Name,-13} ", option.Description ?? "");
         text.Line();
-        text.Line("Run 'weightswarm COMMAND --help' for help on a command, or 'man weightswarm' or 'weightswarm " +
-            "manual' for the manual.");
+        text.Line("More: 'weightswarm help COMMAND', 'man weightswarm'");
         terminal.Out.Flush();
     }
 

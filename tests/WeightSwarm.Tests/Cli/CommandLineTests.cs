@@ -57,6 +57,7 @@ public class CommandLineTests
 
     [Theory]
     [InlineData("help", "--help")]
+    [InlineData("--help --all", "help --all")]
     [InlineData("help add", "add --help")]
     [InlineData("--state /s help network join", "network join --help")]
     [InlineData("network help", "network --help")]
@@ -96,7 +97,7 @@ public class CommandLineTests
     {
         var result = await CliRun.ExecuteAsync("--help");
         Assert.Equal(0, result.Code);
-        Assert.Contains("restore, get", result.Out, StringComparison.Ordinal);
+        Assert.Contains("  restore ", result.Out, StringComparison.Ordinal);
         Assert.Empty(result.Error);
     }
 

@@ -10,6 +10,7 @@ public sealed class SuggestionTests
     [InlineData("did you mean status? see 'weightswarm --help'", "statsu")]
     [InlineData("did you mean status? see", "STATUS")]
     [InlineData("did you mean ls? see", "lst")]
+    [InlineData("did you mean unshare? see 'weightswarm --help'", "remove", "org/model")]
     [InlineData("did you mean network join? see 'weightswarm --help'", "join", "wsw1abc")]
     [InlineData("did you mean network create? see 'weightswarm network --help'", "network", "craete", "home")]
     [InlineData("did you mean status, service status? see 'weightswarm network --help'", "network", "status")]
@@ -42,7 +43,7 @@ public sealed class SuggestionTests
     [Fact]
     public async Task Help_ListsEachAliasOnceWithItsCommand()
     {
-        var help = (await CliRun.ExecuteAsync("--help")).Out;
+        var help = (await CliRun.ExecuteAsync("help", "--all")).Out;
         foreach (var line in new[] { "ls, list ", "show, info ", "restore, get ", "unshare, rm " })
             Assert.Single(help.Split('\n'), at => at.Contains(line, StringComparison.Ordinal));
     }

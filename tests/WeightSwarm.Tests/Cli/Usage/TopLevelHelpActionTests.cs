@@ -1,17 +1,40 @@
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Cli.Usage;
 
 public sealed class TopLevelHelpActionTests
 {
     [Fact]
-    public async Task EveryCommand_IsListedOnce()
+    public async Task Help_FitsOneScreen_WithThreeExamplesThatParse()
+    {
+        var shown = await new CliRun { IsTerminal = true, Width = 80 }.RunAsync(["--help"]);
+
+        var lines = shown.Out.TrimEnd().Split('\n');
+        // The last of 24 rows is for the next prompt.
+        Assert.InRange(lines.Length, 1, 23);
+        Assert.Equal(shown.Out, (await CliRun.ExecuteAsync("--help")).Out);
+        Assert.Contains("weightswarm help --all", lines[^1], StringComparison.Ordinal);
+        var examples = lines.Where(line => line.Contains(" # ", StringComparison.Ordinal)).ToList();
+        Assert.Equal(3, examples.Count);
+        Assert.All(examples, example => Assert.Null(DocumentedCommand.FindAll(example).Single().FindError()));
+    }
+
+    [Theory]
+    [InlineData("--all")]
+    [InlineData("--all", "status")]
+    [InlineData("help", "status", "--all")]
+    public async Task AllOption_ElsewhereThanInTheTopLevelHelp_IsAnError(params string[] args) =>
+        Assert.Equal(2, (await CliRun.ExecuteAsync(args)).Code);
+
+    [Fact]
+    public async Task HelpAll_ListsEveryCommandOnce()
     {
         using var terminal = new RecordingTerminal();
         var root = new CommandLine(terminal.Terminal, FakeMachine.CreateEmpty(), (_, _, _) => Task.FromResult(0)).Root;
         var commands = CommandHelpInfo.From(root).Subcommands.Select(command => command.Name).Order();
-        var help = (await CliRun.ExecuteAsync("--help")).Out;
+        var help = (await CliRun.ExecuteAsync("help", "--all")).Out;
         Assert.Equal(commands, help.Split("Global options:")[0].Split('\n')
             .Where(line => line.StartsWith("  ", StringComparison.Ordinal))
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[0].TrimEnd(',')).Order());
