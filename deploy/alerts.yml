@@ -1,5 +1,5 @@
 # Prometheus alerting rules. Unlike a node's own notifications, they can report that the node is down. They expect the
-# job name weightswarm; docs/reference/metrics.md shows the lines for prometheus.yml.
+# job name weightswarm; docs/monitoring.md shows the lines for prometheus.yml.
 groups:
   - name: weightswarm
     rules:
@@ -31,7 +31,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }}"
-          description: "Copies are in danger: `weightswarm doctor` says what mends it."
+          description: "Copies are in danger: `weightswarm status` gives the fix."
 
       - alert: WeightSwarmNeedsYou
         expr: weightswarm_troubles{gravity="attention"} > 0 unless weightswarm_troubles <= weightswarm_troubles_deferred
@@ -39,7 +39,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }}"
-          description: "`weightswarm doctor` says what mends it."
+          description: "`weightswarm status` gives the fix."
 
       - alert: WeightSwarmNotChecked
         expr: time() - weightswarm_oldest_check_timestamp_seconds > 36 * 86400

@@ -26,7 +26,7 @@ EXPECTED = {
     "sudo weightswarm setup": [r"/mnt/disk2 +ext4", r"Donated: .* in /mnt/disk2/weightswarm", r"Access: +volunteer"],
     "weightswarm add ORG/MODEL": [r"Added ORG/MODEL@"],
     "weightswarm status": [r"You keep 1 model alive", r"weightswarm acknowledge single-copy"],
-    "weightswarm health": [r"ORG/MODEL +1 of 5 +1 +critical"],
+    "weightswarm health": [r"ORG/MODEL +1 of 5 +critical"],
     "weightswarm open": [r"(?m)^http://127\.0\.0\.1:6892/\S+$"],
     "weightswarm restore ORG/MODEL ~/models/ORG/MODEL": [r"all\s+verified"],
     "sudo weightswarm adopt": [r"Added example/cached@"],
@@ -78,7 +78,7 @@ def check_results(terminal: Terminal) -> None:
     check(terminal, "! find ~/models ! -user volunteer -o ! -group volunteer | grep .")
     check(terminal, "sudo find /mnt/disk2/weightswarm -name '*.gguf' | grep .")
     check(terminal, "weightswarm status", r"(?m)^No problems", r"You keep 3 models alive")
-    check(terminal, "weightswarm health", r"1 of 5 +1 +critical", code=10)
+    check(terminal, "weightswarm health", r"1 of 5 +critical", code=10)
 
     state = "weightswarm network show; weightswarm donations | cut -c 1-35"
     before = check(terminal, state)

@@ -6,7 +6,7 @@ public static class PrePublishNotices
     /// <summary>Describes who can fetch what is about to be published.</summary>
     public static string DescribeAudience(bool isPrivateNetwork) =>
         (isPrivateNetwork
-            ? "Any current or future member of this private network can fetch what you publish"
+            ? "Any current or future node of this private network can fetch what you publish"
             : "This network is public: anyone on the internet can fetch what you publish")
         + ", and copies cannot be recalled.";
 }

@@ -28,7 +28,7 @@ public sealed class ModelHealthHandler(
     PortForwardingAdvice ports) : IControlHandler
 {
     private const string Basis =
-        "counted: the holder has hashed every piece and signed a statement that it has the copy, and no audit by " +
+        "counted: the node has hashed every piece and signed a statement that it has the copy, and no audit by " +
         "this node contradicts that; verified: a counted copy that is this node's own or was recently audited with " +
         "random samples by a node in another failure domain; claimed: any other counted copy";
     private const string NoEstimate =

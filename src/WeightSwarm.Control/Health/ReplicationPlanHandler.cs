@@ -175,11 +175,11 @@ public sealed class ReplicationPlanHandler(
                 if (!unreachable.TryGetValue(copy.NodeId, out var why) || why == UnreachableReason.Offline) continue;
                 lacksPath |= why == UnreachableReason.NoPath;
                 copy.Reason += "; cannot be reached from this node" + (why == UnreachableReason.NoPath
-                    ? ": both nodes have closed ports, and no relay connects them"
-                    : ", which is not connected to any peer");
+                    ? ": both nodes have closed ports, and no other node connects them"
+                    : ", which is not connected to any other node");
             }
             var isUnrestorable = copies.Count > 0 && copies.TrueForAll(copy => unreachable.ContainsKey(copy.NodeId));
-            if (isUnrestorable) slice.Next += "; no holder can be reached, so this node cannot restore this part";
+            if (isUnrestorable) slice.Next += "; no copy can be reached, so this node cannot restore this part";
             if (isUnrestorable && lacksPath || failure is { LacksPath: true })
                 slice.Next += $". {UnreachableHolderDiagnostics.GetRemedy(reach, ports.Text)}";
         }

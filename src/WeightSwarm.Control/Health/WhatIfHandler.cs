@@ -55,7 +55,8 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
                     $"the network's target is {copies.Wanted} copies for models without their own target");
             default:
                 var node = NodeIdPrefixResolver.Find(
-                    ((WhatIfScenario.NodeDeparture)question).Node, view.Nodes.Keys, status.Nodes, "node", "peers");
+                    ((WhatIfScenario.NodeDeparture)question).Node, view.Nodes.Keys, status.Nodes, "node",
+                    "network members");
                 return (WhatIfReport.ForLeaving(view, node, now),
                     $"node {node.ShortId}… leaves permanently without first copying its data to other nodes");
         }

@@ -151,7 +151,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         if (snapshot is null) throw SwarmHandle.NoNetwork();
         return snapshot.View?.Models ?? throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NoCharter,
-            "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
+            "this node has not received the network rules yet, so it knows no models: see `weightswarm status`, and " +
             "try again once it has connected to another node");
     }
 

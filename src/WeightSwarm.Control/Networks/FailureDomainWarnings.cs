@@ -24,7 +24,7 @@ internal static class FailureDomainWarnings
         if (view.Policy.Domains != FailureDomainRule.Subnet || !view.Nodes.TryGetValue(view.Self, out var self))
             return [];
         if (self.IsUnlocated && others.Exists(node => !node.IsUnlocated))
-            return ["This node's copies do not count as another location until a member sees it at a public address"];
+            return ["This node's copies do not count as another location until others see it at a public address"];
         var own = FailureDomains.FromNode(self);
         var sameDomain = others.Count(node => FailureDomains.FromNode(node).Any(own.Contains));
         const string Shared = "share a home, a private network, an internet provider or an owner: their copies of a " +

@@ -52,10 +52,10 @@ internal sealed class LeaveNetworkHandler(
             .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
             .Select(entry => entry.Model).ToList();
         if (incomplete.Count > 0)
-            yield return $"Without the other members, this node cannot restore " +
+            yield return $"Without the other nodes, this one cannot restore " +
                 $"{SentenceFormatter.JoinFirst(incomplete)}.";
         if (KnowsOthers(snapshot) && snapshot.Peers.IsEmpty)
-            yield return "No member is connected, so this node cannot announce that it is leaving. The network will "
+            yield return "No other node is connected, so this one cannot announce that it is leaving. The network will "
                 + $"still count the copies here for up to {DurationFormatter.Format(view.Policy.Timings.LeaseTtlMs)}.";
     }
 

@@ -70,7 +70,7 @@ public sealed class MemberHandler(
         // A scope limits a curator's models, not its approvals.
         using var key = keys.FindForModel(charter.FindCurator(network.Self)?.Scope ?? "") ?? throw new CommandException(
             CommandExitCode.Refused, ErrorCode.NoCurator,
-            "only the founder and curators can approve members; `weightswarm network curator list` shows them");
+            "only the founder and curators can approve nodes; `weightswarm network curator list` shows them");
         await catalogue.ChangeMembersAsync(
             key, list => list with { Approved = Apply(list.Approved, nodes, request.Undo) }, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
@@ -80,7 +80,7 @@ public sealed class MemberHandler(
             .Select(node => $"Anyone can choose any name: confirm the id of {snapshot.Describe(node)} with its owner"));
         if (nodes.Where(node => snapshot.Roster.IsApproved(node) == request.Undo).ToList() is [_, ..] unchanged)
             reply.Notes.Add((request.Undo ? "Still approved, as a curator or by another key: "
-                : "An approval has no effect on a blocked member: ") + FormatIds(unchanged));
+                : "An approval has no effect on a blocked node: ") + FormatIds(unchanged));
         return reply;
     }
 
@@ -107,10 +107,10 @@ public sealed class MemberHandler(
         var reply = Map(snapshot);
         if (!undo)
             reply.Notes.Add(
-                "A blocked member's copies, downloads and proposals do not count. Nothing was deleted, and it can " +
+                "A blocked node's copies, downloads and proposals do not count. Nothing was deleted, and it can " +
                 "still read the catalogue and the models. Keys are free, so it can rejoin under a new id" +
                 (network.IsFounder && snapshot.Charter is { Policy.RequiresApproval: false }
-                    ? "; to count only members that you approve, run `weightswarm network set --approval on`" : ""));
+                    ? "; to count only nodes that you approve, run `weightswarm network set --approval on`" : ""));
         else
             reply.Notes.AddRange(nodes.Where(snapshot.Roster.IsBlocked).Select(node =>
                 $"{snapshot.Describe(node)} is still {MemberRoster.Describe(snapshot.Roster.GetStanding(node))}"));
@@ -126,7 +126,7 @@ public sealed class MemberHandler(
             ? id : NodeIdPrefixResolver.Find(text, known, swarm.Current!.Nodes, "node", "network members"))
             .Distinct().ToList();
         return !isBlock || request.Undo || !nodes.Contains(network.Self) ? nodes : throw CommandException.Usage(
-            ErrorCode.OwnNode, $"{network.Self.ShortId} is this node; `weightswarm peers` lists the others");
+            ErrorCode.OwnNode, $"{network.Self.ShortId} is this node; `weightswarm network members` lists the others");
     }
 
     private static ImmutableSortedSet<NodeId> Apply(ImmutableSortedSet<NodeId> set, List<NodeId> nodes, bool undo) =>

@@ -40,7 +40,7 @@ public sealed class NetworkCommandHandler(
         if (request.Rescue && !reply.Network.MakeRoom)
             reply.Notes.Add("--rescue has no effect until you run `weightswarm network set --make-room on`");
         if (request.Approval)
-            reply.Notes.Add("Copies now count only on this node, on curators and on approved members. List them " +
+            reply.Notes.Add("Copies now count only on this node, on curators and on approved nodes. List them " +
                 "with `weightswarm network members`, and approve others with `weightswarm network approve NODE`");
         var exceptions = ((await swarm.GetViewAsync(cancellation))?.Models ?? [])
             .Where(m => m.Entry.Copies > 0).Select(m => m.Entry.Model).ToList();

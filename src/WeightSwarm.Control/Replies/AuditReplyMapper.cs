@@ -44,7 +44,7 @@ internal static class AuditReplyMapper
         copy.Verified = evidence <= ReplicaAuditStatus.Audited;
         if (!copy.Counted) return;
         copy.Reason += DescribeEvidence(evidence);
-        if (audits.WasSlow(key)) copy.Reason += "; the holder was slow to answer the last audit";
+        if (audits.WasSlow(key)) copy.Reason += "; the node was slow to answer the last audit";
     }
 
     /// <summary>Sums up this node's audits of other nodes; null until the network rules have arrived.</summary>

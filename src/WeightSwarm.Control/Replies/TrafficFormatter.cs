@@ -11,16 +11,17 @@ public static class TrafficFormatter
         + (month.CapBytes == 0 ? "no cap" : $"cap {ByteSize.FormatCompact(month.CapBytes)}");
 
     /// <summary>
-    /// Describes the traffic that this node relays for other nodes; null if relaying is off and nothing was relayed
-    /// this month.
+    /// Describes the traffic that this node relays for other nodes; null if there was none this month, unless
+    /// the relay is on and <paramref name="includesIdle"/> is set.
     /// </summary>
-    public static string? FormatRelay(RelayInfo? relay)
+    public static string? FormatRelay(RelayInfo? relay, bool includesIdle)
     {
-        if (relay is null or { Offered: false, Circuits: 0, MonthBytes: 0 }) return null;
+        if (relay is null) return null;
+        if (relay is { Circuits: 0, MonthBytes: 0 } && !(relay.Offered && includesIdle)) return null;
         var month = $"{ByteSize.FormatCompact(relay.MonthBytes)} relayed this month";
         if (relay is { Offered: false, Circuits: 0 }) return $"off; {month}";
         var activity = relay.Circuits == 0 ? "on, idle"
-            : $"{Plural.Format(relay.Circuits, "circuit")}, {ByteSize.FormatCompact(relay.Rate)}/s";
+            : $"{Plural.Format(relay.Circuits, "connection")}, {ByteSize.FormatCompact(relay.Rate)}/s";
         var limit = relay.RateLimit == 0 ? "no limit" : $"limit {ByteSize.FormatCompact(relay.RateLimit)}/s";
         return $"{activity}, {limit}; {month}";
     }

@@ -18,7 +18,7 @@ public static class UnreachableNodeFormatter
 
     /// <summary>Formats the nodes that store a model: "the holders abc, def, ghi and 2 more".</summary>
     public static string FormatHolders(IReadOnlyCollection<string> nodes) =>
-        $"the holder{(nodes.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. nodes])}";
+        $"the node{(nodes.Count == 1 ? "" : "s")} {SentenceFormatter.JoinFirst([.. nodes])}";
 
     /// <summary>Formats the holders to which a node has no path. The status must have a <c>Reach</c>.</summary>
     public static string FormatHolders(StatusReply status) => FormatHolders([.. status.Reach.UnreachableHolders.Select(
@@ -46,7 +46,7 @@ public static class UnreachableNodeFormatter
             DiskMissing => "disk missing",
             _ => "not connected",
         });
-        return $"cannot be restored here now, because no holder can be reached{parts} " +
+        return $"cannot be restored here now, because no copy can be reached{parts} " +
             $"({SentenceFormatter.JoinFirst([.. holders])})";
     }
 

@@ -10,9 +10,9 @@ public static class WholeCopyFormatter
     /// at least one copy.
     /// </summary>
     public static string Describe(ModelHealth model) =>
-        model.Whole == 0 ? "no single node holds a whole copy: the parts are spread over several nodes"
+        model.Whole == 0 ? "no single node holds a complete copy: the data is spread over several nodes"
         : model.Whole < model.Counted
-            ? $"{model.Whole} of {model.Counted} copies {(model.Whole == 1 ? "is" : "are")} whole on one node; "
+            ? $"{model.Whole} of {model.Counted} copies {(model.Whole == 1 ? "is" : "are")} complete on one node; "
                 + "the other copies are spread over several nodes"
-        : model.Counted == 1 ? "one node holds the whole copy" : "each copy is stored whole on one node";
+        : model.Counted == 1 ? "one node holds all of it" : "each copy is complete on one node";
 }

@@ -36,7 +36,7 @@ public sealed class DonatedSpaceHandler(
             throw CommandException.Usage(
                 ErrorCode.BadTakeOver,
                 "--take-over reuses another node's donated folder and keeps all its models, so it " +
-                "requires a size above 0 and cannot be used with --deadline, which is for taking space back");
+                "requires a size above 0 and cannot be used with --deadline, which is for donating less");
 
         List<string> warnings = [];
         var result = request.TakeOver ? await importer.RunAsync(bytes, request.Path, warnings, cancellation)

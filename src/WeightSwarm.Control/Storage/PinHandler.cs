@@ -84,7 +84,7 @@ public sealed class PinHandler(
         if (store.Values.Drain.Get() is not null)
             throw CreateError(
                 ErrorCode.Draining, entry,
-                "this node is moving its copies away; to cancel, run `weightswarm drain cancel`");
+                "this node is handing its copies over; to cancel, run `weightswarm drain cancel`");
         if (core.Declines.FindMatchingRule(entry) is not null || store.Unshared.List().Contains(entry.ModelId))
             throw CreateError(
                 ErrorCode.Declined, entry, "a rule on this node declines the model. " +

@@ -47,7 +47,7 @@ public static class StopSharingMessages
         if (reply.GetState() is ModelState.Local or ModelState.Proposed)
             return "will stay: no node copies a model that is not in the catalogue, and this may be the last copy";
         return reply.Advice.Count > 0 ? "cannot be deleted yet"
-            : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the progress";
+            : "will be deleted once other nodes' copies are checked: `weightswarm donate` shows the progress";
     }
 
     private static string FormatAmount(UnshareReply reply) => reply.SlicesDeleted == 0 ? "the unverified parts"

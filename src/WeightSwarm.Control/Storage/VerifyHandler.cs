@@ -35,7 +35,7 @@ internal sealed class VerifyHandler(
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NotHeld,
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
-                $"{ShellQuoting.Quote(request.Model)}` lists its holders");
+                $"{ShellQuoting.Quote(request.Model)}` lists its copies");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
         foreach (var model in models) result.Models.Add(await MapResultAsync(model, cancellation));
         foreach (var folder in unreadable)

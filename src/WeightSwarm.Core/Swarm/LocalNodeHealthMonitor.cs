@@ -51,7 +51,7 @@ internal sealed class LocalNodeHealthMonitor(
 
     public string? ExplainDegraded(Instant now) => !IsDegraded(now) ? null
         : $"this node is degraded (level {GetHealth(now)} of 8) because {_health.Reason}; until it recovers, it " +
-            "does not fetch or delete parts, or report peers as offline";
+            "does not fetch or delete parts, or report other nodes as offline";
 
     /// <summary>Explains why the wall clock may be wrong, or returns null if there is no sign of that.</summary>
     public string? ExplainClockSuspect(Instant now) => clocks.GetSuspectReason(now, Timings);

@@ -95,7 +95,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
         return new ReleaseConditions(
-            BlockedReason: parts.Health.IsRecovering(now) ? "just started: still discovering peers"
+            BlockedReason: parts.Health.IsRecovering(now) ? "just started: still finding other nodes"
                 : parts.Replication.IsMassOutage ? "many nodes went offline together"
                 : health >= LocalNodeHealthScore.DegradedScore
                     ? $"this node is overloaded or poorly connected (level {health} of 8)"

@@ -44,6 +44,6 @@ public sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger, I
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
             $"damaged or unreadable: {names}. " + (away is not null
                 ? $"The donated folder {away.Donation.Path} is unavailable: reconnect its disk and try again"
-                : "Restore the other files with --files, or combine the disks of several holders with --from"));
+                : "Restore the other files with --files, or combine the disks of several nodes with --from"));
     }
 }

@@ -182,8 +182,8 @@ public sealed class RestorePieceFetcher(
         _ when isOwnCopyDamaged =>
             "this node's copy is damaged or unreadable: find and repair the damage with `weightswarm verify`",
         { ReceivedCorruptPiece: true } =>
-            "a holder sent damaged data: that node's owner can repair its copy with `weightswarm verify`",
-        { Peers: 0 } => "no holder can be reached, directly or through a relay: see `weightswarm doctor`",
-        _ => $"no holder is sending data ({fetch.Peers} connected); see the holders' logs",
+            "a node sent damaged data: its owner can repair its copy with `weightswarm verify`",
+        { Peers: 0 } => "no copy can be reached, directly or through a relay: see `weightswarm status`",
+        _ => $"no node is sending data ({fetch.Peers} connected); see the other nodes' logs",
     };
 }

@@ -194,10 +194,10 @@ public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger
         if (!canFit) return ("", true);
         if (_intake.IsHandingOver)
             return ("; followed models will be deleted once enough other nodes are online and prove their copies: " +
-                "see `weightswarm donations`", false);
+                "see `weightswarm donate`", false);
         if (obstacle is not null) return ($". {obstacle}", true);
         if (isBusy) return ("; other downloads must finish first", false);
-        return ("; cached or released parts will be deleted once their copies elsewhere are verified", false);
+        return ("; cached or handed-over data will be deleted once their copies elsewhere are verified", false);
     }
 
     private void StopWaiting(DownloadJob job)

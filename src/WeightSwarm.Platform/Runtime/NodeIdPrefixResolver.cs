@@ -10,7 +10,7 @@ public static class NodeIdPrefixResolver
     /// <param name="known">The candidate nodes.</param>
     /// <param name="members">The records of all members, whether or not they are candidates.</param>
     /// <param name="kind">The noun for error messages, such as "node".</param>
-    /// <param name="command">The command that lists the candidates, such as "peers".</param>
+    /// <param name="command">The command that lists the candidates, such as "network members".</param>
     /// <exception cref="CommandException">No node or several nodes match. The message suggests candidates.</exception>
     public static NodeId Find(
         string text, IEnumerable<NodeId> known, IReadOnlyDictionary<NodeId, V1.Node> members, string kind,

@@ -64,7 +64,7 @@ internal sealed record DashboardPage(string Title, Html Main)
         <a class="brand" href="/"><img src="{DashboardAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm <bdi class="small">{NodeName}</bdi></a>
         <nav aria-label="Main"><a href="/">Overview</a><a href="/models">Catalogue</a>
-        <a href="/add">Add a model</a><a href="/members">Members</a><a href="/proposals">Proposals</a>
+        <a href="/add">Add a model</a><a href="/members">Nodes</a><a href="/proposals">Proposals</a>
         <a href="/history">History</a></nav>
         {RenderAccess()}
         </header>

@@ -25,7 +25,7 @@ internal sealed class DashboardCommandHandler(
         if (access.Port == 0 && remote.Length == 0)
             throw new CommandException(
                 CommandExitCode.Failure, ErrorCode.Setup,
-                "the dashboard's port (network.http-port) is unavailable: `weightswarm doctor` says why");
+                "the dashboard's port (network.http-port) is unavailable: `weightswarm status` says why");
         return new OpenWebReply
         {
             Address = access.Port == 0 ? remote : link,

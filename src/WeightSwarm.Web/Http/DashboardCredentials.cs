@@ -145,7 +145,7 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm doctor`");
+            throw CommandException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm status`");
         }
     }
 }

@@ -61,7 +61,7 @@ internal static class MetricDefinitions
         MonthOutsiders = new(
             "weightswarm_month_outsider_traffic_bytes", "bytes", "this month's traffic that was for outsiders"),
         MonthCap = new("weightswarm_month_traffic_cap_bytes", "bytes", "the monthly traffic cap; 0 if there is none"),
-        RelayOffered = new("weightswarm_relay_offered", "0 or 1", "whether this node relays for other members"),
+        RelayOffered = new("weightswarm_relay_offered", "0 or 1", "whether this node relays for other nodes"),
         RelayCircuits = new("weightswarm_relay_circuits", "count", "connections being relayed"),
         RelayRate = new("weightswarm_relay_bytes_per_second", "bytes/s", "current rate of relayed data"),
         RelayLimit = new("weightswarm_relay_limit_bytes_per_second", "bytes/s",

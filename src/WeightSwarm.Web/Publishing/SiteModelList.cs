@@ -65,7 +65,7 @@ internal static class SiteModelList
             {(isAlone ? Html.Of($"""
                 <p class="copies">{SitePages.FormatCopies(newest.Site)} <span>{newest.Site.Health}</span></p>
                 """) : Html.Of($"""
-                <p class="copies">{Plural.Format(versions.Count, "version")}</p>
+                <p class="copies">{Plural.Format(versions.Count, "revision")}</p>
                 <ul class="versions">{Html.Each(versions, RenderVersion)}</ul>
                 """))}</li>
             """);

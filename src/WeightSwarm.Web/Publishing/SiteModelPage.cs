@@ -31,7 +31,7 @@ internal static class SiteModelPage
                 {RenderRow("Parameters", SiteModelList.FormatParameters(entry))}
                 {RenderRow("Quantisation", SiteModelList.FormatQuantisation(model))}
                 {RenderRow("Architecture", entry.WeightMetadata?.Architecture ?? "")}
-                {RenderRow("Version", entry.Revision)}
+                {RenderRow("Revision", entry.Revision)}
                 {RenderRow("Proof", DescribeProof(proof))}
                 {RenderRow("Origin", entry.Origin.Length > 0 ? entry.Origin : entry.Source)}
                 {RenderRow("Status", SitePages.FormatOrigin(site))}
@@ -51,7 +51,7 @@ internal static class SiteModelPage
     }
 
     public static Html RenderRelatives(ListedModel model) => model.Relatives.Count == 0 ? Html.None
-        : Html.Card("related", "Other versions and related models", "", $"""
+        : Html.Card("related", "Other revisions and related models", "", $"""
             <ul class="versions">{Html.Each(model.Relatives, other => Html.Of($"""
                 <li><a href="../../{other.GetPath(SitePages.Index)}"><bdi>{other.Entry.Model}</bdi></a>
                 <span class="small">{SiteModelList.FormatVersion(other)}</span></li>
@@ -117,7 +117,7 @@ internal static class SiteModelPage
     private static IEnumerable<string> ListWarnings(ListedModel model) => model.HasMetadata
         ? ModelWarnings.List(model.Site)
         : ModelWarnings.List(model.Site)
-            .Append("No online member could supply this model's file list and .torrent. Try the magnet link");
+            .Append("No online node could supply this model's file list and .torrent. Try the magnet link");
 
     // Files outside Git LFS can be compared with the commit only by a node that has them.
     private static string DescribeProof(V1.ProofInfo? proof) => (proof?.FilesBySha256 + proof?.FilesCompared) switch

@@ -142,10 +142,10 @@ internal sealed class SitePublisher(
         if (snapshot.View is null)
             throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.NoRules,
-                "this node has not received the network's rules yet; try again when `weightswarm peers` lists a peer");
+                "this node has not received the network's rules yet; `weightswarm status` shows why");
         return !snapshot.View.Policy.IsPrivate ? snapshot : throw new CommandException(
             CommandExitCode.Refused, ErrorCode.PrivateNetwork,
-            $"the network '{snapshot.Charter!.Name}' is private, so its catalogue cannot be published; members can " +
+            $"the network '{snapshot.Charter!.Name}' is private, so its catalogue cannot be published; its nodes can " +
             "list it with `weightswarm ls`");
     }
 }

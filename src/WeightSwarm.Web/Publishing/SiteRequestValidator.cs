@@ -26,7 +26,7 @@ internal sealed class SiteRequestValidator(StateFolder state)
                 ErrorCode.Usage, $"give --seeder at most {SiteCatalogueCodec.MaxSeeders} times");
         for (var i = 0; i < valid.Seeders.Count; i++)
             valid.Seeders[i] = HostAndPort.Parse(valid.Seeders[i])?.ToString() ?? throw CommandException.Usage(
-                ErrorCode.Usage, $"--seeder '{valid.Seeders[i]}' is not HOST:PORT; give a member's BitTorrent address");
+                ErrorCode.Usage, $"--seeder '{valid.Seeders[i]}' is not HOST:PORT; give a node's BitTorrent address");
         if (valid.Gateways.Count > SiteCatalogueCodec.MaxGateways)
             throw CommandException.Usage(
                 ErrorCode.Usage, $"give --gateway at most {SiteCatalogueCodec.MaxGateways} times");

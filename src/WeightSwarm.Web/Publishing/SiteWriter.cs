@@ -137,7 +137,7 @@ internal sealed class SiteWriter(
             throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.NotSynchronised,
                 $"'{folder}' lists models that this node has no record of; try again a few minutes after " +
-                $"`weightswarm peers` lists a peer, or {Override}");
+                $"`weightswarm status` shows another node online, or {Override}");
     }
 
     private static IEnumerable<string> ListPaths(IEnumerable<Hash256> models) =>

@@ -22,7 +22,7 @@ internal static class VisitorReachCheck
             DiagnosticKinds.VisitorsShutOut, site.Folder,
             $"Visitors cannot download {Plural.Format(models.Count, "model")} from this network, because some parts " +
             $"are only on nodes without open ports: {SentenceFormatter.JoinFirst(models)}",
-            "Set network.gateway-port on a member with a public address, and list that gateway with " +
+            "Set network.gateway-port on a node with a public address, and list that gateway with " +
             $"`{PublishCommandText.Format(site)} --gateway URL`. Or open the ports of a node that has all the parts")
         {
             Items = models,

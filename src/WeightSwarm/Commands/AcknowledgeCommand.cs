@@ -17,7 +17,7 @@ internal static class AcknowledgeCommand
                 "Turn off the single-copy warning until another node joins; damage and loss are still reported"),
             CreateSubcommand(
                 "few-copies", isFew: true,
-                "Accept that every member that can hold a copy has one; the loss of a copy is still reported"),
+                "Accept that every node that can hold a copy has one; the loss of a copy is still reported"),
         };
 
         Command CreateSubcommand(string name, bool isFew, string description)
@@ -33,7 +33,7 @@ internal static class AcknowledgeCommand
     private static async Task<ExitCode> RunAsync(SingleCopyRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        session.BeginChange("weightswarm doctor");
+        session.BeginChange("weightswarm status");
         var reply = await daemon.Client.AcknowledgeSingleCopyAsync(request, daemon.Unary());
         return session.Print(
             reply,

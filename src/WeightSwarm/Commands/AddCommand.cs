@@ -64,7 +64,7 @@ internal static class AddCommand
         var origin = CreateTextOption(
             "--origin", "URL",
             "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
-            "while too few peers have them");
+            "while too few nodes have them");
         var include = CreateGlobOption(
             "--include", "Include skipped files, such as .env, or links to outside the model; may be repeated");
         var exclude = CreateGlobOption("--exclude", "Exclude matching files, such as original/; may be repeated");
@@ -78,7 +78,7 @@ internal static class AddCommand
         {
             Description = "Also publish the gated models that your token can read (for a pattern or collection)",
         };
-        var command = new Command("add", "Add a model to the network's catalogue and share it in place")
+        var command = new Command("add", "Add a model from Hugging Face, a folder or a torrent")
         {
             path, from, name, licence, revision, copies, force, hub, files, origin, include, exclude, withNeeded,
             limits.Budget, limits.MaxSize, limits.MinLikes, gated, dryRun, yes,

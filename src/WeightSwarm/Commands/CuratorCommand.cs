@@ -96,7 +96,7 @@ internal static class CuratorCommand
 
     private static Argument<string> CreateNodeArgument() => new("NODE")
     {
-        Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm peers'",
+        Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'",
     };
 
     private static ulong ParseTime(ArgumentResult result)

@@ -24,7 +24,7 @@ internal static class DoctorCommand
     private sealed record Findings(IReadOnlyList<TroubleInfo> Diagnostics, IReadOnlyList<string> NotChecked);
 
     public static Command Create(CommandLine commandLine) => commandLine.Bind(
-        new Command("doctor", "Check this node for problems and suggest fixes"),
+        new Command("doctor", "Check the service too, and say why the daemon is down"),
         session => RunAsync(session, commandLine.Machine));
 
     private static async Task<ExitCode> RunAsync(CliSession session, HostMachine machine)

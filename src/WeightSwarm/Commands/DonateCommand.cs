@@ -22,8 +22,8 @@ internal static class DonateCommand
     {
         var size = new Argument<string>("SIZE")
         {
-            Description = "Space to donate: a size (500GB) or a share of the free space (50%, all). 0 moves the data " +
-                "to other nodes and empties the folder. Omit SIZE to list the donated folders",
+            Description = "Space to donate: a size (500GB) or a share of the free space (50%, all). 0 hands the data " +
+                "over to other nodes and empties the folder. Omit SIZE to list the donated folders",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var path = new Argument<string>("PATH")
@@ -43,7 +43,7 @@ internal static class DonateCommand
         {
             Description = "Give the system service access to PATH without asking (requires sudo)",
         };
-        var command = new Command("donate", "Donate disk space, change the amount, or reclaim it")
+        var command = new Command("donate", "Donate disk space, change the amount, or stop donating")
         {
             size, path, last, deadline, takeOver, yes,
         };
@@ -101,7 +101,7 @@ internal static class DonateCommand
         new FolderAccessGranter(session, machine, yes).WriteAsync(request.Path, async folder =>
         {
             using var daemon = await session.ConnectAsync();
-            session.BeginChange("weightswarm donations");
+            session.BeginChange("weightswarm donate");
             // Importing the metadata of a large disk can take longer than the usual timeout.
             var call = request.TakeOver ? daemon.Streaming() : daemon.Unary();
             var reply = daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call).ResponseAsync;
@@ -115,7 +115,7 @@ internal static class DonateCommand
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellQuoting.Quote(only.Path) : "PATH";
         session.PrintHint($"To resize it: weightswarm donate SIZE {path}");
-        session.PrintHint($"To take the space back: weightswarm donate 0 {path}");
+        session.PrintHint($"To stop donating it: weightswarm donate 0 {path}");
         return ExitCode.Ok;
     }
 }

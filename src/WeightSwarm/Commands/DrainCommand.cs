@@ -11,13 +11,13 @@ internal static class DrainCommand
     {
         var deadline = CommonOptions.Deadline();
         var yes = new Option<bool>("--yes", "-y") { Description = "Start without asking for confirmation" };
-        var command = new Command("drain", "Move all data in the donated folders to other nodes")
+        var command = new Command("drain", "Hand all copies in the donated folders over to other nodes")
         {
             deadline, yes,
             CreateSubcommand(
-                commandLine, "show", "Show how much data has yet to move to other nodes", DrainAction.Show),
+                commandLine, "show", "Show how much data has yet to be handed over", DrainAction.Show),
             CreateSubcommand(
-                commandLine, "cancel", "Stop moving data to other nodes, and keep everything that is not yet " +
+                commandLine, "cancel", "Stop the handover, and keep everything that is not yet " +
                     "permanently deleted",
                 DrainAction.Cancel),
         };
@@ -35,7 +35,7 @@ internal static class DrainCommand
             if (drain.Draining)
             {
                 Print(session, drain);
-                session.PrintHint("To stop draining and keep the remaining data: weightswarm drain cancel");
+                session.PrintHint("To stop the handover and keep the remaining data: weightswarm drain cancel");
                 return ExitCode.Ok;
             }
             Confirm(session, drain);
@@ -50,14 +50,14 @@ internal static class DrainCommand
     {
         var text = session.Terminal.CreateErrorOutput();
         text.Line(drain.SlicesLeft == 0
-            ? "This node stores no data for the network. While draining, it will not accept any."
+            ? "This node stores no data for the network. After `weightswarm drain`, it will not accept any."
             : $"This node hands its {ByteSize.FormatCompact(drain.BytesLeft)} of network data over to other nodes, " +
                 "then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
                 "meantime.");
         if (drain.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
         text.Notes(drain.Advice);
         text.Line("You can stop at any time with: weightswarm drain cancel");
-        if (!session.Confirm("Start draining?"))
+        if (!session.Confirm("Start the handover?"))
             throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
     }
 

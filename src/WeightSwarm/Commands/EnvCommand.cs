@@ -51,7 +51,7 @@ internal static class EnvCommand
             : reply.Ports.Http > 0 ? RemoteAccessReport.GetLocalUrl(reply.Ports.Http)
             : throw new CliException(
                 ExitCode.Failure, ErrorCode.Setup,
-                "the endpoint's port (network.http-port) is unavailable: `weightswarm doctor` says why");
+                "the endpoint's port (network.http-port) is unavailable: `weightswarm status` says why");
         var lines = _tools.First(one => tool is null || one.Tool == tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);
         // Gated and private models load from the fallback hub only with the user's token.

@@ -16,7 +16,7 @@ internal static class HistoryCommand
         var (since, until) = (CreateTimeOption("--since", "from"), CreateTimeOption("--until", "before"));
         var kind = new Option<string>("--kind") { Description = "Only events of this kind", HelpName = "KIND" };
         kind.CompletionSources.Add([.. HistoryFormatter.Kinds]);
-        var command = new Command("history", "List what has happened to models and members")
+        var command = new Command("history", "List what has happened to models and nodes")
         {
             model, since, until, kind,
         };

@@ -22,7 +22,7 @@ internal static class LabelsCommand
 
     private static Command CreateSet(CommandLine commandLine)
     {
-        var name = CreateLabelOption("--name", "Name that the members see beside this node's id; '' removes it");
+        var name = CreateLabelOption("--name", "Name that other nodes show beside this node's id; '' removes it");
         var owner = CreateLabelOption("--operator", "Who runs the node; use the same name on all your nodes");
         var site = CreateLabelOption(
             "--site", "Where the node is; use the same name for nodes that one fire or power cut would affect");

@@ -9,7 +9,7 @@ internal static class LimitsCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("limits", "Show the bandwidth limits and their schedule")
+        var command = new Command("limits", "Show or set the bandwidth limits")
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };

@@ -19,7 +19,7 @@ internal static class LsCommand
         {
             Description = "Sort by name, or put the largest size, most space used here or highest risk first",
         }.AcceptOnlyFromAmong(ModelListQuery.Orders);
-        var here = new Option<bool>("--here") { Description = "Only models that this node stores, wholly or in part" };
+        var here = new Option<bool>("--here") { Description = "Only models of which this node stores anything" };
         var atRisk = new Option<bool>("--at-risk")
         {
             Description = "Only models that are endangered, critical, unreachable or lost",
@@ -95,12 +95,14 @@ internal static class LsCommand
 
     private static void WriteText(TextOutput text, ListReply reply, Dictionary<string, string>? risks)
     {
-        var table = new Table("NAME", "?REVISION", "?>SIZE", "HERE", risks is null ? "STATE" : "RISK");
+        var hasRevisions = reply.Models.CountBy(model => model.Name).Any(name => name.Value > 1);
+        var table = new Table(
+            "NAME", hasRevisions ? "?REVISION" : "+REVISION", "?>SIZE", "HERE", risks is null ? "STATE" : "RISK");
         foreach (var model in reply.Models)
         {
             table.Add(
                 model.Name, DisplayFormatter.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
-                FormatLocalShare(model), MissingFilesFormatter.AppendLabel(
+                FormatLocalShare(text, model), MissingFilesFormatter.AppendLabel(
                     risks?.GetValueOrDefault(model.InfoHashV2, "unknown") ?? model.State, model.Missing));
         }
         text.Table(table);
@@ -110,10 +112,10 @@ internal static class LsCommand
     }
 
     /// <summary>Formats the HERE column, such as "3 of 8 parts" or "all, your folder".</summary>
-    private static string FormatLocalShare(ModelInfo model)
+    private static string FormatLocalShare(TextOutput text, ModelInfo model)
     {
         if (model.SlicesHeld == 0) return "-";
-        var share = model.SlicesHeld == model.Slices ? "all" : $"{model.SlicesHeld} of {model.Slices} parts";
+        var share = text.FormatShare(model.SlicesHeld, model.Slices);
         return model.InPlace ? $"{share}, your folder" : share;
     }
 }

@@ -12,22 +12,21 @@ internal static class MemberCommands
 
     public static IEnumerable<Command> CreateForNetwork(CommandLine commandLine) =>
     [
-        commandLine.BindCall(
-            new Command("members", "List where each member is, and whether its copies count"),
-            (daemon, _) => daemon.Client.MembersAsync(new(), daemon.Unary()), WriteText),
+        commandLine.Bind(
+            new Command("members", "List the nodes, their locations and whether their copies count"), ListAsync),
         .. CreatePair(
             commandLine, "block",
-            "Make all nodes ignore a member's copies and proposals; deletes nothing (requires the founder's key)",
+            "Make all nodes ignore a node's copies and proposals; deletes nothing (requires the founder's key)",
             "Remove the founder's block",
             (daemon, request) => daemon.Client.BlockMembersAsync(request, daemon.Unary())),
         .. CreatePair(
-            commandLine, "approve", "Vouch for a member whose owner you know (founder and curators only)",
-            "Withdraw your approval of a member",
+            commandLine, "approve", "Vouch for a node whose owner you know (founder and curators only)",
+            "Withdraw your approval of a node",
             (daemon, request) => daemon.Client.ApproveMembersAsync(request, daemon.Unary())),
     ];
 
     public static IEnumerable<Command> CreateForPeers(CommandLine commandLine) => CreatePair(
-        commandLine, "block", "Make this node ignore a member's copies and proposals; deletes nothing",
+        commandLine, "block", "Make this node ignore a node's copies and proposals; deletes nothing",
         "Remove this node's block", (daemon, request) => daemon.Client.BlockHereAsync(request, daemon.Unary()));
 
     private static Command[] CreatePair(
@@ -46,19 +45,34 @@ internal static class MemberCommands
             return commandLine.BindCall(
                 command,
                 (daemon, parsed) => change(daemon, new() { Nodes = { parsed.GetRequiredValue(nodes) }, Undo = undo }),
-                WriteText);
+                (text, reply) => WriteText(text, reply, []));
         }
     }
 
-    private static void WriteText(TextOutput text, MembersReply reply)
+    private static async Task<ExitCode> ListAsync(CliSession session)
     {
-        var table = new Table("NODE", "STANDING", "APPROVED", "LOCATION", "?EVIDENCE");
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.MembersAsync(new(), daemon.Unary());
+        // Scripts rely on the piped columns, so only a terminal also shows who is online.
+        var peers = session.Terminal.OutIsTerminal && !session.Json
+            ? await daemon.Client.PeersAsync(new(), daemon.Unary()) : new();
+        return session.Print(reply, text => WriteText(text, reply, peers.Peers.ToDictionary(peer => peer.NodeId)));
+    }
+
+    private static void WriteText(TextOutput text, MembersReply reply, Dictionary<string, PeerInfo> peers)
+    {
+        var table = new Table("NODE", text.IsTerminal ? "COPIES" : "STANDING", "APPROVED", "LOCATION", "+EVIDENCE");
         foreach (var member in reply.Members)
             table.Add(
                 text.FormatNode(member.NodeName, member.NodeId) + (member.Self ? " (this node)" : ""), member.Standing,
                 member.Approved ? "yes" : "no", DisplayFormatter.OrDash(string.Join(',', member.Subnets)),
                 member.Evidence);
-        text.Table(text.IsTerminal ? table : table.WithColumn("NAME", [.. reply.Members.Select(m => m.NodeName)]));
+        text.Table(text.IsTerminal
+            ? table.WithColumn("SEEN", [.. reply.Members.Select(FormatSeen)])
+            : table.WithColumn("NAME", [.. reply.Members.Select(member => member.NodeName)]));
         text.Notes(reply.Notes);
+
+        string FormatSeen(MemberInfo member) =>
+            peers.TryGetValue(member.NodeId, out var peer) ? PeersCommand.FormatLiveness(peer) : "";
     }
 }

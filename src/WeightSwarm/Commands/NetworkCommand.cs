@@ -62,14 +62,14 @@ internal static class NetworkCommand
 
     private static IEnumerable<string> GetSuccessorWarnings(LeavePreview current)
     {
-        yield return "The new network gets the catalogue and the rules, but no members or curators. The current " +
-            "members need a new invite, and keep their copies when they join.";
+        yield return "The new network gets the catalogue and the rules, but no nodes or curators. The current " +
+            "nodes need a new invite, and keep their copies when they join.";
         if (current.Curators.Count > 0)
             yield return "The current network's curators (nodes allowed to add models) are " +
                 $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. To reappoint one after " +
                 "it joins the new network: weightswarm network curator add NODE";
         if (!current.CaughtUp)
-            yield return "This node has not finished syncing with another member, so its catalogue may be out of date.";
+            yield return "This node has not finished syncing with another node, so its catalogue may be out of date.";
     }
 
     private static IEnumerable<string> GetJoinWarnings(LeavePreview current)
@@ -192,7 +192,7 @@ internal static class NetworkCommand
         };
         var at = new Option<string[]>("--at")
         {
-            Description = "Address or DNS name of a network member to try, and remember, besides those in the invite " +
+            Description = "Address or DNS name of a node to try, and remember, besides those in the invite " +
                 "(default port: 6890); may be repeated",
             HelpName = "HOST:PORT",
         };
@@ -214,7 +214,8 @@ internal static class NetworkCommand
         session.Print(new NetworkOutput { Reply = reply, Left = left }, text =>
         {
             NetworkReport.WriteText(text, reply.Network);
-            if (reply.Join is { } outcome) text.Field("Members", outcome.Reached ? "connected" : "none reached");
+            if (reply.Join is { } outcome)
+                text.Field(text.IsTerminal ? "Other nodes" : "Members", outcome.Reached ? "connected" : "none reached");
             text.Notes([.. reply.Join?.Advice ?? [], .. reply.Notes]);
         });
         if (left is null || session.Json) return ExitCode.Ok;

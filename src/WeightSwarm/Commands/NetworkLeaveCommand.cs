@@ -56,7 +56,7 @@ internal static class NetworkLeaveCommand
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {
             yield return $"Warning: this node has the last online copy of {Plural.Format((ulong)count, "model")}. " +
-                "Once it leaves, the other members cannot restore:";
+                "Once it leaves, the other nodes cannot restore:";
             foreach (var model in last.Take(maxListed)) yield return $"  {model}";
             if (count > maxListed) yield return $"  and {count - maxListed} more (use --wide to list all)";
         }

@@ -9,7 +9,7 @@ internal static class NotifyCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("notify", "Show who is notified when a problem needs attention")
+        var command = new Command("notify", "Show or set who is notified of problems")
         {
             CreateAdd(commandLine), CreateTest(commandLine), CreateRemove(commandLine),
         };

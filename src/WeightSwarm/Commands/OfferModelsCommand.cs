@@ -169,6 +169,6 @@ internal static class OfferModelsCommand
 
     private static string DescribeAudience(NetworkInfo network) =>
         !network.CharterKnown ? "Unless the network is private, anyone can fetch and keep what you offer."
-        : network.Private ? $"Any current or future member of {network.Name} can fetch and keep what you offer."
+        : network.Private ? $"Any current or future node of {network.Name} can fetch and keep what you offer."
         : $"{network.Name} is public: anyone can fetch and keep what you offer.";
 }

@@ -24,7 +24,7 @@ internal static class OpenDashboardCommand
     {
         var print = new Option<bool>("--print") { Description = "Print the link without starting a browser" };
         var command = new Command(
-            "open", "Open the dashboard in a browser, signed in so you can make changes") { print };
+            "open", "Open the dashboard in a browser; you are signed in, and can make changes") { print };
         return commandLine.Bind(
             command, (parsed, session) => RunAsync(parsed.GetValue(print), session, commandLine.Machine));
     }

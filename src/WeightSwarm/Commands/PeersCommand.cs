@@ -26,7 +26,7 @@ internal static class PeersCommand
 
     private static void WriteText(TextOutput text, PeersReply reply)
     {
-        if (reply.Peers.Count == 0) text.Line("No peers are known yet. To invite one: `weightswarm invite`");
+        if (reply.Peers.Count == 0) text.Line("No other nodes are known yet. To invite one: `weightswarm invite`");
         else text.Table(BuildTable(text, reply));
         WriteBans(text, reply);
     }
@@ -34,7 +34,8 @@ internal static class PeersCommand
     private static Table BuildTable(TextOutput text, PeersReply reply)
     {
         var table = new Table(
-            "NODE", "SEEN", ">GIVES", "?>FREE", "?>PARTS", "?ADDRESS", "?LINK", "?>DELAY", "?>SCORE", "?VERSION");
+            "NODE", "SEEN", text.IsTerminal ? ">DONATED" : ">GIVES", "?>FREE", "+>PARTS", "?ADDRESS", "+LINK",
+            "+>DELAY", "+>SCORE", "?VERSION");
         foreach (var peer in reply.Peers)
             table.Add(
                 text.FormatNode(peer.NodeName, peer.NodeId), FormatLiveness(peer),
@@ -64,7 +65,7 @@ internal static class PeersCommand
     private static string FormatLink(PeerInfo peer) =>
         peer.Neighbour ? "neighbour" : peer.Relayed ? "relayed" : peer.Connected ? "connected" : "-";
 
-    private static string FormatLiveness(PeerInfo peer) => peer.Liveness == "online"
+    public static string FormatLiveness(PeerInfo peer) => peer.Liveness == "online"
         ? peer.Liveness
         : $"{peer.Liveness}, {DurationFormatter.Format(TimeSpan.FromSeconds(peer.AbsentS))}";
 }

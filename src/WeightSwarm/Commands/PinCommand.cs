@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -14,7 +15,7 @@ internal static class PinCommand
             Description = "Models to pin; without any, list the pinned models",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("pin", "Keep a whole copy of a model in this node's donated space") { model };
+        var command = new Command("pin", "Keep a complete copy of a model in this node's donated space") { model };
         return commandLine.Bind(command, (parsed, session) => RunAsync(parsed.GetValue(model) ?? [], true, session));
     }
 
@@ -48,10 +49,11 @@ internal static class PinCommand
     private static string FormatChange(ModelInfo model, bool pin)
     {
         var name = $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}";
-        return !pin ? $"Unpinned {name}. Its parts stay here until the network no longer needs them."
+        return !pin ? $"Unpinned {name}. It stays here until the network no longer needs this copy."
             : model.SlicesHeld == model.Slices ? $"Pinned {name}. This node has all of it."
-            : $"Pinned {name}. This node has {model.SlicesHeld} of {Plural.Format(model.Slices, "part")} and is " +
-                "fetching the rest; `weightswarm pin` shows the progress.";
+            : $"Pinned {name}. This node is fetching it, and has " +
+                $"{ModelShareFormatter.Format(model.SlicesHeld, model.Slices)} of it so far; " +
+                "`weightswarm pin` shows the progress.";
     }
 
     private static void WriteList(TextOutput text, PinsReply reply)
@@ -65,7 +67,7 @@ internal static class PinCommand
         foreach (var pinned in reply.Pinned)
             table.Add(
                 $"{pinned.Name}@{DisplayFormatter.Abbreviate(pinned.Revision)}", ByteSize.FormatCompact(pinned.Bytes),
-                pinned.SlicesHeld == pinned.Slices ? "all" : $"{pinned.SlicesHeld} of {pinned.Slices} parts");
+                text.FormatShare(pinned.SlicesHeld, pinned.Slices));
         text.Table(table);
     }
 }

@@ -30,7 +30,7 @@ internal static class PublishCommand
         };
         var invite = new Option<bool>("--invite")
         {
-            Description = "Show an invite, which lets anyone join and contains members' addresses",
+            Description = "Show an invite, which lets anyone join and contains nodes' addresses",
         };
         var keep = new Option<bool>("--keep") { Description = "Have the daemon keep the site current" };
         var stop = new Option<bool>("--stop") { Description = "Stop keeping the site current; its files stay" };
@@ -91,7 +91,7 @@ internal static class PublishCommand
                 : $"{Plural.Format(site.FilesWritten, "file")} written, {site.FilesRemoved} removed."));
         if (site.ModelsWithoutMetadata > 0)
             text.Line($"The file lists and torrents of {Plural.Format(site.ModelsWithoutMetadata, "model")} are " +
-                "missing: their holders are offline, or this node is paused or short of space. " +
+                "missing: the nodes that have them are offline, or this node is paused or short of space. " +
                 "A later update adds them.");
         if (site.Link.Length > 0) text.Unwrapped($"Link to share: {site.Link}");
         else

@@ -34,7 +34,7 @@ internal static class SetNetworkRulesCommand
         }.AcceptOnlyFromAmong("on", "off");
         var approval = new Option<string>("--approval")
         {
-            Description = "Count copies only on members that the founder or a curator has approved",
+            Description = "Count copies only on nodes that the founder or a curator has approved",
         }.AcceptOnlyFromAmong("on", "off");
         var model = new Option<string>("--model")
         {
@@ -93,8 +93,8 @@ internal static class SetNetworkRulesCommand
         return session.Print(reply, text =>
         {
             text.Field("Model", $"{reply.Name}@{DisplayFormatter.Abbreviate(reply.Revision)}");
-            text.Field(
-                "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? " (the network's default)" : "")}");
+            text.Field("Copies", $"{reply.TargetCopies} is the target"
+                + (reply.FollowsNetwork ? " (the network's default)" : ""));
             text.Notes(reply.Notes);
         });
     }

@@ -17,7 +17,7 @@ internal static class ShowModelCommand
     private const int MaxRows = 20;
 
     public static Command Create(CommandLine commandLine) =>
-        Create(commandLine, "Show a model's files, holders, magnet link or proof of origin", isProposal: false);
+        Create(commandLine, "Show a model's files, copies, magnet link or commit proof", isProposal: false);
 
     public static Command Create(CommandLine commandLine, string description, bool isProposal)
     {
@@ -136,7 +136,7 @@ internal static class ShowModelCommand
             return;
         }
 
-        text.Field("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
+        text.Field("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} is the target");
         text.Field("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
             (model.Pinned ? ", pinned" : ""));

@@ -7,7 +7,7 @@ internal static class StatusCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("status", "Show this node's status and current activity");
+        var command = new Command("status", "Show this node's problems, their fixes and its activity");
         return WatchMode.Bind(commandLine, command, (_, session) => RunAsync(session));
     }
 

@@ -22,8 +22,8 @@ internal static class WhyCommand
     private static void WriteText(TextOutput text, WhyReply reply)
     {
         var model = reply.Model;
-        text.Line($"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}: {model.TargetCopies} " +
-            $"{(model.TargetCopies == 1 ? "copy" : "copies")} wanted"
+        text.Line($"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}: the target is "
+            + Plural.Format(model.TargetCopies, "copy", "copies")
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
         if (reply.NotWatched.Length > 0) text.Line(reply.NotWatched);
@@ -73,7 +73,7 @@ internal static class WhyCommand
         var copies = slice.Durable == 1 ? "1 copy" : $"{slice.Durable} copies";
         var known = slice.Durable == 0 ? "" : $", {slice.Verified} audited, {slice.Online} online";
         return copies + known + (slice.Claims > 0 ? $"; {slice.Claims} in progress" : "")
-            + (slice.Need > 0 ? $"; {slice.Need} more wanted" : "");
+            + (slice.Need > 0 ? $"; {slice.Need} more needed" : "");
     }
 
     private static string FormatNextStep(string next) => next.Split(": ", 3) switch

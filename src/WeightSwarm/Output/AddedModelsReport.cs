@@ -42,15 +42,16 @@ internal static class AddedModelsReport
         var model = result.Model;
         text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}");
         text.Field("ID", model.InfoHashV2);
-        text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
-            + Plural.Format(model.Slices, "part"));
+        text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}"
+            + (text.ShowsDetails ? $", {Plural.Format(model.Slices, "part")}" : ""));
         text.WriteWeightMetadata(model, result.Facts);
-        text.Field("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
+        text.Field(
+            text.IsTerminal ? "Stored on" : "Holders",
+            $"{Plural.Format(result.Holders, "node")} online with a complete copy"
             + (result.Preserved && !result.Held ? "" : ", including this one"));
-        text.Field("Copies", result.Proposed
-            ? $"{model.TargetCopies} wanted, if a curator accepts the model; 'weightswarm proposals' shows the status"
-            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellQuoting.Quote(model.Name)}' shows how many " +
-                "exist");
+        text.Field("Copies", $"{model.TargetCopies} is the target" + (result.Proposed
+            ? ", if the proposal is accepted; `weightswarm proposals` shows its status"
+            : $"; `weightswarm health {ShellQuoting.Quote(model.Name)}` shows how many exist"));
         SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes);
         text.Notes(result.Notes);
     }

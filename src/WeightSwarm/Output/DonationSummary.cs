@@ -1,3 +1,5 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -22,15 +24,17 @@ internal static class DonationSummary
             return;
         }
         var table = new Table(
-            "FOLDER", text.IsTerminal ? ">DONATED" : ">GIVEN", ">USED", "?>PARTS", "?>TRASH",
-            text.IsTerminal ? "?>RESERVE" : "?>STAYS FREE", "?>DISK FREE", "STATE");
+            "FOLDER", text.IsTerminal ? ">DONATED" : ">GIVEN", ">USED", "+>PARTS", "+>TRASH",
+            "+>STAYS FREE", "?>DISK FREE", "STATE");
         foreach (var donation in donations)
         {
+            var isEmptying = donation.GetState() is DonationState.Returning or DonationState.Draining;
+            var state = isEmptying && !text.ShowsDetails ? "handing over" : donation.State;
             table.Add(
                 donation.Path, ByteSize.FormatCompact(donation.QuotaBytes), ByteSize.FormatCompact(donation.UsedBytes),
                 TableCell.FromNumber(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
                 ByteSize.FormatCompact(donation.ReserveBytes), ByteSize.FormatCompact(donation.VolumeFreeBytes),
-                donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
+                donation.Reason.Length == 0 ? state : $"{state}: {donation.Reason}");
         }
         text.Table(table);
         if (donations.Sum(donation => (long)donation.CachedBytes) is > 0 and var cached)

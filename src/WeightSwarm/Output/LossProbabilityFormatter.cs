@@ -46,7 +46,7 @@ internal static class LossProbabilityFormatter
     public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
         : $"The chance of loss assumes that {lifetime.Words}, that nodes leave independently of each other, and that " +
-            "new members join about as often.";
+            "new nodes join about as often.";
 
     private static double RoundToTwoDigits(double number)
     {

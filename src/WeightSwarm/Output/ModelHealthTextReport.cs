@@ -29,7 +29,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var now = clock.GetUtcNow();
         if (reply.CutOff)
             text.Line(
-                "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
+                "This node cannot reach any other, so the following may be out of date. Run `weightswarm status`.");
         List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(reply.Models) : reply.Models];
         text.Line(Summarise());
         if (text.IsTerminal && models.Count > MaxRows && models[0].GetRisk() != ModelLossRisk.Safe)
@@ -96,7 +96,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var holders = UnreachableNodeFormatter.ListWithoutPath(reply.Models.Where(m => m.SlicesUnreachable == 0));
         if (holders.Count > 0)
             text.Line($"This node cannot reach {UnreachableNodeFormatter.FormatHolders(holders)}: the ports " +
-                "are closed on both sides, and no relay connects them.");
+                "are closed on both sides, and no other node connects them.");
         foreach (var problem in reply.Troubles)
         {
             text.Line();
@@ -132,10 +132,10 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
             (0, _) when reply.CutOff => "No models are known yet.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
-            (1, 0) when fragile > 0 => "The model meets its target, but needs more holders to last.",
-            (_, 0) when fragile == all => $"All {all} models meet their target, but need more holders to last.",
+            (1, 0) when fragile > 0 => "The model meets its target, but needs more nodes to last.",
+            (_, 0) when fragile == all => $"All {all} models meet their target, but need more nodes to last.",
             (_, 0) when fragile > 0 => $"All {all} models meet their target, but {fragile} " +
-                $"{(fragile == 1 ? "needs" : "need")} more holders to last.",
+                $"{(fragile == 1 ? "needs" : "need")} more nodes to last.",
             (1, 0) => $"The model {(reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
@@ -151,8 +151,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
         string[] more = isWide
             ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
-        string[] origin = reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
-        string[] whole = showsWhole ? ["?>WHOLE"] : [];
+        string[] origin = reply.Models.Any(model => model.Origin is not null) ? ["+ORIGIN"] : [];
+        string[] whole = showsWhole ? ["+>WHOLE"] : [];
         // Scripts rely on the piped columns, so there a remark says if copies are offline.
         string[] online = isTerminal && !isWide ? [">ONLINE"] : [];
         var table = new Table(["MODEL", "COPIES", .. whole, "RISK", .. online, .. origin, .. estimate, .. more]);
@@ -210,21 +210,21 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
         if (model.GetRisk() == ModelLossRisk.Lost)
-            return $"at least one part is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
+            return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
         if (model.Counted == 0 && model.NextCopy is null)
             return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";
         if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
         if (model.WantedByNobody.Length > 0)
             return $"{copies}, and no other node can take one: {model.WantedByNobody}"
                 + (model.StalledBy.Length > 0 ? "" : $". To add a node, {Invite}");
-        if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
+        if (!model.HasSpareNode) return $"{copies}, and no node can take another: {Invite}";
         return $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next";
     }
 
     private string DescribeFragile(ModelHealth model)
     {
         var name = reply.Models.Count > MaxShortList ? "MODEL" : ShellQuoting.Quote(GetName(model));
-        var remedy = !model.HasSpareNode ? $"no spare node: {Invite}"
+        var remedy = !model.HasSpareNode ? $"but no extra node to replace one: {Invite}"
             : "and room for another: the founder can run " +
                 $"`weightswarm network set --model {name} --copies {model.Counted + 1}`";
         return $"{model.Counted} of {model.TargetCopies} copies, {remedy}. " +

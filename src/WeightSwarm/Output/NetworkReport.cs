@@ -19,14 +19,14 @@ internal static class NetworkReport
         }
         text.Field("Network", $"{network.Name} ({network.NetworkId}){FormatRole(network)}");
         text.Field("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
-            + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
-            + (network.Approval ? ", on approved members only" : "")
-            + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
+            + (network.Domains == "subnet" ? "at most one per location" : "at most one per node")
+            + (network.Approval ? ", on approved nodes only" : "")
+            + (text.ShowsDetails ? $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}" : "")
             + (network.MakeRoom ? "; nodes with full disks make room for new models" : "")
             + (network.MakeRoom && network.Rescue ? ", down to 2 copies for a model that has 1" : "")
             + (network.Pace == "drill" ? "; short timers for testing" : ""));
         text.Field("Models", network.Private
-            ? "private: kept off the public DHT, peer exchange and local discovery"
+            ? "private: not announced outside the network"
             : "public: anyone can find and fetch them over BitTorrent");
     }
 

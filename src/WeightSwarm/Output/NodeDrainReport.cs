@@ -12,10 +12,10 @@ internal static class NodeDrainReport
         TextOutput text, IReadOnlyCollection<ReleaseInfo> releases, IReadOnlyCollection<TrashInfo> trash)
     {
         if (releases.Count > 0) text.Line();
-        if (releases.Count > 0) text.Table(BuildTable(releases));
+        if (releases.Count > 0) text.Table(BuildTable(text, releases));
         if (trash.Count == 0) return;
         text.Line();
-        var table = new Table("TRASH OF", ">?PARTS", ">SIZE", "?WHY", "COPIES ELSEWHERE", "DELETED");
+        var table = new Table("TRASH OF", "+>PARTS", ">SIZE", "+WHY", "COPIES ELSEWHERE", "DELETED");
         foreach (var item in trash)
             table.Add(
                 FormatName(item.Model, item.Revision), TableCell.FromNumber(item.Slices),
@@ -45,9 +45,10 @@ internal static class NodeDrainReport
         WriteText(text, reply.Releases, reply.Trash);
     }
 
-    private static Table BuildTable(IEnumerable<ReleaseInfo> releases)
+    private static Table BuildTable(TextOutput text, IEnumerable<ReleaseInfo> releases)
     {
-        var table = new Table("GIVING UP", "?PARTS", ">SIZE", "?WHY", "ELSEWHERE", "?PHASE", "NOW");
+        var table = new Table(
+            text.IsTerminal ? "HANDING OVER" : "GIVING UP", "+PARTS", ">SIZE", "+WHY", "ELSEWHERE", "+PHASE", "NOW");
         foreach (var release in releases)
             table.Add(
                 FormatName(release.Model, release.Revision),

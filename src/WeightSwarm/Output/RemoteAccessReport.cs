@@ -37,7 +37,7 @@ internal static class RemoteAccessReport
             text.Field("signed in", Plural.Format(reply.Sessions, "browser"));
         });
         if (reply.Port == 0 || problem.Length > 0)
-            session.PrintHint("The daemon retries every ten seconds; `weightswarm doctor` suggests a fix.");
+            session.PrintHint("The daemon retries every ten seconds; `weightswarm status` suggests a fix.");
         if (problem.Length == 0) PrintNextSteps(session, reply);
     }
 

@@ -6,7 +6,7 @@ internal static class SpaceShortfallReport
     public static void WriteText(TextOutput text, ulong bytes)
     {
         if (bytes > 0)
-            text.Line($"To keep all the wanted copies, the network needs at least {ByteSize.FormatCompact(bytes)} " +
+            text.Line($"To meet every target, the network needs at least {ByteSize.FormatCompact(bytes)} " +
                 "more donated space, on nodes that do not have a copy yet.");
     }
 }

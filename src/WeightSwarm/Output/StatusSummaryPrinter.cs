@@ -35,11 +35,13 @@ internal static class StatusSummaryPrinter
         if (reply.Following.Count > rules)
             text.Field("Following", $"{reply.Following.Count - rules} more: `weightswarm follow` lists them");
         if (reply.Limits?.Monthly is { } month) text.Field("This month", TrafficFormatter.FormatMonth(month));
-        if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay) is { } relay) text.Field("Relay", relay);
+        if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay, text.ShowsDetails) is { } relay)
+            text.Field("Relay", relay);
         text.Field("Network", FormatNetwork(reply));
         if (reply.Reach is { UnreachableHolders.Count: > 0 })
             text.Field("No path to", UnreachableNodeFormatter.FormatHolders(reply));
-        WriteNotes(text, reply);
+        if (text.IsWide) DiagnosticReport.WriteNotes(text, diagnostics, text.Now);
+        else WriteNotes(text, reply);
     }
 
     private static void WriteNotes(TextOutput text, StatusReply reply)
@@ -52,7 +54,7 @@ internal static class StatusSummaryPrinter
             notes.Remove(alone);
         }
         var briefs = string.Join("; ", notes.Select(t => t.Brief).Distinct());
-        if (notes.Count > 0) text.Field("Note", $"{briefs}: run `weightswarm doctor` for details");
+        if (notes.Count > 0) text.Field("Note", $"{briefs}: run `weightswarm status --wide` for details");
     }
 
     private static string FormatStored(StatusReply reply)

@@ -4,7 +4,8 @@ namespace WeightSwarm.Cli.Output;
 
 /// <summary>A borderless text table with upper-case headings, easy to read and to parse with awk.</summary>
 /// <param name="headings">One per column. A '&gt;' prefix right-aligns the column; a '?' prefix lets it be dropped on
-/// a narrow terminal, last column first. The first column identifies the row.</param>
+/// a narrow terminal, last column first; a '+' prefix marks a detail, which a terminal shows only with <c>--wide</c>.
+/// The first column identifies the row.</param>
 internal sealed class Table(params string[] headings)
 {
     private readonly string[] _headings = headings;
@@ -23,6 +24,14 @@ internal sealed class Table(params string[] headings)
         return wider;
     }
 
+    public Table WithoutDetails()
+    {
+        var kept = Enumerable.Range(0, Columns.Count).Where(i => !Columns[i].IsDetail).ToList();
+        var brief = new Table([.. kept.Select(i => _headings[i])]);
+        foreach (var row in _rows) brief.Add([.. kept.Select(i => row[i])]);
+        return brief;
+    }
+
     public void Add(params TableCell[] cells)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, Columns.Count);
@@ -34,13 +43,13 @@ internal sealed class Table(params string[] headings)
 /// A table column with an upper-case heading. A right-aligned column is never wrapped, and an optional one is omitted
 /// if the terminal is too narrow.
 /// </summary>
-internal sealed record TableColumn(string Heading, bool IsRightAligned, bool IsOptional)
+internal sealed record TableColumn(string Heading, bool IsRightAligned, bool IsOptional, bool IsDetail)
 {
     public static TableColumn Parse(string text)
     {
-        var heading = text.TrimStart('>', '?');
+        var heading = text.TrimStart('>', '?', '+');
         var marks = text[..^heading.Length];
-        return new TableColumn(heading, marks.Contains('>'), marks.Contains('?'));
+        return new TableColumn(heading, marks.Contains('>'), marks.Contains('?'), marks.Contains('+'));
     }
 
     /// <summary>The heading in sentence case, such as "Proposed by".</summary>

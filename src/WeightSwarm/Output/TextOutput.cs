@@ -1,4 +1,5 @@
 using Spectre.Console;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Names;
 
@@ -40,11 +41,21 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
     /// </summary>
     public bool IsTerminal => width != int.MaxValue;
 
+    /// <summary>
+    /// Whether to show details that need more than the everyday terms, such as parts and audits: everywhere except on
+    /// a terminal without <c>--wide</c>.
+    /// </summary>
+    public bool ShowsDetails => !IsTerminal || IsWide;
+
     /// <summary>Formats a node for a column. In a pipe, the column holds only the id, which scripts read.</summary>
     public string FormatNode(string name, string id) => NodeName.Format(IsTerminal ? name : "", id);
 
+    /// <summary>Formats how much of a model a node holds: "all", and otherwise "3 of 8 parts" or "37%".</summary>
+    public string FormatShare(uint held, uint slices) =>
+        ShowsDetails && held != slices ? $"{held} of {slices} parts" : ModelShareFormatter.Format(held, slices);
+
     /// <summary>Returns how many items of a list to show: all, except on a terminal without <c>--wide</c>.</summary>
-    public int GetShownCount(int count, int max) => IsTerminal && !IsWide ? Math.Min(count, max) : count;
+    public int GetShownCount(int count, int max) => ShowsDetails ? count : Math.Min(count, max);
 
     /// <summary>Writes a line, keeping its leading spaces and indenting any wrapped lines further.</summary>
     public void Line(string text = "", Style? style = null)
@@ -109,7 +120,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
 
     public void Table(Table table)
     {
-        var layout = new TableLayout(table, IsWide ? int.MaxValue : width);
+        var layout = new TableLayout(ShowsDetails ? table : table.WithoutDetails(), IsWide ? int.MaxValue : width);
         foreach (var line in layout.GetLines()) Write(line);
         _hiddenColumns.AddRange(layout.HiddenHeadings.Except(_hiddenColumns));
     }

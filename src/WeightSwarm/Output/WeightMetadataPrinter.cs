@@ -22,7 +22,8 @@ internal static class WeightMetadataPrinter
         text.Field("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
             + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
         if (facts.Dtypes.Count > 0) text.Field("Data types", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
-        text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
+        if (text.ShowsDetails || facts.ShardsPresent < facts.ShardsExpected)
+            text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
         text.Field("Safety", safety);
         if (facts.BrokenFiles > 0)
             text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")} in an invalid format, stored " +

@@ -127,7 +127,7 @@ internal sealed class NodeRecovery(CliSession session)
                 "This backup has only keys, as those of version 0.3 do. It lacks the network, the name, limits, " +
                 "alerts, pins, decline and follow rules, and the configuration file. Set the limits and decline " +
                 "rules again before you donate space. If a surviving disk does not bring back the network, run " +
-                "`weightswarm network join INVITE`, or, if there is no other member, `weightswarm network create " +
+                "`weightswarm network join INVITE`, or, if there is no other node, `weightswarm network create " +
                 "NAME` and `weightswarm network offer --all`.");
         else
         {

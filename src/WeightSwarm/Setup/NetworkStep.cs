@@ -30,7 +30,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         {
             prompt.Introduce(
                 "A network is a group of machines that keep copies of the same models. To join one, you need an " +
-                "invite from a member.");
+                "invite from someone who is in it.");
             await prompt.RetryAsync(async () =>
             {
                 if (await prompt.AskAsync("Paste an invite, or press Enter to start a network") is { Length: > 0 } text)

@@ -46,13 +46,13 @@ internal static class ReachabilityCheck
             return new("loopback", $"only from this machine, because the daemon listens on {status.Listen}", []);
         if (Find(DiagnosticKinds.PortsClosed) is { } closed)
             return new("closed", "no", [$"{closed.Text}. {closed.Remedy}."]);
-        if (reach.Dialled) return new("reachable", "yes, another member has connected to this node", []);
+        if (reach.Dialled) return new("reachable", "yes, another node has connected to this one", []);
         var text = status.NodesKnown == 0 && join is null
-            ? "not known until another node joins" : "not known yet; `weightswarm doctor` reports closed ports";
+            ? "not known until another node joins" : "not known yet; `weightswarm status` reports closed ports";
         return new(Untested, text, [reach.OutsidePort > 0
             ? $"Your router reports that it forwards port {reach.OutsidePort} to this node."
             : "Your router has not opened a port automatically. For others to connect from outside your LAN, forward " +
                 $"the ports {status.Ports?.Gossip} (TCP) and {status.Ports?.Torrent} (TCP and UDP) to this machine. " +
-                "It is enough if one member of the network has open ports."]);
+                "It is enough if one node of the network has open ports."]);
     }
 }

@@ -20,13 +20,13 @@ internal static class SetupCommand
         var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
         var at = new Option<string[]>("--at")
         {
-            Description = "Address or DNS name of a network member to try besides those in the invite; may be repeated",
+            Description = "Address or DNS name of a node to try besides those in the invite; may be repeated",
             HelpName = "HOST:PORT",
         };
         var create = CreateOption("--create", "NAME", "Create a network with this name");
         var isPrivate = new Option<bool>("--private")
         {
-            Description = "Let only the new network's members download its models; otherwise anyone can",
+            Description = "Let only the new network's nodes download its models; otherwise anyone can",
         };
         var donate = CreateOption(
             "--donate", "SIZE", "Space to donate: a size (500GB), a share of the free space (50%, all), or 'none'");
@@ -34,10 +34,10 @@ internal static class SetupCommand
             "--folder", "PATH", "Folder or disk for the donated space (default: a folder named 'donation' in the " +
                 "state folder)");
         var user = CreateOption("--user", "USER", "Let USER control the service without sudo; 'none' skips this step");
-        var name = CreateOption("--name", "NAME", "Name that the members see beside this node's id (default: none)");
+        var name = CreateOption("--name", "NAME", "Name that other nodes show beside this node's id (default: none)");
         var singleCopy = new Option<string>("--single-copy")
         {
-            Description = "'yes' stops the warning that each model has only one copy, for a node with no peers",
+            Description = "'yes' stops the warning that each model has only one copy, for a node that is alone",
         }.AcceptOnlyFromAmong("yes", "no");
         var yes = new Option<bool>("--yes", "-y")
         {
@@ -110,7 +110,7 @@ internal static class SetupCommand
             { Invite: not null, Create: not null } => "specify either --invite or --create, not both",
             { Invite: not null, Private: true } => "--private applies only to a new network and cannot be used with " +
                 "--invite",
-            { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node with no peers and cannot be " +
+            { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node that is alone and cannot be " +
                 "used with --invite",
             { Invite: null, At.Count: > 0 } => "--at requires --invite",
             { Name: { } name } => NodeName.Validate(name.Trim()),
@@ -139,7 +139,7 @@ internal static class SetupCommand
     private static Task SetNameAsync(string? option, string current, CliSession session, SetupPrompt prompt)
     {
         if (option is not null) return SetAsync(option);
-        prompt.Introduce("A name, such as attic-nas, helps people to recognise this node. Every member can see it.");
+        prompt.Introduce("A name, such as attic-nas, helps people to recognise this node. Every node can see it.");
         return prompt.RetryAsync(async () => await SetAsync(await prompt.AskAsync(
             current.Length == 0 ? "Name of this node, or press Enter for none" : "Name of this node", current)));
 

@@ -15,9 +15,11 @@ internal static class CommandLineUnderTest
     /// <summary>Runs a command to completion, and fails the test if it times out.</summary>
     /// <param name="arguments">The command-line arguments.</param>
     /// <param name="environment">Reads an environment variable; null for an empty environment.</param>
+    /// <param name="isTerminal">Whether standard output is a terminal.</param>
     /// <param name="interrupt">Simulates Ctrl-C.</param>
     public static async Task<RunResult> RunAsync(
-        string[] arguments, Func<string, string?>? environment = null, CancellationToken interrupt = default)
+        string[] arguments, Func<string, string?>? environment = null, bool isTerminal = false,
+        CancellationToken interrupt = default)
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
@@ -25,7 +27,7 @@ internal static class CommandLineUnderTest
         {
             Out = TextWriter.Synchronized(output),
             Error = TextWriter.Synchronized(error),
-            OutIsTerminal = false,
+            OutIsTerminal = isTerminal,
             ErrorIsTerminal = false,
             Environment = environment ?? (_ => null),
             Clock = TimeProvider.System,

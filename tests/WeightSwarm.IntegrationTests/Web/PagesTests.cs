@@ -49,11 +49,11 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
             .ToBeInViewportAsync();
         await tab.CheckLayoutAsync("overview");
 
-        await tab.PressAsync("Members");
+        await tab.PressAsync("Nodes");
         await Assertions.Expect(tab.Page.Locator(".entry .online")).ToHaveCountAsync(3);
         await Assertions.Expect(tab.Page.Locator(".entry", new() { HasText = "office-rack (" }))
             .ToContainTextAsync("100.0 MB donated");
-        await Assertions.Expect(tab.Page).ToHaveTitleAsync("Members · attic-nas · WeightSwarm");
+        await Assertions.Expect(tab.Page).ToHaveTitleAsync("Nodes · attic-nas · WeightSwarm");
         await tab.CheckLayoutAsync("members");
 
         await tab.PressAsync("History");
@@ -86,7 +86,7 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
             ["Accept these copies", "Change", "Create an invite", "Invite someone", "Look up", "Pause for an hour",
-                "Pin", "Remove…", "Run a test restore", "Take it all back", "Unpin"],
+                "Pin", "Remove…", "Run a test restore", "Stop donating", "Unpin"],
             buttons.Distinct().Order(StringComparer.Ordinal));
 
         await PressAsync("Pause for an hour");
@@ -103,9 +103,9 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         await spare.GetByLabel("Total size").FillAsync("6 MB");
         await spare.GetByRole(AriaRole.Button, new() { Name = "Change", Exact = true }).ClickAsync();
         await Assertions.Expect(spare).ToContainTextAsync("6.0 MB donated");
-        await spare.GetByText("Take back", new() { Exact = true }).ClickAsync();
-        await spare.GetByRole(AriaRole.Button, new() { Name = "Take it all back" }).ClickAsync();
-        await Assertions.Expect(spare.GetByRole(AriaRole.Button, new() { Name = "Take it all back" }))
+        await spare.Locator("summary", new() { HasText = "Stop donating" }).ClickAsync();
+        await spare.GetByRole(AriaRole.Button, new() { Name = "Stop donating" }).ClickAsync();
+        await Assertions.Expect(spare.GetByRole(AriaRole.Button, new() { Name = "Stop donating" }))
             .ToHaveCountAsync(0);
 
         await PressAsync("Run a test restore");

@@ -5,9 +5,6 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>Checks that commands that can lose data are suggested only by the class that states the loss.</summary>
 public sealed class RiskyRemedyTests
 {
-    // The second file is the manual's table of problems.
-    private static readonly string[] _permitted = ["RiskyRemedy.cs", "DiagnosticKinds.cs"];
-
     [Theory]
     [InlineData("(unshare|rm) .* --now")]
     [InlineData(".* --deadline")]
@@ -16,7 +13,7 @@ public sealed class RiskyRemedyTests
     [InlineData("withdraw ")]
     public void Command_IsSuggestedOnlyWithItsCost(string command) => RepositoryFiles.AssertNone(
         $"suggest '{command}' through RiskyRemedy, which says what would be lost",
-        RepositoryFiles.Below("src", ".cs").Where(path => !_permitted.Contains(Path.GetFileName(path)))
+        RepositoryFiles.Below("src", ".cs").Where(path => Path.GetFileName(path) != "RiskyRemedy.cs")
             .Where(path => ListSuggestions(path).Any(found => Regex.IsMatch(found, $"^{command}"))));
 
     private static IEnumerable<string> ListSuggestions(string path)

@@ -82,7 +82,7 @@ internal sealed class ClockMonitor
     {
         var own = now.UnixMs - now.MonotonicMs;
         var off = _peers.CountWhere(peer => Math.Abs(peer - own) > timings.ClockSkewMs);
-        if (2 * off > _peers.Count) return $"the clocks of {off} of {_peers.Count} peers differ from this node's";
+        if (2 * off > _peers.Count) return $"the clocks of {off} of {_peers.Count} other nodes differ from this node's";
         var cooldownMs = 2 * timings.ReleaseWaitMs;
         return JumpedMs is { } at && now.MonotonicMs - at < cooldownMs
             ? "this node's clock was changed recently" : null;

@@ -46,11 +46,11 @@ public sealed record MemberRoster(Charter? Charter, MemberList Listed, Immutable
     /// <summary>Returns the words that follow "the node is" for a standing.</summary>
     public static string Describe(MemberStanding standing) => standing switch
     {
-        MemberStanding.Unconfirmed => "in a location that other members have not confirmed",
+        MemberStanding.Unconfirmed => "in a location that other nodes have not confirmed",
         MemberStanding.Unapproved => "not approved by the founder or a curator",
         MemberStanding.BlockedHere => "blocked by this node's owner",
         MemberStanding.Blocked => "blocked by the founder",
-        MemberStanding.OverLimit => "over the limit of members in its subnet",
+        MemberStanding.OverLimit => "over the limit of nodes in its location",
         _ => "counted",
     };
 }

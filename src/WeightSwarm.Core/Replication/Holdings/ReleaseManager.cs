@@ -98,7 +98,7 @@ internal sealed class ReleaseManager(
         return new ReleaseStatus(
             attempt.Model, attempt.Slice, attempt.Reason, attempt.Phase,
             Math.Max(0, Math.Max(attempt.DueMs, probationEndMs ?? 0) - now.MonotonicMs), copies, needed,
-            probationEndMs is null ? attempt.StatusText : "waiting for the probation of new members to end");
+            probationEndMs is null ? attempt.StatusText : "waiting for the probation of new nodes to end");
     }
 
     /// <summary>Re-evaluates which model slices to delete. Runs about as often as the planner.</summary>

@@ -46,7 +46,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     /// <summary>Maximum number of holders that one deletion attempt asks for a proof of possession.</summary>
     public const int MaxChallenged = 64;
 
-    private const string MonitorsUnreachableText = "this node can reach fewer than half of the peers that monitor it";
+    private const string MonitorsUnreachableText = "this node can reach fewer than half of the nodes that monitor it";
 
     public ReleaseStep Advance(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
@@ -158,7 +158,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
         if (input.MonitorsUnreachable) return Withdraw(attempt, now, MonitorsUnreachableText);
         if (2 * input.Neighbours < attempt.NeighboursAtStart)
             return Withdraw(
-                attempt, now, $"only {input.Neighbours} of {attempt.NeighboursAtStart} peers are still connected");
+                attempt, now, $"only {input.Neighbours} of {attempt.NeighboursAtStart} nodes are still connected");
         if (CheckClockJump(attempt, now) is { } clockJump) return Withdraw(attempt, now, clockJump);
         if (attempt.Phase == ReleasePhase.Announced)
             return now.MonotonicMs < attempt.DueMs

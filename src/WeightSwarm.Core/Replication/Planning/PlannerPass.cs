@@ -226,7 +226,7 @@ internal sealed class PlannerPass
     {
         // An origin is not a replica, but it is a valid source because all data is verified.
         if (tally.Sources == 0 && !_own.Origins.Contains(model.ModelId))
-            return tally.Holders == 0 ? "lost: no known holder" : DescribeNoSource(tally.ShortestAbsenceMs);
+            return tally.Holders == 0 ? "lost: no known copy" : DescribeNoSource(tally.ShortestAbsenceMs);
         if (_own.Draining) return "draining: not accepting new parts";
         if (_own.IsPaused) return "paused: not accepting new parts";
         if (_declined is not null) return _declined;
@@ -235,8 +235,8 @@ internal sealed class PlannerPass
     }
 
     private static string DescribeNoSource(long absenceMs) => absenceMs == long.MaxValue
-        ? "no source: no holder has been seen recently"
-        : $"no source: no holder is online; one was last seen {DurationFormatter.FormatCompact(absenceMs)} ago";
+        ? "no source: no copy has been seen recently"
+        : $"no source: no copy is online; one was last seen {DurationFormatter.FormatCompact(absenceMs)} ago";
 
     private ReplicationPlanStep CreateKeepStep(CatalogueEntry model, int slice, SliceReplicaTally tally)
     {

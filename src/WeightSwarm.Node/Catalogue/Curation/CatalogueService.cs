@@ -124,7 +124,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
                 if (pages.Max(after.Count) > MemberList.MaxPerPage)
                     throw new CommandException(
                         CommandExitCode.Refused, ErrorCode.TooManyMembers,
-                        $"this key's list of {before.Approved.Count + before.Blocked.Count} members is full: " +
+                        $"this key's list of {before.Approved.Count + before.Blocked.Count} nodes is full: " +
                         "unblock or unapprove some that have left; `weightswarm network members` lists them");
                 return after.Write(page).Equals(before.Write(page)) ? null : after.Write(page);
             }, cancellation);

@@ -31,7 +31,7 @@ public sealed class CuratorPermissionService(
     {
         using var founder = keys.LoadFounder();
         var nodes = (swarm.Current ?? throw SwarmHandle.NoNetwork()).Nodes;
-        var id = NodeIdPrefixResolver.Find(node, nodes.Keys, nodes, "node", "peers");
+        var id = NodeIdPrefixResolver.Find(node, nodes.Keys, nodes, "node", "network members");
         var (records, _) = await swarm.GetAuthoredAsync(id, cancellation);
         ImmutableArray<byte> key = records is [var signed, ..] ? [.. signed.PublicKey] : [];
         var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);

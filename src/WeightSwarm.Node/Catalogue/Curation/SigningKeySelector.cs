@@ -84,7 +84,7 @@ public sealed class SigningKeySelector(
             CommandExitCode.Refused, ErrorCode.NoFounder,
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
             "key: ask the founder. Only if that key is lost and has no backup, leave this network for a successor, " +
-            "which every member must then join: `weightswarm network create NAME --from-current`");
+            "which every node must then join: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));
         return new(new RecordSigner(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }

@@ -47,7 +47,7 @@ public sealed class JoinConnectivityProbe(
     private List<string> Explain(
         BootstrapTargets targets, Dictionary<HostAndPort, Task<IReadOnlyList<IPEndPoint>>> lookups)
     {
-        const string Start = "No member has been reached yet";
+        const string Start = "No other node has been reached yet";
         if (options.IsBound && BoundInterfaceFinder.Find(options) is null)
             return [$"{Start}, because this daemon is bound to {options.ListenText}, which is missing or down."];
         List<string> tried =
@@ -63,7 +63,7 @@ public sealed class JoinConnectivityProbe(
         [
             $"{Start}: " + (tried.Count == 0 ? "the invite contains no address" : $"tried {string.Join(", ", tried)}") +
                 $". The daemon keeps trying{(options.IsLoopbackOnly ? "" : ", also through the DHT")}; " +
-                "`weightswarm peers` shows the result.",
+                "`weightswarm status` shows the result.",
             "At least one node of the network must be running and reachable. The sender of the invite can forward " +
                 $"TCP port {port} and their BitTorrent port (by default {DaemonOptions.DefaultTorrentPort}, TCP and " +
                 $"UDP) on their router; you then repeat this command with `--at THEIR-PUBLIC-ADDRESS:{port}`.",

@@ -133,7 +133,7 @@ public sealed class NetworkMembershipManager(
             ?? (HostAndPort.ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null)
             ?? throw CommandException.Usage(
                 ErrorCode.BadAddress,
-                $"--at '{text}' is not a member's address: write HOST:PORT with a port from 1 to 65535, such as " +
+                $"--at '{text}' is not a node's address: write HOST:PORT with a port from 1 to 65535, such as " +
                 "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
     }
 
@@ -144,7 +144,7 @@ public sealed class NetworkMembershipManager(
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.ClockWrong,
-                "this machine's clock differs from its peers', so the new network's catalogue would get wrong dates; "
+                "this machine's clock differs from the other nodes', so the new catalogue would get wrong dates; "
                     + "set the clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }

@@ -30,7 +30,7 @@ public sealed class OrphanedDonationImporter(
         var unknown = importer.Import(folder.Path, cancellation);
         if (unknown.Count > 0)
             warnings.Add($"models in {folder.Path} without usable recovery metadata: {unknown.Count}. Their files " +
-                "are kept, and will be used once they are in the catalogue and a peer supplies their .torrent");
+                "are kept, and will be used once they are in the catalogue and another node supplies their .torrent");
         foreach (var (id, _) in DonationStructure.ListModels(folder.Path))
             if (table.Find(id) is { } served && served.InPlace
                 && served.Held.Count < served.Entry.Slices)

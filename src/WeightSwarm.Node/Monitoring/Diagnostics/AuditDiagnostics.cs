@@ -14,7 +14,7 @@ public sealed class AuditDiagnostics : IDiagnosticSource
         var failed = GetFailedCopies(snapshot.FailedAudits, reach.View);
         return failed.Count == 0 ? [] : [new Diagnostic(
             DiagnosticKinds.AuditsFailed, "",
-            $"Copies on other nodes that failed an audit and do not count towards the target: {failed.Count}" +
+            $"Copies on other nodes that failed a check and do not count towards the target: {failed.Count}" +
             NetworkDiagnostics.FormatMembers("Held by", reach.View, failed.Select(copy => copy.Holder)),
             "The network replaces failed copies automatically; `weightswarm why MODEL` shows which nodes hold them")];
     }

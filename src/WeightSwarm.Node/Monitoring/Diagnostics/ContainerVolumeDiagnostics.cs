@@ -29,7 +29,7 @@ internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedg
                 yield return new Diagnostic(
                     DiagnosticKinds.NotOnVolume, path, $"The donated folder {reason}",
                     "Move its copies to another donated folder or to other nodes with `weightswarm donate 0 " +
-                    $"{ShellQuoting.Quote(path)}`. Keep this container until `weightswarm donations` no longer " +
+                    $"{ShellQuoting.Quote(path)}`. Keep this container until `weightswarm donate` no longer " +
                     "lists the folder");
     }
 }

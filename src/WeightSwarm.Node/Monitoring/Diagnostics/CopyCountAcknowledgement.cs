@@ -28,7 +28,7 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, stri
     public Diagnostic CreateNote(string portAdvice) => Nodes is { } nodes
         ? new(
             DiagnosticKinds.FewCopies, "",
-            $"The members can hold only {Plural.Format(nodes, "copy", "copies")} of each model, and no node can take " +
+            $"The nodes can hold only {Plural.Format(nodes, "copy", "copies")} of each model, and no node can take " +
             "over if one leaves. You have acknowledged that; the loss of a copy is still reported",
             $"To report it as a problem again: `{CopyCountAcknowledgement.FewCopiesCommand} --undo`")
         : new(
@@ -60,7 +60,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
         if (reach?.Others.Any() != false)
             throw Refuse(
                 ErrorCode.NotAlone,
-                "this network has other nodes, which could hold more copies: `weightswarm doctor` shows why they do " +
+                "this network has other nodes, which could hold more copies: `weightswarm status` shows why they do " +
                 $"not, and `{FewCopiesCommand}` accepts the copies that they can hold");
         if (_singleCopy.Get() == id.ToString()) return;
         _singleCopy.Save(id.ToString());
@@ -74,7 +74,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
         var (id, reach) = await ReadAsync(cancellation);
         if (reach is null)
             throw Refuse(
-                ErrorCode.NotJoined, "this node has not reached its network yet: `weightswarm doctor` shows why");
+                ErrorCode.NotJoined, "this node has not reached its network yet: `weightswarm status` shows why");
         if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now))
             throw Refuse(
                 ErrorCode.HasSpareNode,

@@ -72,7 +72,7 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
                 status.State == DonationState.Away ? "unavailable" : "still served, but cannot take new copies"),
             DonationFaultCause.TooManyOpenFiles => (DiagnosticKinds.TooManyOpenFiles, "unavailable"),
             DonationFaultCause.Unreadable => (DiagnosticKinds.DiskFails, "unavailable"),
-            DonationFaultCause.Failing => (DiagnosticKinds.DiskFails, "being drained"),
+            DonationFaultCause.Failing => (DiagnosticKinds.DiskFails, "being emptied"),
             DonationFaultCause.NoSparseFiles => (DiagnosticKinds.DiskUnsuited, "unusable"),
             // Failed writes are reported by the writer.
             _ => (null, ""),

@@ -74,7 +74,7 @@ internal sealed class ModelDiagnostics(
         var (view, isLost) = (reach.View, models[0].Health.Risk == ModelLossRisk.Lost);
         var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
         var text = DescribeCopies(models, isNextStep);
-        text += NetworkDiagnostics.FormatMembers("Offline holders", view, models
+        text += NetworkDiagnostics.FormatMembers("Offline", view, models
             .SelectMany(model => view.Find(model.Health.Entry.ModelId)!.Holders).Select(holder => holder.Node)
             .Where(node => node != view.Self && !reach.IsOnline(node)));
         var remedy = SuggestRemedy(models[0], reach, isFounder, portAdvice);
@@ -97,14 +97,14 @@ internal sealed class ModelDiagnostics(
         if (!isLost && models.TrueForAll(m => m.Health.Leaving > 0))
         {
             var left = models.TrueForAll(m => m.Health.Leaving == m.Health.Counted) ? "none" : "too few";
-            return $"Holders of {names} are about to delete their copies, which leaves {left}, {NoRepair}";
+            return $"The nodes that store {names} are about to delete their copies, which leaves {left}, {NoRepair}";
         }
         if (models.Count > 1)
         {
             var online = models.Exists(IsPartlyOffline) ? " online" : "";
             return $"{models.Count} models have at most one copy{online}, {NoRepair}: {names}";
         }
-        if (isLost) return $"Part of {name} is lost: no node has a copy that can be relied on";
+        if (isLost) return $"Some of {name} is lost: no node has a copy that can be relied on";
         if (first.Counted == 0) return $"{name} has only copies that do not count, {NoRepair}";
         if (!IsPartlyOffline(models[0])) return $"{name} is down to its last copy, {NoRepair}";
         return $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, {NoRepair}";

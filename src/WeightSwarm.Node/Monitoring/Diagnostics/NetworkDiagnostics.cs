@@ -74,17 +74,17 @@ public sealed class NetworkDiagnostics(
         var isSettled = reach.Connectivity.HasPeers && reach.AwakeMs > view.Policy.Timings.OnlineMs;
         if (view.StandingElsewhere == MemberStanding.OverLimit
             || view.StandingElsewhere == MemberStanding.Unconfirmed && isSettled)
-            return CreateNotCounted(view.Self, view.StandingElsewhere, "other members may not count its copies");
+            return CreateNotCounted(view.Self, view.StandingElsewhere, "other nodes may not count its copies");
         var waiting = reach.Others.Concat(view.OverLimit.Values)
             .Where(node => node.Standing
                 is MemberStanding.Unapproved or MemberStanding.Unconfirmed or MemberStanding.OverLimit)
             .Where(node => node.DonatedBytes > 0).Select(node => node.Id).ToList();
         return waiting.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.MembersWait, "",
-            $"Copies on {Plural.Format(waiting.Count, "member")} do not count, for lack of an approval, a confirmed " +
-            "location or a place in a full subnet. The founder or a curator can approve members that they know" +
+            $"Copies on {Plural.Format(waiting.Count, "node")} do not count, for lack of an approval, a confirmed " +
+            "location or a place in a full one. The founder or a curator can approve nodes that they know" +
             FormatMembers("Waiting", reach.View, waiting),
-            "List the members: `weightswarm network members`");
+            "List the nodes: `weightswarm network members`");
     }
 
     // Only a command that works on this node goes in backticks.
@@ -116,13 +116,13 @@ public sealed class NetworkDiagnostics(
         !reach.Others.Any()
             ? $"{InviteRemedy}. Or, to use this machine on its own: `weightswarm acknowledge single-copy`"
         : reach.View.Watched.Any(new AlertEvaluator(reach).HasFailedCopy) ? InviteRemedy
-        : $"{InviteRemedy}. Or, to accept the copies that the members can hold: " +
+        : $"{InviteRemedy}. Or, to accept the copies that the nodes can hold: " +
             $"`{CopyCountAcknowledgement.FewCopiesCommand}`";
 
     /// <summary>Creates the problem of a node that has joined, but has not received the network rules yet.</summary>
     public static Diagnostic CreateNotJoined(string portAdvice) => new(
         DiagnosticKinds.NobodyOnline, "", "This node has joined a network but has not reached any of its nodes yet",
-        (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If a member's ports are already open, the") +
+        (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If a node's ports are already open, the") +
         " addresses in the invite may be out of date: ask for a new one and run `weightswarm network join INVITE`");
 
     /// <summary>Creates the problem of a node that is cut off; only a note if the others are away as usual.</summary>
@@ -137,14 +137,14 @@ public sealed class NetworkDiagnostics(
                 "No action is needed");
         var isPartial = reach.Connectivity.HasPeers && others.Exists(node => reach.IsOnline(node.Id));
         return new Diagnostic(
-            isPartial ? DiagnosticKinds.NobodyOnline with { Brief = "no member with open ports is online" }
+            isPartial ? DiagnosticKinds.NobodyOnline with { Brief = "no node with open ports is online" }
                 : DiagnosticKinds.NobodyOnline, "",
-            (isPartial ? "No member that accepts incoming connections is online, so most nodes cannot reach each other"
+            (isPartial ? "No node that accepts incoming connections is online, so most others cannot reach each other"
             : others.Count == 1 ? "The other node cannot be reached"
             : $"None of the {others.Count} other nodes can be reached")
             + FormatMembers("Offline", reach.View, others.Select(node => node.Id).Where(id => !reach.IsOnline(id))),
             "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off; or " +
-            "ask a member for a new invite and run `weightswarm network join INVITE`" +
+            "ask someone for a new invite and run `weightswarm network join INVITE`" +
             (portAdvice.Length == 0 ? "" : $". {portAdvice}"));
     }
 
@@ -162,7 +162,7 @@ public sealed class NetworkDiagnostics(
     /// </summary>
     public static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) => new(
         reach.View.Models.IsEmpty
-            ? DiagnosticKinds.NoSpareNode with { Severity = Severity.Note, Brief = "there is no spare node yet" }
+            ? DiagnosticKinds.NoSpareNode with { Severity = Severity.Note, Brief = "there are too few nodes so far" }
             : DiagnosticKinds.NoSpareNode,
         "",
         !reach.Others.Any()

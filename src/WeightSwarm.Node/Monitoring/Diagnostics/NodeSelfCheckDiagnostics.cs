@@ -16,11 +16,11 @@ internal sealed class NodeSelfCheckDiagnostics : IDiagnosticSource
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
                 $"The clock of this machine is {DurationFormatter.Format(Math.Abs(ahead))} " +
-                $"{(ahead < 0 ? "ahead of" : "behind")} its peers' clocks; the peers ignore this node's copies " +
+                $"{(ahead < 0 ? "ahead of" : "behind")} the other nodes' clocks; they ignore this node's copies " +
                 "until the clock is corrected",
                 $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
                 "The node then recovers automatically. If this machine's clock is correct, the owners of those " +
-                "peers must fix theirs");
+                "other nodes must fix theirs");
         else if (snapshot.ClockBehindStoreMs is not 0 and var behind)
             yield return new Diagnostic(
                 DiagnosticKinds.ClockWrong, "",
@@ -28,7 +28,7 @@ internal sealed class NodeSelfCheckDiagnostics : IDiagnosticSource
                 "node has stored",
                 $"Turn on time synchronisation{ContainerEnvironment.OnHost}: `sudo timedatectl set-ntp true`. " +
                 "If the clock is already correct, the data was stored while it was fast; the node recovers " +
-                "automatically once it connects to a peer");
+                "automatically once it connects to another node");
         if (snapshot.CloneReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.KeyShared, "",
@@ -41,7 +41,7 @@ internal sealed class NodeSelfCheckDiagnostics : IDiagnosticSource
         if (snapshot.CircuitBreakerOpen)
             yield return new Diagnostic(
                 DiagnosticKinds.ManyNodesGone, "",
-                "Many nodes went offline together: for now, only parts close to being lost are copied",
+                "Many nodes went offline together: for now, only models close to being lost are copied",
                 "No action is needed, unless this machine's own connection is at fault");
     }
 }

@@ -26,17 +26,17 @@ internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints) : IDiagnost
         "numbers differ, set WEIGHTSWARM_ANNOUNCE_GOSSIP_PORT and WEIGHTSWARM_ANNOUNCE_TORRENT_PORT to them";
 
     internal static Diagnostic CreateRelayed(int gossip, int torrent) => new(
-        DiagnosticKinds.PortsClosed with { Brief = "some traffic may go through a relay" }, "",
+        DiagnosticKinds.PortsClosed with { Brief = "some traffic may go through other nodes" }, "",
         $"The ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed from outside, so other nodes with closed " +
-        "ports connect to this one through a member's relay. The node works fully; relayed transfers are only " +
-        "slower, and use the bandwidth of the relay's owner",
+        "ports connect to this one through a third one. The node works fully; such transfers are only " +
+        "slower, and use the third node's bandwidth",
         "No action is needed. For direct transfers, forward these ports on the router and open them in this " +
         "machine's firewall");
 
     internal static Diagnostic CreatePortsClosed(int gossip, int torrent, (int Gossip, int Torrent) local) => new(
         DiagnosticKinds.PortsClosed, "",
         $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
-        "from outside. Outgoing connections are enough for this node to work, but no relay is available, so it " +
+        "from outside. Outgoing connections are enough for this node to work, but no node forwards for it, so it " +
         "cannot reach other nodes whose ports are closed too",
         $"Open them in this machine's firewall, for example with `sudo ufw allow {local.Gossip}/tcp && sudo ufw " +
         $"allow {local.Torrent}`, and forward them on the router (by UPnP or manually). They are tested again with " +

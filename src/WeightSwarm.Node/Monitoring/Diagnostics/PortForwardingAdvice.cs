@@ -11,9 +11,9 @@ public sealed class PortForwardingAdvice(AdvertisedEndpoints endpoints, DaemonOp
         options.IsLoopbackOnly ? "" : Format(endpoints.OutsidePorts.Gossip, endpoints.OutsidePorts.Torrent);
 
     internal static string Format(int gossip, int torrent) =>
-        "One member must accept incoming connections: forward the ports " +
+        "One node must accept incoming connections: forward the ports " +
         ((gossip, torrent) == (6890, 6891) ? "6890 (TCP) and 6891 (TCP and UDP) on its router"
-            : $"{gossip} (TCP) and {torrent} (TCP and UDP) on this node's router, or another member's ports " +
+            : $"{gossip} (TCP) and {torrent} (TCP and UDP) on this node's router, or another node's ports " +
                 "(6890 and 6891 by default) on its own,") +
         " and open them in its firewall";
 }

@@ -24,7 +24,7 @@ public static class SharedSubnetCheck
         if (Describe(view, nodes) is not { } text) return null;
         var remedy = RiskyRemedy.CountEachNode(isFounder);
         // Reports quote the first command without its condition, and in one home it would make a false "safe".
-        if (isFounder) remedy = $"Find out where the members' machines are: `weightswarm network members`. {remedy}";
+        if (isFounder) remedy = $"Find out where the nodes are: `weightswarm network members`. {remedy}";
         return new Diagnostic(DiagnosticKinds.SharedSubnet, "", text, remedy);
     }
 
@@ -38,7 +38,7 @@ public static class SharedSubnetCheck
         // Some nodes with one public subnet are really in one home or data centre, which is not a misconfiguration.
         var shared = nodes[0].Subnets.FirstOrDefault(subnet => nodes.TrueForAll(node => node.Subnets.Contains(subnet)));
         return shared is null ? null
-            : $"All {nodes.Count} nodes that can store copies are in the subnet " +
+            : $"All {nodes.Count} nodes that can store copies are in the address range " +
                 $"{FailureDomains.WithoutFamily(shared)}, so they count as one location and make no copies for " +
                 "each other";
     }

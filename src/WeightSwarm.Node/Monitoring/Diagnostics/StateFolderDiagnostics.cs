@@ -31,7 +31,7 @@ internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store)
             $"The database was damaged, and was recovered at {FormatTime(rescue.AtMs)} from {from}; the node " +
             $"verifies its copies again before announcing them{progress}",
             $"Check the disk's health (`sudo smartctl -a DEVICE`{ContainerEnvironment.OnHost}). Check that " +
-            "`weightswarm network show`, `weightswarm donations` and `weightswarm limits` show what you expect. " +
+            "`weightswarm network`, `weightswarm donate` and `weightswarm limits` show what you expect. " +
             "This problem clears when the damaged database is deleted. The node does that later; to do it now, run " +
             $"`{ContainerEnvironment.Sudo}rm {ShellQuoting.Quote(damaged)}`")
         {

@@ -33,9 +33,9 @@ public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : I
         if (found.Where(model => model.IsStalled).Select(model => model.Name).ToList() is { Count: > 0 } stalled)
             sentences.Add(
                 $"No more copies of {SentenceFormatter.JoinFirst(stalled)} can be made, because the nodes that could " +
-                "take one cannot reach any holder");
+                "take one cannot reach any copy");
         sentences.Add("These nodes accept no incoming connections, and " + (reach.Connectivity.HasRelay
-            ? "some run a version that cannot use the network's relay" : "no online member relays for them"));
+            ? "some run a version that cannot use the network's relay" : "no online node relays for them"));
         return new Diagnostic(
             DiagnosticKinds.HoldersUnreachable, "", string.Join(". ", sentences), GetRemedy(reach, portAdvice))
             .WithItems(items);
@@ -47,7 +47,7 @@ public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : I
             if (holders.Count > 0)
                 sentences.Add(
                     $"{describe(SentenceFormatter.JoinFirst([.. models.Select(model => model.Name)]))}, because this " +
-                    $"node cannot reach the holder{(holders.Count == 1 ? "" : "s")} " +
+                    $"node cannot reach the node{(holders.Count == 1 ? "" : "s")} " +
                     SentenceFormatter.JoinFirst(holders));
         }
     }
@@ -75,6 +75,6 @@ public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : I
         reach.Connectivity.HasRelay
             ? "Ask the owners of nodes with an older version to upgrade, or to forward their ports"
             : (portAdvice.Length > 0 ? $"{portAdvice}. " : "")
-                + "A member with open ports relays for the others, unless it runs an older version or has " +
+                + "A node with open ports relays for the others, unless it runs an older version or has " +
                 "turned the setting relay.enabled off";
 }

@@ -84,7 +84,8 @@ public sealed record Notification(string Title, string Body, AlertChanges Change
         var added = isPart ? $" New: {SentenceFormatter.JoinFirst([.. alerts.Select(alert => alert.About)])}." : "";
         // Only the description is shortened: part of a command could do something else when pasted.
         var remedy = PlainText.ToPrintable($" {diagnostic.Remedy}.");
-        if (Encoding.UTF8.GetByteCount(remedy) > MaxRemedyBytes) remedy = " `weightswarm doctor` shows the remedy.";
+        if (Encoding.UTF8.GetByteCount(remedy) > MaxRemedyBytes)
+            remedy = " `weightswarm status --wide` shows the remedy.";
         return SanitiseLine($"{diagnostic.Text}.{added}", MaxLineBytes - Encoding.UTF8.GetByteCount(remedy)) + remedy;
     }
 

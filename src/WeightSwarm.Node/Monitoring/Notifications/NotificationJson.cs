@@ -22,7 +22,7 @@ internal static partial class NotificationJson
 
     // Discord counts characters, which are never more than the bytes.
     private const int MaxDiscordBytes = 2000;
-    private const string Shortened = "… `weightswarm doctor` shows the rest.";
+    private const string Shortened = "… `weightswarm status --wide` shows the rest.";
 
     // Relaxed escaping keeps the JSON readable; it is never embedded in HTML.
     private static readonly JsonWriterOptions _options =

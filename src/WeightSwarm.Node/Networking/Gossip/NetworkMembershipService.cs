@@ -49,7 +49,7 @@ public sealed class NetworkMembershipService(
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     internal static CommandException NoCharter() => new(
         CommandExitCode.Refused, ErrorCode.NoCharter,
-        "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +
+        "this node has not received the network rules yet: see `weightswarm status`, and try again once it has " +
         "connected to another node");
 
     /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>

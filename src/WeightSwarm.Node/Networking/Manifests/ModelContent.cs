@@ -29,9 +29,9 @@ public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandl
         CatalogueEntry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
         var manifestBytes = await fetcher.GetAsync(entry.ManifestHash, MaxManifestBytes, holders, cancellation);
-        if (manifestBytes is null) return (null, $"no reachable peer has the manifest {entry.ManifestHash}");
+        if (manifestBytes is null) return (null, $"no reachable node has the manifest {entry.ManifestHash}");
         var torrentBytes = await fetcher.GetAsync(entry.MetainfoHash, entry.MetainfoBytes, holders, cancellation);
-        if (torrentBytes is null) return (null, $"no reachable peer has the .torrent {entry.MetainfoHash}");
+        if (torrentBytes is null) return (null, $"no reachable node has the .torrent {entry.MetainfoHash}");
         return Check(entry, manifestBytes, torrentBytes);
     }
 

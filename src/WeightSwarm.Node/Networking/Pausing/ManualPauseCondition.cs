@@ -6,6 +6,9 @@ namespace WeightSwarm.Node.Networking.Pausing;
 /// <summary>A pause requested by the owner, either timed or until resumed. Persists across restarts.</summary>
 public sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseCondition
 {
+    /// <summary>The name of the only pause reason that <c>resume</c> ends.</summary>
+    public const string Name = "owner";
+
     private readonly Lock _lock = new();
     private NodePauseRequest? _request = store.Values.Pause.Get();
 
@@ -31,10 +34,10 @@ public sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseC
         var now = clock.Time.GetUtcNow();
         if (request.UntilMs is not { } until)
             return new PauseReason(
-                "owner", "until you run `weightswarm resume`", "run `weightswarm resume` to continue");
+                Name, "until you run `weightswarm resume`", "run `weightswarm resume` to continue");
         var end = DateTimeOffset.FromUnixTimeMilliseconds(until);
         return new PauseReason(
-            "owner", $"until {FormatEnd(end, now)}", "run `weightswarm resume` to continue now", until);
+            Name, $"until {FormatEnd(end, now)}", "run `weightswarm resume` to continue now", until);
     }
 
     /// <summary>

@@ -16,7 +16,7 @@ public static class RiskyRemedy
         var loss = otherCopies switch
         {
             null => "may delete the last copy",
-            0 => "deletes the only available copy of some parts",
+            0 => "deletes the only available copy of some data",
             { } copies => $"leaves as few as {Plural.Format(copies, "copy", "copies")}",
         };
         return $"To free the space without waiting, run `weightswarm unshare {Shorten(model)} --now`. That {loss}, " +
@@ -30,8 +30,8 @@ public static class RiskyRemedy
     {
         var commands = string.Join(" and ", handovers.Select(handover => $"`weightswarm {handover} --deadline 1h`"));
         return $"To finish without waiting, run {commands}. " + (otherCopies == 0
-            ? "That can delete the only available copy of some parts"
-            : $"That can leave some parts with {Plural.Format(otherCopies, "copy", "copies")}");
+            ? "That can delete the only available copy of some data"
+            : $"That can leave some data with {Plural.Format(otherCopies, "copy", "copies")}");
     }
 
     /// <summary>Suggests lowering the targets of one or more models, and of no others.</summary>

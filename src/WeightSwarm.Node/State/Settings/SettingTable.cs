@@ -206,7 +206,7 @@ public static class SettingTable
     /// <summary>Whether this node relays for members that cannot reach each other.</summary>
     public static Setting Relay { get; } = new(
         "relay.enabled", SettingValueType.Boolean, "true",
-        "Relay traffic between members that cannot reach each other, if this node accepts incoming connections")
+        "Relay traffic between nodes that cannot reach each other, if this node accepts incoming connections")
     {
         Variable = "WEIGHTSWARM_RELAY",
         IsLive = true,
@@ -224,7 +224,7 @@ public static class SettingTable
     /// <summary>The amount of disk space donated to the network in <see cref="DonationPath"/>.</summary>
     public static Setting DonationSize { get; } = new(
         "donations.size", SettingValueType.Size, "",
-        "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' takes it back")
+        "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' ends a donation")
     {
         Variable = "WEIGHTSWARM_DONATE",
         Example = "500GB",

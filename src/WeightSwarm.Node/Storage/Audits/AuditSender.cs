@@ -103,7 +103,7 @@ internal sealed partial class AuditSender(
 
     private void StoreEvidence(ReplicaKey copy, PossessionChallenge challenge, ChallengeVerdict verdict, Answer answer)
     {
-        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "the node denies holding the slice";
+        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "the node denies holding the part";
         LogFault(copy.Holder.ShortId, copy.Model.ToString(), copy.Slice, fault);
         store.Audits.SaveEvidence(new FailedAuditEvidence(
             copy, clock.Now.UnixMs, fault, challenge.ToMessage().ToByteArray(), answer.ToByteArray()));

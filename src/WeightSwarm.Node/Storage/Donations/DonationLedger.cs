@@ -447,7 +447,7 @@ public sealed class DonationLedger
     {
         if (known is null)
             return DonateResult.Reject(
-                DonateOutcome.NotFound, $"{path} is not donated to this node: see `weightswarm donations`");
+                DonateOutcome.NotFound, $"{path} is not donated to this node: see `weightswarm donate`");
         var status = _space.ComputeStatus(known);
         var isAway = status.State == DonationState.Away;
         // A folder that merely cannot be opened is still there to be emptied, unless the user insists.

@@ -24,8 +24,8 @@ public static class BlockedHandoverAdvice
                 now.UnixMs + waiting.Max(o => o.ProbationEndMs!.Value) - now.MonotonicMs);
             advice.Add($"This node cannot finish handing over {FormatNames(waiting)} until " +
                 $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
-                "new members ends and their copies count. It then continues by itself. An approval by the founder or " +
-                "a curator ends a member's probation at once");
+                "new nodes ends and their copies count. It then continues by itself. An approval by the founder or " +
+                "a curator ends a node's probation at once");
         }
         return advice;
     }

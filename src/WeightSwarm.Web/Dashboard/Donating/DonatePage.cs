@@ -27,7 +27,7 @@ internal sealed class DonatePage(
             <h1 class="title">Donate space</h1>
             <div class="stack">
             <section class="card" aria-label="Folder and size">
-            <p>The network fills donated space with copies. You can take it back at any time.</p>
+            <p>The network fills donated space with copies. You can stop donating at any time.</p>
             {controls.Form("donate", "Donate", "weightswarm donate SIZE FOLDER", Html.Of($"""
                 <fieldset><legend>Folder</legend>
                 {Html.Each(permitted, folder => RenderChoice(folder, folder.Path == chosen))}</fieldset>

@@ -24,9 +24,9 @@ internal sealed class MembersPage(MemberHandler members, SwarmStatusHandler peer
         var shown = all.Members.OrderBy(
             one => (!one.Self, !one.Approved, one.GetStanding() != ReportedStanding.Counted))
             .ThenBy(one => NodeName.Format(one.NodeName, one.NodeId), StringComparer.OrdinalIgnoreCase).Take(MaxShown);
-        return new DashboardPage("Members", Html.Of($"""
-            <h1 class="title">Members</h1>
-            <section class="models" aria-label="Members">
+        return new DashboardPage("Nodes", Html.Of($"""
+            <h1 class="title">Nodes</h1>
+            <section class="models" aria-label="Nodes">
             <ul>{Html.Each(shown, member => Render(member, byId.GetValueOrDefault(member.NodeId), controls))}</ul>
             {(all.Members.Count <= MaxShown ? Html.None : ShellCommandMarkup.Notes(
                 [$"{all.Members.Count - MaxShown} more are listed by `weightswarm network members`."]))}
@@ -41,8 +41,8 @@ internal sealed class MembersPage(MemberHandler members, SwarmStatusHandler peer
         string[] facts = peer is null ? [] :
         [
             $"{ByteSize.Format(peer.DonatedBytes)} donated, {ByteSize.Format(peer.FreeBytes)} free",
-            $"holds {Plural.Format(peer.SlicesHeld, "part")}", peer.Site, peer.Country,
-            controls.IsOwner ? peer.Address : "", peer.Relayed ? "through a relay" : "", peer.Version,
+            peer.Site, peer.Country,
+            controls.IsOwner ? peer.Address : "", peer.Relayed ? "through another node" : "", peer.Version,
         ];
         return Html.Of($"""
             <li class="entry" data-key="{member.NodeId}">

@@ -38,7 +38,7 @@ internal sealed class ProposalsPage(
         return new DashboardPage("Proposals", Html.Of($"""
             <h1 class="title">Proposals</h1>
             <section class="models" aria-label="Proposals">
-            <p>{(all.Count == 0 ? "No proposals. " : "")}Models that members add wait here until the founder or a
+            <p>{(all.Count == 0 ? "No proposals. " : "")}Models that other nodes add wait here until the founder or a
             curator accepts them.</p>
             <ul>{Html.Each(shown, proposal => Render(proposal, controls))}</ul>
             {(all.Count <= MaxShown ? Html.None
@@ -101,7 +101,7 @@ internal sealed class ProposalsPage(
     }
 
     private static Html RenderDecision(ShowReply reply, string digest) => Html.Card("decision", "Decision", "", $"""
-        <p>Once you accept it, members start to copy it.</p>
+        <p>Once you accept it, nodes start to copy it.</p>
         <div class="fields">{DashboardActionControls.Owner.Form("accept-proposal", "Accept", "", Html.Of($"""
             {DashboardActionControls.Hidden("model", reply.Model.InfoHashV2)}
             {DashboardActionControls.Hidden("digest", digest)}

@@ -69,10 +69,10 @@ internal sealed class ModelPage(
         return Html.Card("local", "On this node", "local", $"""
             {(removalRule is { } rule ? Html.Of($"""
                 <p>You removed this model, so this node does not fetch it.{(model.SlicesHeld == 0 ? ""
-                    : " Its parts stay here until other nodes have enough audited copies.")}</p>
+                    : " It stays here until other nodes have enough checked copies.")}</p>
                 {controls.Form("allow", "Allow it again", $"weightswarm accept {rule}", id)}
                 """) : model.Pinned ? Html.Of($"""
-                <p>Pinned: this node keeps a whole copy. Unpinning deletes nothing.</p>
+                <p>Pinned: this node keeps a complete copy. Unpinning deletes nothing.</p>
                 {controls.Form("unpin", "Unpin", $"weightswarm unpin {ShellQuoting.Quote(name)}", id)}
                 """) : Html.Of($"""
                 <p>Pin it to keep a whole copy here, however many other nodes have one.</p>

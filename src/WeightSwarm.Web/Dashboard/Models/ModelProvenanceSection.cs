@@ -21,7 +21,7 @@ internal static class ModelProvenanceSection
             "Last check",
             origin is null ? "" : $"{DashboardTimeFormatter.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
         {RenderRow("Licence", show.Model.Licence)}
-        {RenderRow("Version", show.Model.Revision)}
+        {RenderRow("Revision", show.Model.Revision)}
         {RenderRow("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
         </dl>
         """);

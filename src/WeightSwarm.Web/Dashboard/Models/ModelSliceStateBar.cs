@@ -9,7 +9,7 @@ internal sealed record ModelSliceStateBar(string[] Kinds)
 {
     public static IReadOnlyList<(string Kind, string Words)> AllKinds { get; } =
     [
-        ("here", "here"), ("checked", "audited"), ("unchecked", "unaudited"), ("coming", "downloading"),
+        ("here", "here"), ("checked", "checked"), ("unchecked", "not checked yet"), ("coming", "downloading"),
         ("idle", "not counted"), ("missing", "not held"),
     ];
 

@@ -42,12 +42,12 @@ internal static class ModelStatusHeadline
         var (counted, wanted) = (health.Counted, health.TargetCopies);
         var state = health.GetRisk() switch
         {
-            ModelLossRisk.Lost => "Some parts of this model have no usable copy left.",
+            ModelLossRisk.Lost => "Some of this model's data has no usable copy left.",
             ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",
             ModelLossRisk.Critical when counted == 1 => "Only one copy is left.",
             ModelLossRisk.Safe =>
-                wanted == 1 ? "One copy is required, and it exists." : $"All {wanted} required copies exist.",
-            _ => $"{counted} of {wanted} required copies exist.",
+                wanted == 1 ? "The target is one copy, and it exists." : $"The target of {wanted} copies is met.",
+            _ => $"{counted} of {wanted} copies exist.",
         };
         if (counted > 0)
             state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
@@ -65,7 +65,5 @@ internal static class ModelStatusHeadline
     }
 
     private static string DescribeLocalShare(ModelInfo model) =>
-        model.SlicesHeld == 0 ? "none of it is on this machine"
-        : model.SlicesHeld == model.Slices ? "all of it is on this machine"
-        : $"{model.SlicesHeld} of {model.Slices} parts are on this machine";
+        $"{ModelShareFormatter.Format(model.SlicesHeld, model.Slices)} of it is on this machine";
 }

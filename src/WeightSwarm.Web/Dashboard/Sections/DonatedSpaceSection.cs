@@ -46,10 +46,10 @@ internal static class DonatedSpaceSection
             {DashboardActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
             """))}
         </details>
-        <details><summary>Take back</summary>
-        <p>The copies in this folder move to other nodes first, and are deleted here once the new ones have been
-        audited. How long that takes depends on those nodes.</p>
-        {controls.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
+        <details><summary>Stop donating</summary>
+        <p>The copies in this folder are handed over to other nodes, and are deleted here once those have been
+        checked. How long that takes depends on those nodes.</p>
+        {controls.Form("take-back", "Stop donating", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
             DashboardActionControls.Hidden("path", donation.Path))}
         </details>
         """);
@@ -58,7 +58,7 @@ internal static class DonatedSpaceSection
     {
         DonationState.Present => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
-        DonationState.Returning => "You get this space back once the copies in it have moved to other nodes.",
+        DonationState.Returning => "You get this space back once its copies have been handed over.",
         DonationState.Draining => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
         _ => $"This folder is currently unavailable: {donation.Reason}",
     };

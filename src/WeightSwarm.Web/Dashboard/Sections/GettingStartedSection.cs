@@ -12,7 +12,7 @@ internal static class GettingStartedSection
         <section class="begin" aria-label="Getting started">
         <ol class="cards">
         <li class="card"><h2>1. Join a network</h2>
-        <p>Ask a member of the network for an invite.</p>
+        <p>Ask someone in the network for an invite.</p>
         {controls.Form(
             "join", "Join", "weightswarm network join INVITE", DashboardActionControls.Field("invite", "Invite"))}
         <details id="create"><summary>Or create your own</summary>
@@ -20,7 +20,7 @@ internal static class GettingStartedSection
         DashboardActionControls.Field("name", "Network name"))}
         </details></li>
         <li class="card"><h2>2. Donate disk space</h2>
-        <p>The network stores copies in it. You can take it back at any time.</p>
+        <p>The network stores copies in it. You can stop donating at any time.</p>
         {(donations.Count == 0
             ? controls.Link("/donate", "Donate space", "weightswarm donate 500GB")
             : Html.Of($"""

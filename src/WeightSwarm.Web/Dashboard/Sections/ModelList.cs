@@ -75,21 +75,26 @@ internal static class ModelList
         [
             ByteSize.Format(model.Bytes), model.Licence,
             model.Revision[..Math.Min(model.Revision.Length, RevisionLength)], model.Pinned ? "pinned" : "",
-            slices == 0 ? "" : slices == model.Slices ? "all parts here" : $"{slices} of {model.Slices} parts here",
+            slices == 0 ? "" : $"{ModelShareFormatter.Format(slices, model.Slices)} here",
             row.Read is null ? "" : $"verified {DashboardTimeFormatter.FormatAge(row.Read.ReadMs, now)}",
         ];
         return string.Join(" · ", facts.Where(fact => fact.Length > 0));
     }
 
+    private static string DescribeCopies(ModelHealth model)
+    {
+        if (model.GetRisk() == ModelLossRisk.Lost) return "no complete copy is left";
+        if (model.Counted == 0) return "no copy counts";
+        var online = $"{model.Online} online";
+        if (model.Leaving > 0) return $"{model.Leaving} about to be deleted, {online}";
+        if (model.Counted == 1) return $"the last copy, {online}";
+        return model.Fetching > 0 ? $"{model.Fetching} downloading, {online}" : online;
+    }
+
     private static Html RenderCopies(ModelRow row, DashboardActionControls controls) =>
         row.Health is { } model ? Html.Of($"""
             {ModelReplicaCountDiagram.Render(model, row.Read)}
-            <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{(
-                model.GetRisk() == ModelLossRisk.Lost ? "no complete copy is left"
-                : model.Counted == 0 ? "no copy counts"
-                : model.Leaving > 0 ? $"{model.Leaving} about to be deleted" : model.Counted == 1 ? "the last copy"
-                : model.Fetching > 0 ? $"{model.Whole} whole, {model.Fetching} downloading"
-                : $"{model.Whole} whole")}{(model.Counted == 0 ? "" : $", {model.Online} online")}</span></p>
+            <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{DescribeCopies(model)}</span></p>
             """)
         : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Copies not tracked by this node</p>""")
         : controls.IsOwner ? RenderRemoveButton(row.Model, controls) : Html.None;

@@ -19,8 +19,8 @@ internal static class ModelReplicaCountDiagram
         (string Kind, int Count, string Label)[] groups =
         [
             ("here", here, "here"),
-            ("checked", audited, "elsewhere, audited"),
-            ("unchecked", others - audited, "elsewhere, unaudited"),
+            ("checked", audited, "elsewhere, checked"),
+            ("unchecked", others - audited, "elsewhere, not checked yet"),
             ("coming", (int)model.Fetching, "downloading"),
             ("missing", Math.Max(0, (int)model.TargetCopies - (int)model.Counted - (int)model.Fetching), "missing"),
         ];
@@ -40,8 +40,8 @@ internal static class ModelReplicaCountDiagram
 
     public static Html RenderLegend() => Html.Of($"""
         <ul class="legend" aria-hidden="true">
-        <li>{RenderIcon("here")} here</li><li>{RenderIcon("checked")} elsewhere, audited</li>
-        <li>{RenderIcon("unchecked")} unaudited</li><li>{RenderIcon("coming")} downloading</li>
+        <li>{RenderIcon("here")} here</li><li>{RenderIcon("checked")} elsewhere, checked</li>
+        <li>{RenderIcon("unchecked")} not checked yet</li><li>{RenderIcon("coming")} downloading</li>
         <li>{RenderIcon("missing")} missing</li>
         </ul>
         """);

@@ -32,7 +32,7 @@ internal static class NetworkStatusSection
         <ul class="nodes">{Html.Each(members, member => Html.Of($"""
             <li class="presence {(member.IsOnline ? "online" : "away")}"><bdi>{member.Label}</bdi><p class="small">{(
                 member.IsOnline ? "online" : "offline")} · {ByteSize.Format(member.DonatedBytes)} donated</p></li>
-            """))}<li><a href="/members">All members</a></li></ul>
+            """))}<li><a href="/members">All nodes</a></li></ul>
         <p class="small">{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } ? ""
             : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(node)}.")}</p>
         {controls.Button("invite", "Invite someone", "weightswarm invite")}
@@ -43,7 +43,7 @@ internal static class NetworkStatusSection
         : node.NodesOnline == 0 && node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
             ? "No other node can be reached."
         : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
-            ? node.Reach.RelayAvailable ? "Your ports are closed, so some nodes connect to you through a relay."
+            ? node.Reach.RelayAvailable ? "Your ports are closed, so some nodes connect to you through a third one."
                 : "Other nodes cannot connect to you."
                     + (node.Reach.UnreachableHolders.Count == 0 ? " Your outgoing connections are enough." : "")
         : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."

@@ -34,7 +34,6 @@ internal static class QuickControlsSection
     private static Html RenderControl(PauseReasonInfo? paused, DashboardActionControls controls) =>
         paused is null ? controls.Form(
             "pause", "Pause for an hour", "weightswarm pause 1h", DashboardActionControls.Hidden("seconds", $"{Hour}"))
-        : paused.Name == MonthlyCapPauseCondition.Name
-            ? Html.Of($"<p>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(paused.Remedy))}.</p>")
-        : controls.Button("resume", "Resume now", "weightswarm resume");
+        : paused.Name == ManualPauseCondition.Name ? controls.Button("resume", "Resume now", "weightswarm resume")
+        : Html.Of($"<p>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(paused.Remedy))}.</p>");
 }

@@ -19,7 +19,7 @@ internal static class TransferActivitySection
             <p class="small">{DescribeLimits(node.Limits, now)}</p>
             {(node.Limits?.Monthly is not { } month ? Html.None
                 : Html.Of($"<p class=\"small\">This month: {TrafficFormatter.FormatMonth(month)}.</p>"))}
-            {(TrafficFormatter.FormatRelay(node.Traffic?.Relay) is not { } relay ? Html.None
+            {(TrafficFormatter.FormatRelay(node.Traffic?.Relay, includesIdle: false) is not { } relay ? Html.None
                 : Html.Of($"<p class=\"small\">Relay: {relay}.</p>"))}
             {controls.Link("/limits", "Edit limits", "weightswarm limits")}
             """);

@@ -59,7 +59,7 @@ public sealed class DaemonRemedyTests
         await rig.RestartAsync(() => rig.Machine.MustAsync("truncate", "--size=-20K", database));
         var problem = await rig.WaitForAsync("database-rescued");
 
-        foreach (var step in new[] { "network show", " donations", " limits", "sudo rm " })
+        foreach (var step in new[] { " network", " donate", " limits", "sudo rm " })
             await rig.RunAsync(problem.FindCommand(step));
 
         // Check immediately, because the daemon would later delete the file by itself.

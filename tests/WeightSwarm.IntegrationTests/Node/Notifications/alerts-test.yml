@@ -58,7 +58,7 @@ tests:
           - exp_labels: {severity: critical, instance: nas, name: disk-fails, gravity: danger}
             exp_annotations:
               summary: "disk-fails on nas"
-              description: "Copies are in danger: `weightswarm doctor` says what mends it."
+              description: "Copies are in danger: `weightswarm status` gives the fix."
       - {eval_time: 14m, alertname: WeightSwarmNeedsYou}
       - eval_time: 16m
         alertname: WeightSwarmNeedsYou
@@ -66,7 +66,7 @@ tests:
           - exp_labels: {severity: warning, instance: nas, name: disk-full, gravity: attention}
             exp_annotations:
               summary: "disk-full on nas"
-              description: "`weightswarm doctor` says what mends it."
+              description: "`weightswarm status` gives the fix."
       - {eval_time: 50m, alertname: WeightSwarmDanger}
       - {eval_time: 50m, alertname: WeightSwarmNeedsYou}
 
@@ -96,7 +96,7 @@ tests:
           - exp_labels: {severity: critical, name: model-at-risk, gravity: danger}
             exp_annotations:
               summary: "model-at-risk on "
-              description: "Copies are in danger: `weightswarm doctor` says what mends it."
+              description: "Copies are in danger: `weightswarm status` gives the fix."
 
   # Time begins at 0 here: the oldest part was read 35 days before that.
   - interval: 5m

@@ -50,7 +50,7 @@ public sealed class AuditedCopyTests
             () => Task.FromResult(
                 swarm.Nodes.Any(node => node.Log.Contains("fails an audit", StringComparison.Ordinal))),
             "an audit to fail", Model);
-        await swarm[1].WaitForLogAsync("is withdrawn: it failed a peer's audit");
+        await swarm[1].WaitForLogAsync("is withdrawn: it failed another node's check");
 
         // Nobody runs `verify`.
         await swarm.UntilAsync(

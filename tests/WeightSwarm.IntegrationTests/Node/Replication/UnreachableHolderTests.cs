@@ -50,7 +50,7 @@ public sealed class UnreachableHolderTests
         await other.AskAsync("donate", "50MB", work.At("donation"));
         await server.AskAsync("network", "set", "--copies", "2");
         await WaitForHealthAsync(holder, "stalled_by", "no-path");
-        Assert.Contains("cannot reach any holder", await ReadTextAsync(holder, "why", Model), StringComparison.Ordinal);
+        Assert.Contains("cannot reach any copy", await ReadTextAsync(holder, "why", Model), StringComparison.Ordinal);
     }
 
     [NamespaceFact]

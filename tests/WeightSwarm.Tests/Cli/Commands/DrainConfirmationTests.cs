@@ -19,7 +19,7 @@ public sealed class DrainConfirmationTests
         Assert.Equal(expected, actions);
         Assert.Contains("3 MB", result.Error, StringComparison.Ordinal);
         Assert.Contains("Your own files are kept", result.Error, StringComparison.Ordinal);
-        Assert.Contains("weightswarm drain cancel\nStart draining? [y/N] ", result.Error, StringComparison.Ordinal);
+        Assert.Contains("weightswarm drain cancel\nStart the handover? [y/N] ", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]

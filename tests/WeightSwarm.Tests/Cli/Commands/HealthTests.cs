@@ -100,10 +100,11 @@ public class HealthTests
         health.LossWithinAYear = 0.75;
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("The model meets its target, but needs more holders to last.\n", result.Out);
+        Assert.StartsWith("The model meets its target, but needs more nodes to last.\n", result.Out);
         Assert.Matches("safe +if 3 nodes leave ", result.Out);
         Assert.Contains(
-            "\norg/model: 3 of 3 copies, no spare node: invite one with `weightswarm invite`. Until then, the chance " +
+            "\norg/model: 3 of 3 copies, but no extra node to replace one: invite one with `weightswarm invite`. " +
+            "Until then, the chance " +
             "of loss within a year is over 1 in 2\n", result.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health", "--json");
         Assert.Contains("\"risk\": \"safe\"", json.Out, StringComparison.Ordinal);
@@ -126,7 +127,7 @@ public class HealthTests
         var reply = new HealthReply { Models = { Samples.Health("org/model", "safe", 3) }, CutOff = true };
         var result = await FakeDaemon.Run(reply, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("This node cannot reach any peers, so the following may be out of date", result.Out);
+        Assert.StartsWith("This node cannot reach any other, so the following may be out of date", result.Out);
         Assert.Contains("\nThe model was safe.\n", result.Out, StringComparison.Ordinal);
     }
 
@@ -157,19 +158,19 @@ public class HealthTests
     }
 
     [Fact]
-    public async Task WholeCopies_AppearInJsonAndNotes_AndAsAColumnOnlyOnATerminal()
+    public async Task WholeCopies_AppearInJsonAndNotes_AndAsAColumnOnlyOnAWideTerminal()
     {
         var health = Samples.Health("org/model", "safe", 3);
         health.Whole = 1;
         var reply = new HealthReply { Models = { health } };
         using var terminal = new StringWriter();
         new ModelHealthTextReport(reply, TimeProvider.System)
-            .Write(new TextOutput(terminal, TimeProvider.System, colour: false, 100));
+            .Write(new TextOutput(terminal, TimeProvider.System, colour: false, 100) { IsWide = true });
         var piped = (await FakeDaemon.Run(reply, "health")).Out;
 
-        Assert.Matches(@"COPIES +WHOLE +RISK +ONLINE.*\norg/model +3 of 3 +1 +safe +2 ", terminal.ToString());
+        Assert.Matches(@"COPIES +WHOLE +RISK .*\norg/model +3 of 3 +1 +safe ", terminal.ToString());
         Assert.Matches("COPIES +RISK", piped);
-        Assert.Contains("org/model: 1 of 3 copies is whole", piped, StringComparison.Ordinal);
+        Assert.Contains("org/model: 1 of 3 copies is complete", piped, StringComparison.Ordinal);
         Assert.Contains(
             "\"whole\": 1", (await FakeDaemon.Run(reply, "health", "--json")).Out, StringComparison.Ordinal);
     }
@@ -180,7 +181,7 @@ public class HealthTests
         var models = Enumerable.Range(1, 5).Select(n => Samples.Health($"org/m{n}", "thin", 2));
         var text = (await FakeDaemon.Run(new HealthReply { Models = { models } }, "health")).Out;
         Assert.StartsWith("5 of 5 models are not safe.\n", text);
-        Assert.Contains("org/m1, org/m2 and 3 more: 2 of 3 copies, no spare node", text, StringComparison.Ordinal);
+        Assert.Contains("org/m1, org/m2 and 3 more: 2 of 3 copies, and no node can", text, StringComparison.Ordinal);
     }
 
     private static ModelHealth CreateHealth(NeededInfo needed)

@@ -64,7 +64,7 @@ public class InterruptTests
 
     [Theory]
     [InlineData("unshare org/model", "ls")]
-    [InlineData("donate 500GB /mnt/disk", "donations")]
+    [InlineData("donate 500GB /mnt/disk", "donate")]
     [InlineData("network create friends", "network")]
     [InlineData("network join INVITE", "network")]
     [InlineData("network offer --all", "network offer")]

@@ -17,7 +17,7 @@ public sealed class LongOutputTests
         Assert.Contains(
             "And 1980 more models at equal or lower risk; `weightswarm health --wide` lists all.", text,
             StringComparison.Ordinal);
-        Assert.Contains("org/m1999: at least one part is lost", text, StringComparison.Ordinal);
+        Assert.Contains("org/m1999: some of its data is lost", text, StringComparison.Ordinal);
         Assert.InRange(text.Split('\n').Length, 20, 50);
     }
 

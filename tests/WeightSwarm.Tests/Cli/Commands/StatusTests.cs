@@ -51,7 +51,7 @@ public sealed class StatusTests
     {
         var kind = _kinds.Single(kind => kind.Name == name);
         Assert.InRange(kind.Brief.Length, 1, 42);
-        var diagnostic = DiagnosticMapper.Map(new Diagnostic(kind, "", "What is so", kind.Remedy));
+        var diagnostic = DiagnosticMapper.Map(new Diagnostic(kind, "", "What is so", "Run `weightswarm verify`"));
         var reply = CreateHealthyReply();
         reply.Troubles.Add(diagnostic);
         var lines = await ReadAsync(reply);
@@ -60,8 +60,19 @@ public sealed class StatusTests
             Assert.StartsWith("No problems.\n", lines, StringComparison.Ordinal);
             return;
         }
-        var next = diagnostic.Command.Length > 0 ? $"`{diagnostic.Command}`" : kind.Remedy;
-        Assert.StartsWith($"1 problem needs attention: {kind.Brief}. Next: {next}", lines);
+        Assert.StartsWith($"1 problem needs attention: {kind.Brief}. Next: `{diagnostic.Command}`", lines);
+        Assert.Equal("weightswarm verify", diagnostic.Command);
+    }
+
+    [Fact]
+    public async Task SingleDiagnostic_WithoutACommand_GivesTheFirstSentenceOfItsRemedy()
+    {
+        var reply = CreateHealthyReply();
+        reply.Troubles.Add(
+            DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.KeyShared, "", "What is so", "Stop one. Then wait")));
+
+        Assert.StartsWith(
+            "1 problem needs attention: two nodes share one key. Next: Stop one.\n", await ReadAsync(reply));
     }
 
     [Fact]
@@ -103,7 +114,7 @@ public sealed class StatusTests
         var text = await ReadAsync(reply);
         Assert.StartsWith("No problems.\n", text);
         Assert.Contains("Now:         paused until 18:30: `weightswarm resume`\n", text, StringComparison.Ordinal);
-        Assert.Contains("other nodes cannot connect to this one: run `weightswarm doctor` for details\n", text,
+        Assert.Contains("other nodes cannot connect to this one: run `weightswarm status --wide` for details\n", text,
             StringComparison.Ordinal);
     }
 

@@ -140,7 +140,7 @@ public class TextOutputTests
             a/a     2 of 3   thin   3 GB
             b/b     3 of 3   safe   3 GB
 
-            a/a: 2 of 3 copies, no spare node: invite one with `weightswarm invite`
+            a/a: 2 of 3 copies, and no node can take another: invite one with `weightswarm invite`
             b/b: 2 of its 3 copies online, and another copy is in progress
 
             """, result.Out);
@@ -160,7 +160,7 @@ public class TextOutputTests
         };
         var result = await FakeDaemon.Run(reply, "why", "m");
         Assert.Equal("""
-            org/model@r1: 5 copies wanted of each of its 3 parts
+            org/model@r1: the target is 5 copies of each of its 3 parts
 
             parts 0-1: 2 copies, 1 audited, 0 online
               aaaaaaaaaaaa   counts: present; checked lately

@@ -20,7 +20,8 @@ public sealed class TrafficAndReachabilityTests
         var text = (await FakeDaemon.Run(status, "status")).Out;
         Assert.Contains("This month:  3 MB transferred, cap 9 MB\n", text, StringComparison.Ordinal);
         Assert.Contains(
-            "Relay:       2 circuits, 5 kB/s, limit 2 MB/s; 7 kB relayed this month\n", text, StringComparison.Ordinal);
+            "Relay:       2 connections, 5 kB/s, limit 2 MB/s; 7 kB relayed this month\n", text,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,6 +53,6 @@ public sealed class TrafficAndReachabilityTests
         var result = await FakeDaemon.Run(new HealthReply { Models = { model } }, "health");
         Assert.Equal(10, result.Code);
         Assert.StartsWith("The model is not safe.", result.Out, StringComparison.Ordinal);
-        Assert.Contains("no holder can be reached (abcdefghijkl: no path)", result.Out, StringComparison.Ordinal);
+        Assert.Contains("no copy can be reached (abcdefghijkl: no path)", result.Out, StringComparison.Ordinal);
     }
 }

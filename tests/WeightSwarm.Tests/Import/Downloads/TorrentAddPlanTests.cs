@@ -15,7 +15,7 @@ public sealed class TorrentAddPlanTests
 
     [Fact]
     public void Create_WithCardOnlyInASubfolder_NeedsLicence() =>
-        Assert.Equal("no-licence", Assert.Throws<CommandException>(() => CreatePlan("docs/README.md")).Code.ToName());
+        Assert.Equal("no-licence", Assert.Throws<CommandException>(() => CreatePlan("notes/README.md")).Code.ToName());
 
     private static TorrentAddPlan CreatePlan(string document)
     {

@@ -64,7 +64,7 @@ public class OverviewPageTests
         var model = Samples.Health("org/model", "thin", 3);
         (model.TargetCopies, model.Verified, model.Fetching) = (6, 2, 1);
         Assert.Contains(
-            "Copies: 1 here; 1 elsewhere, audited; 1 elsewhere, unaudited; 1 downloading; 2 missing",
+            "Copies: 1 here; 1 elsewhere, checked; 1 elsewhere, not checked yet; 1 downloading; 2 missing",
             RenderReadOnly(CreateStatus(), model), StringComparison.Ordinal);
     }
 
@@ -113,6 +113,21 @@ public class OverviewPageTests
         Assert.DoesNotContain("<img src=x", page, StringComparison.Ordinal);
         Assert.DoesNotContain("\"'&", page, StringComparison.Ordinal);
         Assert.True(Regex.Count(page, "&lt;img src=x") >= 8, page);
+    }
+
+    [Theory]
+    [InlineData("owner", true)]
+    [InlineData("monthly-cap", false)]
+    [InlineData("battery", false)]
+    public void Resume_IsOfferedOnlyForAPauseThatItEnds(string reason, bool isOffered)
+    {
+        var node = CreateStatus();
+        node.Paused.Add(new PauseReasonInfo { Name = reason, Text = "for now", Remedy = "plug it in" });
+
+        var page = RenderReadOnly(node);
+
+        Assert.Equal(isOffered, page.Contains("weightswarm resume", StringComparison.Ordinal));
+        Assert.Equal(!isOffered, page.Contains("Plug it in", StringComparison.Ordinal));
     }
 
     /// <summary>The Content-Security-Policy sent with each page forbids both, so they would have no effect.</summary>

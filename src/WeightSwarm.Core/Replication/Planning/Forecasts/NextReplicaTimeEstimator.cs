@@ -93,7 +93,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
         // Allow for a node that has started since then and is not known yet.
         if (now.UnixMs >= due + timings.StartupQuietMs) return new NextReplicaTimeEstimate(bytes, 0, -1, null, "");
         return new NextReplicaTimeEstimate(bytes, 0, Math.Max(0, due - now.UnixMs), null, now.UnixMs >= due ? ""
-            : now.UnixMs < quietUntil ? "the other nodes have just started and are still discovering peers"
+            : now.UnixMs < quietUntil ? "the other nodes have just started and are still finding each other"
             : "the other nodes are deciding which of them will make the copy");
     }
 }

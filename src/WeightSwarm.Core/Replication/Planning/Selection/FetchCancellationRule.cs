@@ -25,7 +25,7 @@ internal static class FetchCancellationRule
     {
         // Without a source it would occupy a fetch slot, and any room made for it, for as long as the holders are away.
         if (own.TrustsView && tally.Sources == 0 && !own.Origins.Contains(counter.Model.Entry.ModelId))
-            return "no holder is online";
+            return "no copy is online";
         if (!MayCancel(claim)) return null;
         if (own.IsCloned) return "another node is using this node's key";
         if (own.Draining) return "draining: not accepting new parts";

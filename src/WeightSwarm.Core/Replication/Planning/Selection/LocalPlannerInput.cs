@@ -63,7 +63,7 @@ internal sealed record LocalPlannerInput
 
     /// <summary>Why this node starts no fetch of any kind for now; null if it may.</summary>
     public string? HoldReason => IsCloned ? "another node is using this node's key"
-        : InStartupQuiet ? "just started: still discovering peers"
+        : InStartupQuiet ? "just started: still finding other nodes"
         : Health >= LocalNodeHealthScore.DegradedScore
             ? "this machine is busy or its network is slow: copying is paused" : null;
 

@@ -134,7 +134,7 @@ internal sealed class SliceFetchScheduler(
 
     private string? FindHoldReason(RepairUrgency urgency) => own.HoldReason
         ?? (own.CircuitBreakerOpen && urgency > RepairUrgency.U1
-            ? "many nodes went offline together: only parts close to being lost are copied" : null);
+            ? "many nodes went offline together: only models close to being lost are copied" : null);
 
     private ReplicationPlanStep WaitOrTake(ReplicaDeficit deficit)
     {
@@ -215,7 +215,7 @@ internal sealed class SliceFetchScheduler(
 
     private static string DescribeTurn(FetchCandidateRank candidates, bool yieldsToOlder)
     {
-        if (yieldsToOlder) return "this node is a new member; it copies the part if no older member does";
+        if (yieldsToOlder) return "this node is new; it copies the part if no older node does";
         if (candidates.Rank == 0)
             return candidates.PassesToYield == 0 ? "this node is first in line and about to copy the part"
                 : "this node is first in line, but space is scarce, so it waits to see what other nodes fetch";

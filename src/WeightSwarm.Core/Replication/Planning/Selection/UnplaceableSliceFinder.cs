@@ -132,12 +132,12 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         {
             if (_total == 0) return "every known node already holds it or is fetching it";
             var parts = new List<string>();
-            Add(parts, _noPath, "cannot reach any holder", "cannot reach any holder");
+            Add(parts, _noPath, "cannot reach any copy", "cannot reach any copy");
             if (_declined.Count > 0) parts.Add(DescribeDeclines());
             Add(parts, _full, "is full", "are full");
             Add(parts, _noDonation, "donates no space", "donate no space");
-            Add(parts, _sameDomain, "shares an operator, site or subnet with a holder",
-                "share an operator, site or subnet with a holder");
+            Add(parts, _sameDomain, "shares a location with an existing copy",
+                "share a location with an existing copy");
             Add(parts, _unlocated, "is not known to be in another place", "are not known to be in another place");
             Add(parts, _closed, "accepts no new parts", "accept no new parts");
             Add(parts, _uncounted, "is blocked, unapproved or unconfirmed", "are blocked, unapproved or unconfirmed");

@@ -58,7 +58,7 @@ internal sealed partial class DiskErrorHandler(
         // A read also fails while the model is being reloaded.
         if (!replica.IsLoaded || replica[slice] != SliceState.Held
             || await benignFaults.IsBenignAsync(replica, file: null, mayBeDenied: true, stopping)) return;
-        tracker.MarkSuspect(replica, slice, "it failed a peer's audit");
+        tracker.MarkSuspect(replica, slice, "it failed another node's check");
         faults.RecordFailedAudit(replica.GetFolder(slice));
     }
 

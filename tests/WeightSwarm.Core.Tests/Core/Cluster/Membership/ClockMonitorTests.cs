@@ -54,7 +54,8 @@ public sealed class ClockMonitorTests
         _monitor.OnPeerClock(Peer(2), _now.UnixMs, _now);
         Assert.Null(_monitor.GetSuspectReason(_now, _timings));
         _monitor.OnPeerClock(Peer(3), off, _now);
-        Assert.Equal("the clocks of 2 of 3 peers differ from this node's", _monitor.GetSuspectReason(_now, _timings));
+        Assert.Equal(
+            "the clocks of 2 of 3 other nodes differ from this node's", _monitor.GetSuspectReason(_now, _timings));
         _monitor.Forget(Peer(3));
         Assert.Null(_monitor.GetSuspectReason(_now, _timings));
     }

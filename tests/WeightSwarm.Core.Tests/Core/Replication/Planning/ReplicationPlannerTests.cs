@@ -139,7 +139,7 @@ public sealed class ReplicationPlannerTests
             .Holds(9, 0);
         var step = GetStep(swarm, planner: planner);
         Assert.Equal(ReplicationPlanAction.Blocked, step.Action);
-        Assert.Equal("no source: no holder is online; one was last seen 12 s ago", step.Reason);
+        Assert.Equal("no source: no copy is online; one was last seen 12 s ago", step.Reason);
         Assert.Equal(0, planner.Waiting);
     }
 
@@ -147,7 +147,7 @@ public sealed class ReplicationPlannerTests
     public void Plan_NoHolder_IsLost()
     {
         var step = GetStep(new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9));
-        Assert.Equal((ReplicationPlanAction.Blocked, "lost: no known holder"), (step.Action, step.Reason));
+        Assert.Equal((ReplicationPlanAction.Blocked, "lost: no known copy"), (step.Action, step.Reason));
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class ReplicationPlannerTests
 
     [Fact]
     public void Plan_HoldersWithoutRecords_IsNoSource() =>
-        Assert.Equal("no source: no holder has been seen recently",
+        Assert.Equal("no source: no copy has been seen recently",
             GetStep(new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Holds(9, 0)).Reason);
 
     [Fact]
@@ -259,7 +259,7 @@ public sealed class ReplicationPlannerTests
 
     [Theory]
     [InlineData("health", "this machine is busy or its network is slow: copying is paused")]
-    [InlineData("quiet", "just started: still discovering peers")]
+    [InlineData("quiet", "just started: still finding other nodes")]
     public void Plan_DegradedOrJustStartedNode_Waits(string gate, string reason)
     {
         var own = gate == "health" ? SwarmFixture.CreateSituation() with { Health = 3 }
@@ -277,7 +277,8 @@ public sealed class ReplicationPlannerTests
         Assert.Equal(ReplicationPlanAction.Take, GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
         var step = GetStepWhenDue(OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0), own);
         Assert.Equal(
-            (ReplicationPlanAction.Wait, "many nodes went offline together: only parts close to being lost are copied"),
+            (ReplicationPlanAction.Wait,
+                "many nodes went offline together: only models close to being lost are copied"),
             (step.Action, step.Reason));
     }
 

@@ -63,6 +63,6 @@ public sealed class WebhookFormatTests
         Assert.InRange(Encoding.UTF8.GetByteCount(json.RootElement.GetProperty("text").GetString()!), 300, 4096);
         var message = json.RootElement.GetProperty("message").GetString();
         Assert.StartsWith(letter, message, StringComparison.Ordinal);
-        Assert.EndsWith($"{letter}… `weightswarm doctor` shows the rest.", message, StringComparison.Ordinal);
+        Assert.EndsWith($"{letter}… `weightswarm status --wide` shows the rest.", message, StringComparison.Ordinal);
     }
 }

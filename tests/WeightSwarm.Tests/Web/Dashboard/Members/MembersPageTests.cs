@@ -9,7 +9,7 @@ public class MembersPageTests
     [Theory]
     [InlineData("blocked-here", "it is blocked by this node", true)]
     [InlineData("unapproved", "it is not approved", false)]
-    [InlineData("over-limit", "it is over the limit of members", false)]
+    [InlineData("over-limit", "it is over the limit of nodes", false)]
     public void OfflineMember_IsExplained_AndOnlyTheOwnerSeesItsAddress(string standing, string reason, bool isOwner)
     {
         var member = new MemberInfo { NodeId = Samples.NodeA, NodeName = "<i>nas", Standing = standing };

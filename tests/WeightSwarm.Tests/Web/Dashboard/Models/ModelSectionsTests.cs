@@ -38,7 +38,7 @@ public sealed class ModelSectionsTests
         Assert.Equal(
             [("checked", 0, 1000), ("unchecked", 1000, 3000), ("idle", 4000, 1000)],
             row.GetRuns(maxSeparate: 60).Select(run => (run.Kind, run.First, run.Count)));
-        Assert.Equal("1000 parts audited, 3000 parts unaudited, 1000 parts not counted", row.Describe());
+        Assert.Equal("1000 parts checked, 3000 parts not checked yet, 1000 parts not counted", row.Describe());
         Assert.Equal("5000 parts not held", ModelSliceStateBar.FromWhyReply(why, "b", isHere: false).Describe());
     }
 
