@@ -1,4 +1,4 @@
-# A WeightSwarm node in a container; docs/guides/container.md is the guide. Load the image from `deploy/build image`,
+# A WeightSwarm node in a container; docs/install.md is the guide. Load the image from `deploy/build image`,
 # put these two lines in a file named .env beside this one, and run `docker compose up -d`:
 #
 #   WEIGHTSWARM_INVITE=wsw1...

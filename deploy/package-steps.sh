@@ -176,7 +176,7 @@ make_image() {
   rm -f "$result"
   # Docker's format, because an OCI archive has no health check.
   "${podman[@]}" save --quiet --format docker-archive --output "$result" "$name:latest" "$name:$tag"
-  report "load it with 'docker load --input $result', and follow docs/guides/container.md"
+  report "load it with 'docker load --input $result', and follow docs/install.md"
 }
 
 # The folder appears only when it is complete.
@@ -230,5 +230,5 @@ make_apt() {
     gpg --batch --yes --armor --export "$key" >weightswarm.asc
     rm "$out/Release"
   )
-  say "Built the repository in $folder: let a web server hand it out, and follow docs/guides/install.md on each machine"
+  say "Built the repository in $folder: let a web server hand it out, and follow docs/install.md on each machine"
 }

@@ -79,7 +79,7 @@ public sealed class ReverseProxyTests
     }
 
     private static string ReadExample(string language, params (string From, string To)[] changes) => changes.Aggregate(
-        Regex.Match(RepositoryFiles.Text("docs/guides/remote-access.md"), $"(?s)```{language}\n(.*?)```").Result("$1"),
+        Regex.Match(RepositoryFiles.Text("docs/monitoring.md"), $"(?s)```{language}\n(.*?)```").Result("$1"),
         (text, change) =>
         {
             Assert.Contains(change.From, text, StringComparison.Ordinal);

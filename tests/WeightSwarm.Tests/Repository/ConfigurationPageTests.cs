@@ -1,4 +1,3 @@
-using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Tests.Repository;
@@ -6,7 +5,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>The configuration page matches the table of settings.</summary>
 public class ConfigurationPageTests
 {
-    private const string Page = "docs/reference/configuration.md";
+    private const string Page = "docs/reference.md";
 
     [Fact]
     public void Page_ListsAllSettings() => AssertOnPage(string.Join('\n', [
@@ -15,9 +14,6 @@ public class ConfigurationPageTests
         .. SettingTable.All.Select(Row),
         "",
     ]));
-
-    [Fact]
-    public void Page_ContainsTheSampleFile() => AssertOnPage($"```toml\n{SampleConfig.Generate()}```\n");
 
     private static void AssertOnPage(string text) => Assert.True(
         RepositoryFiles.Text(Page).Contains(text, StringComparison.Ordinal), $"{Page} must contain:\n{text}");

@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>The JSON reference matches the protos. Run with RECORD_GOLDEN=1 to regenerate its lists.</summary>
 public class JsonPageTests
 {
-    private const string Page = "docs/reference/json.md", FirstHeading = "## Schemas\n";
+    private const string Page = "protos/json.md", FirstHeading = "## Schemas\n";
     private const int Columns = 120;
 
     [Fact]
@@ -26,6 +26,10 @@ public class JsonPageTests
         if (Environment.GetEnvironmentVariable("RECORD_GOLDEN") == "1") File.WriteAllText(path, expected);
         Assert.True(expected == File.ReadAllText(path), $"{Page} is out of date: run this test with RECORD_GOLDEN=1");
     }
+
+    [Fact]
+    public void Page_ListsChoicesFromEveryLineOfAComment() =>
+        Assert.Matches(@"kind: \(added\|[^)]*\bleft\)", RepositoryFiles.Text(Page));
 
     private static IEnumerable<DescriptorProto> ListNestedTypes(DescriptorProto type) => ListKeys(type)
         .Where(key => key.Field.Type == FieldType.Message).Select(key => key.Field.GetMessageType())
@@ -56,12 +60,16 @@ public class JsonPageTests
         var line = "   ";
         foreach (var key in keys.Select(Describe))
         {
-            if ($"{line} {key},".Length > Columns)
+            // A long list of choices continues on the next line.
+            foreach (var word in key.Length < Columns / 2 ? [$" {key},"] : Regex.Split($" {key},", @"(?<=\|)"))
             {
-                yield return line;
-                line = "   ";
+                if ((line + word).Length > Columns)
+                {
+                    yield return line;
+                    line = word[0] == ' ' ? "   " : "        ";
+                }
+                line += word;
             }
-            line += $" {key},";
         }
         yield return line.TrimEnd(',');
     }
@@ -90,11 +98,11 @@ public class JsonPageTests
     /// <summary>Returns the values of a field whose comment, above or beside it, starts with "a | b".</summary>
     private static string? FindChoices(Key key)
     {
-        const string Choices = @"// (?<choices>[\w-]+( \| [\w-]+)+)";
+        const string Choices = @"// (?<choices>[\w-]+( \|(\n  //)? [\w-]+)+)";
         var declaration = $@"[a-z ]+ {key.Field.Name} = ";
         var match = Regex.Match(
             FindSource(key.Owner).Value, $@"\n(  {Choices}.*\n{declaration}|{declaration}.*{Choices})");
-        return match.Success ? $"({match.Groups["choices"].Value.Replace(" ", "")})" : null;
+        return match.Success ? $"({Regex.Replace(match.Groups["choices"].Value, @"[\s/]", "")})" : null;
     }
 
     private static Match FindSource(DescriptorProto type) => Regex.Match(

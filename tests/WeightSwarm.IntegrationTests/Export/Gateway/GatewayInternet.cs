@@ -123,7 +123,7 @@ internal sealed class GatewayInternet : IAsyncDisposable
             "publish", Work.At("www", "archive"), "--url", SiteUrl, "--gateway", GatewayUrl);
         Link = published.GetProperty("link").GetString()!;
         await WriteCertificateAsync();
-        var manual = await File.ReadAllTextAsync(StockClient.GetScriptPath("../../../../docs/guides/endpoint.md"));
+        var manual = await File.ReadAllTextAsync(StockClient.GetScriptPath("../../../../docs/public-archive.md"));
         _programs.Add(await Nginx.StartAsync(Work.At("nginx"), $$"""
             server {
                 listen 443 ssl; ssl_certificate {{Work.At("site.crt")}}; ssl_certificate_key {{Work.At("site.key")}};

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Support;
 namespace WeightSwarm.IntegrationTests.Node.Recovery;
 
 /// <summary>
-/// The procedures in docs/guides/install.md for backing up a node's keys, moving it and recovering from a lost disk.
+/// The procedures in docs/recovery.md for backing up a node's keys, moving it and recovering from a lost disk.
 /// </summary>
 public sealed class NodeRecoveryTests
 {

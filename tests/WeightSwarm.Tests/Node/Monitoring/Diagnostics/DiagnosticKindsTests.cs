@@ -1,14 +1,13 @@
 using System.Reflection;
-using System.Text.RegularExpressions;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
-/// <summary>Checks that the manual lists the same problems as the program.</summary>
+/// <summary>Checks that the JSON reference lists the same problems as the program.</summary>
 public sealed class DiagnosticKindsTests
 {
-    private const string Page = "docs/guides/troubleshooting.md";
+    private const string Page = "protos/json.md";
 
     private static readonly DiagnosticKind[] _all = [.. typeof(DiagnosticKinds)
         .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (DiagnosticKind)field.GetValue(null)!)
@@ -22,22 +21,13 @@ public sealed class DiagnosticKindsTests
     }
 
     [Fact]
-    public void ManualTable_HasARowForEachKind()
+    public void JsonReference_HasARowForEachKind()
     {
-        var expected = _all.SelectMany(kind => new[]
-        {
-            $"| `{kind.Name}`{GetMarker(kind.Severity)} | {kind.Meaning} |", $"| | {kind.Remedy} |",
-        });
-        var actual = RepositoryFiles.Lines(Page).Where(line => Regex.IsMatch(line, "^\\| (`[a-z-]+`[!?]? )?\\| "));
-        Assert.True(
-            expected.SequenceEqual(actual), $"the table of {Page} must be\n{string.Join('\n', expected)}");
-    }
+        var rows = string.Concat(_all.Select(
+            kind => $"| `{kind.Name}` | {kind.Severity.ToString().ToLowerInvariant()} | {kind.Brief} |\n"));
 
-    /// <summary>Returns the severity marker used in the manual.</summary>
-    private static string GetMarker(Severity severity) => severity switch
-    {
-        Severity.Danger => "!",
-        Severity.Note => "?",
-        _ => "",
-    };
+        Assert.True(
+            RepositoryFiles.Text(Page).Contains($"---|\n{rows}\n", StringComparison.Ordinal),
+            $"the table of {Page} must be\n{rows}");
+    }
 }
