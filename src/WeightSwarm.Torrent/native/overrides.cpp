@@ -8,6 +8,7 @@
 
 #include <dlfcn.h>
 #include <link.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -24,6 +25,20 @@ std::chrono::system_clock::time_point read_boot_clock() noexcept
     timespec now{};
     clock_gettime(CLOCK_BOOTTIME, &now);
     return system_clock::time_point(hours(365 * 24) + seconds(now.tv_sec) + nanoseconds(now.tv_nsec));
+}
+
+// Before glibc 2.30, std::condition_variable takes its deadline from system_clock, which is now the boot clock. The
+// kernel would find it decades in the past, and idle disk threads would spin. Asio's deadlines are on the monotonic
+// clock, which is at least a year behind, and stay as they are.
+int wait_until_boot_time(pthread_cond_t* condition, pthread_mutex_t* mutex, timespec const* deadline)
+{
+    using namespace std::chrono;
+    auto const left = seconds(deadline->tv_sec) + nanoseconds(deadline->tv_nsec) - read_boot_clock().time_since_epoch();
+    if (left < -hours(24))
+        return pthread_cond_timedwait(condition, mutex, deadline);
+    auto const end = system_clock::now().time_since_epoch() + left;
+    timespec const wall{duration_cast<seconds>(end).count(), duration_cast<nanoseconds>(end % seconds(1)).count()};
+    return pthread_cond_timedwait(condition, mutex, &wall);
 }
 
 // Peers name files by their Merkle root. Padding, empty files and v1 files have no tree, but libtorrent before 2.0.14
@@ -130,6 +145,8 @@ void ws::install_overrides()
         // std::chrono::system_clock::now()
         if (!redirect("_ZNSt6chrono3_V212system_clock3nowEv", reinterpret_cast<void*>(&read_boot_clock)))
             missing_overrides += "system_clock::now, so setting the clock back stops transfers\n";
+        else // A libtorrent that was built for a newer glibc does not call this.
+            redirect("pthread_cond_timedwait", reinterpret_cast<void*>(&wait_until_boot_time));
         if (!redirect("mkdir", reinterpret_cast<void*>(&make_unprotected_folder)))
             missing_overrides += "mkdir, so a fetch may write into an empty mount point\n";
         // lt::file_storage::root(file_index_t) const
