@@ -13,6 +13,7 @@ namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>A published site below a sub-path of a static web server, in a real browser.</summary>
 [Trait("takes", "long")]
+[Collection(SerialTests.Name)]
 public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper output)
     : IClassFixture<BrowserFixture>, IDisposable
 {

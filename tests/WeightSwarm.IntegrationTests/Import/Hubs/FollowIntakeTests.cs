@@ -154,6 +154,7 @@ public sealed class FollowIntakeTests
     private static async Task<List<string>> ListAsync(DaemonProcess node) =>
     [
         .. (await node.AskAsync("ls")).GetProperty("models").EnumerateArray()
+            .Where(model => model.GetProperty("state").GetString() == "active")
             .Select(model => model.GetProperty("revision").GetString()!),
     ];
 
