@@ -77,6 +77,9 @@ def check_results(terminal: Terminal) -> None:
     check(terminal, "grep -q ORG/MODEL /var/www/html/archive/index.html")
     check(terminal, "! find ~/models ! -user volunteer -o ! -group volunteer | grep .")
     check(terminal, "sudo find /mnt/disk2/weightswarm -name '*.gguf' | grep .")
+    # The machine has no address at which the site's visitors could reach it.
+    check(terminal, "weightswarm status", r"(?m)^1 problem needs attention: visitors cannot download")
+    check(terminal, "weightswarm publish --stop")
     check(terminal, "weightswarm status", r"(?m)^No problems", r"You keep 3 models alive")
     check(terminal, "weightswarm health", r"1 of 5 +critical", code=10)
 
