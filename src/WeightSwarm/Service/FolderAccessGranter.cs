@@ -47,7 +47,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             if (!CanOffer) throw AddHint(error);
             var folder = await _folders.ChooseAsync(Path.TrimEndingDirectorySeparator(path));
-            Confirm($"The service is sandboxed and cannot write to {path}.", Describe(folder));
+            Confirm($"The service cannot write to {path}.", Describe(folder));
             await GrantAsync([folder], []);
             return await work(folder.Path);
         }
@@ -91,7 +91,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
                 _folders.ChooseReadable(Path.TrimEndingDirectorySeparator(path), [.. files], session.SudoUser?.User));
         folders.RemoveAll(folder => folder.Binds.Count + folder.Acls.Count == 0);
         if (folders.Count == 0) return false;
-        Confirm($"The service is sandboxed and cannot read {Summarise([.. folders.Select(folder => folder.Path)])}.",
+        Confirm($"The service cannot read {Summarise([.. folders.Select(folder => folder.Path)])}.",
         [
             .. folders.SelectMany(folder => folder.Binds).Distinct()
                 .Select(path => $"make {path} visible to the service, read-only"),
