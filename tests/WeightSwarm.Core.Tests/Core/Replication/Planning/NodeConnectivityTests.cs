@@ -66,7 +66,7 @@ public sealed class NodeConnectivityTests
     public void Placement_WithoutPathToAHolder_IsExplained()
     {
         Assert.Equal(
-            new PlacementFailure("of 3 other nodes, 2 cannot reach any holder, 1 donates no space", true, false),
+            new PlacementFailure("of 3 other nodes, 2 cannot reach any copy, 1 donates no space", true, false),
             FindFailure(CreateHomes().Holds(1, 0)));
         Assert.Null(FindFailure(CreateHomes(relays: true).Holds(1, 0)));
         Assert.Null(FindFailure(CreateHomes().Node(4).Holds(1, 0)));
@@ -76,7 +76,7 @@ public sealed class NodeConnectivityTests
     public void Fetch_WithoutPathToAHolder_IsStalled()
     {
         Assert.Equal(
-            "of 3 other nodes, 2 cannot reach any holder, 1 donates no space",
+            "of 3 other nodes, 2 cannot reach any copy, 1 donates no space",
             FindFailure(CreateHomes().Holds(1, 0).Claims(2, 0))?.Text);
         Assert.Null(FindFailure(CreateHomes(relays: true).Holds(1, 0).Claims(2, 0)));
         Assert.Null(FindFailure(CreateHomes().Node(4).Holds(1, 0).Claims(4, 0)));
