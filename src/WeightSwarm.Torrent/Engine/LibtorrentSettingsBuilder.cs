@@ -9,8 +9,9 @@ internal static class LibtorrentSettingsBuilder
 {
     private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
 
-    // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
-    private const int NeverSeconds = 30 * 24 * 3600;
+    // libtorrent spreads this interval over the loaded torrents. It converts it to milliseconds in an int, so anything
+    // over 24 days overflows, and it then announces every millisecond.
+    private const int NeverSeconds = 20 * 24 * 3600;
 
     public static string FromOptions(TorrentEngineOptions options, BoundNetworkInterface? bound = null)
     {
