@@ -87,6 +87,7 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
+        .AddSingleton<IDiagnosticSource, BackgroundFailureDiagnostics>()
         .AddSingleton<DiagnosticCollector>()
         .AddSingleton<PortForwardingAdvice>()
         .AddSingleton<CopyCountAcknowledgement>()
@@ -106,12 +107,15 @@ public static class NodeServices
 
     private static IServiceCollection AddHosting(this IServiceCollection services) => services
         .AddSingleton(SystemdNotifier.FromEnvironment())
+        .AddSingleton<IBackgroundErrorPolicy, BackgroundErrorPolicy>()
+        .AddSingleton<OwnRecordGuard>()
         .AddSingleton<CoreOutputExecutor>()
         .AddSingleton<GossipFrameRouter>();
 
     private static IServiceCollection AddBackgroundServices(this IServiceCollection services, DaemonOptions options)
     {
         services
+            .AddHosted<StoreResumeLoop>(StartupOrder.Limits)
             .AddHosted<PauseConditionMonitor>(StartupOrder.Limits)
             .AddHosted<BandwidthLimitLoop>(StartupOrder.Limits)
             .AddHosted<TrafficTotalsSaver>(StartupOrder.Limits)

@@ -6,6 +6,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Output.Json;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -130,7 +131,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             {
                 return (int)Report(DaemonErrorMapper.From(e), json, output);
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException or NodeStoreException)
             {
                 return (int)Report(new CliException(ExitCode.Failure, ErrorCode.Io, e.Message), json, output);
             }

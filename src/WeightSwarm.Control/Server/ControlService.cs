@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -11,7 +12,8 @@ namespace WeightSwarm.Control.Server;
 /// error that shows the progress. Expected failures become statuses that carry the CLI's exit code; other exceptions
 /// reach the client without details.
 /// </summary>
-public sealed class ControlService(IEnumerable<IControlHandler> handlers, StartupProgress startup) : ServiceBinderBase
+public sealed class ControlService(
+    IEnumerable<IControlHandler> handlers, NodeStore store, StartupProgress startup) : ServiceBinderBase
 {
     // Long enough for most daemons to finish starting.
     private static readonly TimeSpan _startupWait = TimeSpan.FromSeconds(1);
@@ -45,8 +47,8 @@ public sealed class ControlService(IEnumerable<IControlHandler> handlers, Startu
             Func<TRequest, ServerCallContext, Task<TResponse>> get => get,
             _ => throw CreateMismatchError(method.Name),
         };
-        _service.AddMethod(
-            method, (TRequest request, ServerCallContext call) => InvokeAsync(() => run(request, call)).Unwrap());
+        _service.AddMethod(method, (TRequest request, ServerCallContext call) =>
+            InvokeAsync(method, request, () => run(request, call)).Unwrap());
     }
 
     /// <inheritdoc/>
@@ -65,9 +67,9 @@ public sealed class ControlService(IEnumerable<IControlHandler> handlers, Startu
         IMethod method) => Take(method) switch
         {
             Func<TInput, IServerStreamWriter<TEvent>, CancellationToken, Task> run =>
-                (input, events, call) => InvokeAsync(() => run(input, events, call.CancellationToken)),
+                (input, events, call) => InvokeAsync(method, input, () => run(input, events, call.CancellationToken)),
             Func<TInput, IServerStreamWriter<TEvent>, ServerCallContext, Task> run =>
-                (input, events, call) => InvokeAsync(() => run(input, events, call)),
+                (input, events, call) => InvokeAsync(method, input, () => run(input, events, call)),
             _ => throw CreateMismatchError(method.Name),
         };
 
@@ -77,7 +79,7 @@ public sealed class ControlService(IEnumerable<IControlHandler> handlers, Startu
         new($"the RPC {name} needs a definition in control.proto and a handler with a matching signature");
 
     /// <summary>Runs a handler if the daemon is ready, and returns its completed task.</summary>
-    private async Task<TTask> InvokeAsync<TTask>(Func<TTask> handler)
+    private async Task<TTask> InvokeAsync<TTask>(IMethod method, object? request, Func<TTask> handler)
         where TTask : Task
     {
         await startup.Ready.WaitAsync(_startupWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -88,8 +90,10 @@ public sealed class ControlService(IEnumerable<IControlHandler> handlers, Startu
                 new Metadata { { ControlChannel.StartingTrailer, startup.Describe() } });
         try
         {
-            var task = handler();
-            await task;
+            TTask task = null!;
+            Task RunAsync() => task = handler();
+            if (QueryRpcs.Contains(method.Name, request)) await RunAsync();
+            else await store.Writability.RunCommandAsync(RunAsync);
             return task;
         }
         catch (Exception e) when (ToExpectedError(e) is { } error)
@@ -102,9 +106,11 @@ public sealed class ControlService(IEnumerable<IControlHandler> handlers, Startu
     public static CommandException? ToExpectedError(Exception e) => e switch
     {
         CommandException expected => expected,
+        StateUnwritableException { Fault.Kind: StateDiskFaultKind.Full } =>
+            new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, e.Message),
         IOException when Disk.Classify(e) == DiskError.Full =>
             new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, $"{e.Message}; free some space"),
-        IOException or UnauthorizedAccessException or TorrentEngineException =>
+        IOException or UnauthorizedAccessException or TorrentEngineException or NodeStoreException =>
             new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message),
         _ => null,
     };

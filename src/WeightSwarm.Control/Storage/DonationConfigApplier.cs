@@ -65,7 +65,8 @@ internal sealed partial class DonationConfigApplier(
                 var sections = settings.Latest.GetItems(SettingTable.DonationSize.Section).ToList();
                 foreach (var removed in _problems.Keys.Except(sections.Select(GetPath)))
                     _problems.TryRemove(removed, out _);
-                foreach (var section in sections) await ApplyAsync(section, stopping);
+                foreach (var section in sections)
+                    await store.Writability.RunCommandAsync(() => ApplyAsync(section, stopping));
                 await changed.WaitAsync(_problems.IsEmpty ? Timeout.InfiniteTimeSpan : _retryInterval, stopping);
             }
         }

@@ -183,7 +183,7 @@ public sealed class OnDemandFetcher(
 
     private void CheckPause(ServedModelFile file, int firstPiece, int lastPiece)
     {
-        if (gate.Reasons is not [var pause, ..]) return;
+        if (gate.Fetches.Reasons is not [var pause, ..]) return;
         var entry = file.Content.Entry;
         if (table.FindShared(entry) is { } replica && Enumerable.Range(firstPiece, lastPiece - firstPiece + 1).All(
             piece => replica.HasPiece(piece)

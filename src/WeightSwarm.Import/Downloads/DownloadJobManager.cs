@@ -23,7 +23,6 @@ public sealed partial class DownloadJobManager(
     private static readonly TimeSpan _retention = TimeSpan.FromDays(7);
 
     private readonly Lock _lock = new();
-    private readonly BackgroundTaskGroup _running = new();
     private readonly TaskCompletionSource<CancellationToken> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -88,7 +87,8 @@ public sealed partial class DownloadJobManager(
     {
         var oldest = (clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
         lock (_lock)
-            foreach (var stored in store.List())
+            // An earlier attempt that failed may have loaded some.
+            foreach (var stored in store.List().Where(stored => !_jobs.ContainsKey(stored.Number)))
                 if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored), stopping);
                 else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Exit: not 0 })
                     store.Remove(stored.Number);
@@ -96,7 +96,7 @@ public sealed partial class DownloadJobManager(
         _started.SetResult(stopping);
         try
         {
-            await _running.Failed.WaitAsync(stopping);
+            await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
         }
         finally
         {
@@ -232,7 +232,7 @@ public sealed partial class DownloadJobManager(
     private DownloadJob StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
     {
         _jobs = _jobs.SetItem(job.Number, job);
-        _running.Start(() => RunAsync(job, work, stopping));
+        StartTask($"The download of {job.Stored.Model}", () => RunAsync(job, work, stopping), stopping);
         return job;
     }
 
@@ -283,11 +283,10 @@ public sealed partial class DownloadJobManager(
         }
         catch (Exception e)
         {
-            // A job processes untrusted input. If it crashed the daemon, it would do so again after every restart.
-            LogUnexpected(job.Stored.Model, e);
             Fail(job, new CommandException(
                 CommandExitCode.Failure, ErrorCode.Failure,
                 $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
+            throw;
         }
     }
 
@@ -330,7 +329,4 @@ public sealed partial class DownloadJobManager(
 
     [LoggerMessage(2302, LogLevel.Warning, "{Model} was not added: {Problem}")]
     private partial void LogFailed(string model, string problem);
-
-    [LoggerMessage(2309, LogLevel.Error, "The download of {Model} failed unexpectedly")]
-    private partial void LogUnexpected(string model, Exception problem);
 }

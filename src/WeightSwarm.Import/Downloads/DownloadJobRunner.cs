@@ -25,11 +25,11 @@ public sealed class DownloadJobRunner(
     {
         while (true)
         {
-            if (gate.Reasons is [var reason, ..])
+            if (gate.Fetches.Reasons is [var reason, ..])
                 job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
-            await gate.WaitUntilOpenAsync(cancellation);
+            await gate.Fetches.WaitUntilOpenAsync(cancellation);
             using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(
-                cancellation, gate.PauseToken, job.Restarted);
+                cancellation, gate.Fetches.PauseToken, job.Restarted);
             try
             {
                 return await RunUnpausedAsync(job, unpaused.Token);

@@ -20,7 +20,7 @@ public sealed class FollowDownloads(
     internal WakeSignal Changed { get; } = new();
 
     /// <summary>Whether the node is paused, so that no download starts.</summary>
-    public bool IsPaused => gate.IsPaused;
+    public bool IsPaused => gate.Fetches.IsPaused;
 
     /// <summary>Whether a rule's job is running, as it may be after a crash during <c>unfollow</c>.</summary>
     internal async Task<bool> HasJobsAsync(CancellationToken cancellation)

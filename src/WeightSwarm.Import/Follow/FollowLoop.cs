@@ -1,4 +1,5 @@
 using WeightSwarm.Import.Add;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -10,7 +11,7 @@ namespace WeightSwarm.Import.Follow;
 /// </summary>
 internal sealed class FollowLoop(
     FollowStore store, FollowPlanner planner, FollowReader reader, FollowDownloads downloads, SwarmHandle swarm,
-    Clock clock) : PeriodicLoop(clock)
+    NodeStore node, Clock clock) : PeriodicLoop(clock)
 {
     private const int MaxReleaseWorkers = 4;
 
@@ -37,7 +38,7 @@ internal sealed class FollowLoop(
         downloads.UpdateHeadroom();
         if (followers.Count == 0 && !await downloads.HasJobsAsync(stopping)) return;
         var context = await planner.RefreshAsync(followers, stopping);
-        if (Clock.Now.MonotonicMs >= _flushDueMs)
+        if (Clock.Now.MonotonicMs >= _flushDueMs && node.Writability.Check() is null)
         {
             _flushDueMs = Clock.Now.MonotonicMs + IntervalMs / 2;
             await SaveAsync(() => downloads.TidyAsync(reported: null, stopping));

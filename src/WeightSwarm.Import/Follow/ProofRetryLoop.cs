@@ -25,7 +25,8 @@ internal sealed partial class ProofRetryLoop(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         var sources = ListSources().ToLookup(source => source.Repository, source => source.Access);
-        if (sources.Count == 0 || gate.IsPaused || await swarm.GetViewAsync(stopping) is not { } view) return;
+        if (sources.Count == 0 || gate.Fetches.IsPaused) return;
+        if (await swarm.GetViewAsync(stopping) is not { } view) return;
         var due = view.Models.Where(model => model.Entry.ProofHash is null && sources.Contains(model.Entry.Model))
             .OrderByDescending(model => model.AddedMs).Select(model => model.Entry)
             .Where(entry => _attempts.GetValueOrDefault(entry.ModelId).DueMs <= Clock.Now.MonotonicMs)

@@ -9,9 +9,8 @@ namespace WeightSwarm.Node.Hosting;
 /// Periodically tells the <see cref="JumpResistantClock"/> whether peers agree with this node's system time, so that
 /// a wrong clock cannot cause early deletions. Also records when the machine was off or asleep.
 /// </summary>
-internal sealed partial class ClockAgreementMonitor(
-    NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock,
-    ILogger<ClockAgreementMonitor> log)
+internal sealed class ClockAgreementMonitor(
+    NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock)
     : PeriodicLoop(clock)
 {
     protected override long IntervalMs => swarm.PollTimings.PlanMs;
@@ -20,18 +19,8 @@ internal sealed partial class ClockAgreementMonitor(
     {
         var snapshot = await swarm.GetSnapshotAsync(stopping);
         var usualMs = store.Absences.UsualMs;
-        try
-        {
-            store.Absences.Observe(Clock.Now.UnixMs);
-            store.Deadlines.Update(snapshot is { IsCaughtUp: true } ? snapshot.Now.UnixMs : null);
-        }
-        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-        {
-            LogNotSaved(e.Message);
-        }
+        store.Absences.Observe(Clock.Now.UnixMs);
+        store.Deadlines.Update(snapshot is { IsCaughtUp: true } ? snapshot.Now.UnixMs : null);
         if (store.Absences.UsualMs != usualMs) description.Refresh();
     }
-
-    [LoggerMessage(2103, LogLevel.Warning, "Could not save the countdowns of scheduled deletions: {Problem}")]
-    private partial void LogNotSaved(string problem);
 }

@@ -33,13 +33,13 @@ internal sealed partial class DatabaseBackupLoop(
                     if (clock.Time.GetElapsedTime(last) >= _maxInterval)
                         break;
                 await Task.Delay(_settleDelay + IdleFactor * elapsed, clock.Time, stopping);
-                elapsed = BackUp(stopping);
+                await RetryAsync(() => Task.FromResult(elapsed = BackUp(stopping)), stopping);
             }
         }
         finally
         {
             // Back up last-second changes too, unless that would delay the shutdown noticeably.
-            if (elapsed < _maxShutdownBackupTime
+            if (stopping.IsCancellationRequested && elapsed < _maxShutdownBackupTime
                 && await store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None))
                 BackUp(CancellationToken.None);
         }
@@ -58,20 +58,10 @@ internal sealed partial class DatabaseBackupLoop(
     private TimeSpan BackUp(CancellationToken stopping)
     {
         var started = clock.Time.GetTimestamp();
-        try
-        {
-            store.SaveBackup(stopping);
-        }
-        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-        {
-            LogBackupFailed(e.Message);
-        }
+        store.SaveBackup(stopping);
         return clock.Time.GetElapsedTime(started);
     }
 
     [LoggerMessage(2102, LogLevel.Warning, "The database was damaged and has been moved to {Aside}: {Detail}")]
     private partial void LogRescued(string aside, string detail);
-
-    [LoggerMessage(2100, LogLevel.Warning, "Could not back up the database; keeping the previous backup: {Problem}")]
-    private partial void LogBackupFailed(string problem);
 }

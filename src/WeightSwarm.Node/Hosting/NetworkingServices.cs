@@ -20,6 +20,7 @@ internal static class NetworkingServices
     public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
         .AddPauseSources(options)
         .AddSingleton<IPauseCondition, InterfaceDownPauseCondition>()
+        .AddSingleton<IPauseCondition, StateDiskPauseCondition>()
         .AddSingleton<InterfaceBoundConnector>()
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))

@@ -18,10 +18,12 @@ internal sealed class ReadinessNotifier(
     {
         DaemonFailureRecord.Delete(state);
         var http = httpPorts.Loopback > 0 ? $"{httpPorts.Loopback}" : "unavailable";
-        Console.WriteLine(
+        var banner =
             $"weightswarm {DaemonVersion.Text}: node {key.Id} in {state.FolderPath}\n" +
             $"listening on {options.ListenText}: gossip {gossip.Port}, torrent {engine.Engine.ListenPort}; " +
-            $"http on 127.0.0.1: {http}");
+            $"http on 127.0.0.1: {http}";
+        // Standard output may be a file on a full disk, which must not keep systemd waiting.
+        await TryRunAsync(Name, () => Console.Out.WriteLineAsync(banner), stopping);
         engine.LogEngineVersion();
         systemd.NotifyReady($"node {key.Id.ShortId}");
         using var timer = new PeriodicTimer(systemd.WatchdogTimeout / 2 ?? TimeSpan.FromSeconds(30), clock.Time);

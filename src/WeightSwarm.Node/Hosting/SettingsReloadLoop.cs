@@ -25,7 +25,8 @@ internal sealed class SettingsReloadLoop(
         while (true)
         {
             await requested.WaitAsync(stopping);
-            settings.Reload();
+            // Restarting the loop would leave SIGHUP unhandled for a while, and that signal then ends the process.
+            await TryRunAsync(Name, () => Task.Run(settings.Reload, stopping), stopping);
         }
     }
 }

@@ -31,6 +31,9 @@ public static class Errno
     /// <summary>ENOSPC.</summary>
     public const int NoSpace = 28;
 
+    /// <summary>EROFS.</summary>
+    public const int ReadOnly = 30;
+
     /// <summary>EIO.</summary>
     internal const int InputOutput = 5;
 

@@ -196,5 +196,8 @@ internal struct StatvfsResult
     /// <summary>f_frsize, the unit of the block counts. f_bsize is only the preferred I/O size.</summary>
     [FieldOffset(8)] internal ulong FragmentBytes;
     [FieldOffset(16)] internal ulong Blocks;
+    [FieldOffset(24)] internal ulong FreeBlocks;
     [FieldOffset(32)] internal ulong AvailableBlocks;
+    [FieldOffset(40)] internal ulong Inodes;
+    [FieldOffset(48)] internal ulong FreeInodes;
 }

@@ -35,6 +35,18 @@ public static class Posix
         long ToBytes(ulong blocks) => (long)UInt128.Min((UInt128)blocks * space.FragmentBytes, long.MaxValue);
     }
 
+    /// <summary>
+    /// Returns the free bytes and inodes that this user may take, which for root include the reserved blocks. A number
+    /// that the volume does not report is <see cref="long.MaxValue"/>.
+    /// </summary>
+    public static (long Bytes, long Inodes) GetUsableSpace(string path)
+    {
+        if (Libc.Statvfs(path, out var space) != 0 || space.Blocks == 0) return (long.MaxValue, long.MaxValue);
+        var blocks = FileOwner.CurrentUserId == 0 ? space.FreeBlocks : space.AvailableBlocks;
+        var inodes = space.Inodes == 0 ? long.MaxValue : long.CreateSaturating(space.FreeInodes);
+        return (long.CreateSaturating((UInt128)blocks * space.FragmentBytes), inodes);
+    }
+
     /// <summary>Whether standard input, output or error is still a terminal.</summary>
     public static bool HasTerminal() => Enumerable.Range(0, 3).Any(descriptor => Libc.IsTerminal(descriptor) == 1);
 

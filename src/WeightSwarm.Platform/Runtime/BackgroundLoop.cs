@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace WeightSwarm.Platform.Runtime;
 
 /// <summary>
-/// A loop that runs for the daemon's lifetime. If it throws, or returns while the daemon is not stopping, the host
-/// stops with the reason and a non-zero exit code.
+/// A loop that runs for the daemon's lifetime. If it throws, the <see cref="IBackgroundErrorPolicy"/> decides whether
+/// it starts again after a backoff, or the host stops. The host also stops if the loop returns early.
 /// </summary>
 public abstract class BackgroundLoop : IHostedService, IDisposable
 {
@@ -12,8 +12,14 @@ public abstract class BackgroundLoop : IHostedService, IDisposable
     private Task _running = Task.CompletedTask;
     private bool _disposed;
 
-    /// <summary>Raised with the loop's name when it fails. The host then stops the daemon.</summary>
+    /// <summary>Raised with the loop's name after a fatal error. The host then stops the daemon.</summary>
     internal event Action<string, Exception>? Failed;
+
+    /// <summary>Null outside a host, where every error is fatal.</summary>
+    internal BackgroundFailureHandler? Failures { get; set; }
+
+    /// <summary>False if <see cref="ExecuteAsync"/> cannot run twice, and handles each item's errors itself.</summary>
+    protected virtual bool IsRestartable => true;
 
     /// <summary>The loop's name in messages.</summary>
     protected virtual string Name => GetType().Name;
@@ -52,6 +58,49 @@ public abstract class BackgroundLoop : IHostedService, IDisposable
         _stopping.Dispose();
     }
 
+    /// <summary>Runs work until it succeeds, and backs off after each error. A fatal error is rethrown.</summary>
+    protected async Task RetryAsync(Func<Task> work, CancellationToken stopping)
+    {
+        while (await TryRunAsync(Name, work, stopping) is { } failure) await Failures!.BackOffAsync(failure, stopping);
+    }
+
+    /// <summary>
+    /// Runs work once, and returns null if it succeeds. Its error is reported under <paramref name="name"/> and
+    /// returned, unless it is fatal or a result of the shutdown; such an error is rethrown.
+    /// </summary>
+    protected async Task<BackgroundFailure?> TryRunAsync(string name, Func<Task> work, CancellationToken stopping)
+    {
+        try
+        {
+            await work();
+            Failures?.Clear(name);
+            return null;
+        }
+        catch (Exception e)
+        {
+            if (TryReport(name, e, stopping) is { } failure) return failure;
+            throw;
+        }
+    }
+
+    /// <summary>Reports an error under <paramref name="name"/>. Returns null if it must end the loop instead.</summary>
+    protected BackgroundFailure? TryReport(string name, Exception error, CancellationToken stopping) =>
+        Failures?.TryReport(this, name, error, stopping);
+
+    /// <summary>Starts work that nothing awaits, and returns at its first await. The work is not retried.</summary>
+    protected void StartTask(string name, Func<Task> work, CancellationToken stopping)
+    {
+        _ = WatchAsync();
+
+        async Task WatchAsync()
+        {
+            Task task = TryRunAsync(name, work, stopping);
+            await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (task.Exception?.InnerException is { } fatal && !stopping.IsCancellationRequested)
+                Failed?.Invoke(name, fatal);
+        }
+    }
+
     private async Task RunAsync()
     {
         var stopping = _stopping.Token;
@@ -67,5 +116,9 @@ public abstract class BackgroundLoop : IHostedService, IDisposable
     }
 
     // Captures exceptions thrown before the first await in the task.
-    private async Task LoopAsync(CancellationToken stopping) => await ExecuteAsync(stopping).ConfigureAwait(false);
+    private async Task LoopAsync(CancellationToken stopping)
+    {
+        if (IsRestartable) await RetryAsync(() => ExecuteAsync(stopping), stopping);
+        else await ExecuteAsync(stopping);
+    }
 }

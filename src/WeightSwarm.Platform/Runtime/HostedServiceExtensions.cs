@@ -23,8 +23,9 @@ public static class HostedServiceExtensions
         static T Resolve(IServiceProvider provider)
         {
             var service = provider.GetRequiredService<T>();
-            if (service is BackgroundLoop loop)
-                loop.Failed += provider.GetRequiredService<BackgroundFailureHandler>().Stop;
+            if (service is not BackgroundLoop loop) return service;
+            loop.Failures = provider.GetRequiredService<BackgroundFailureHandler>();
+            loop.Failed += loop.Failures.Stop;
             return service;
         }
     }

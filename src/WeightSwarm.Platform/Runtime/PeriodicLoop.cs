@@ -20,7 +20,7 @@ public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
     {
     }
 
-    /// <summary>Does one round of the work. An exception stops the daemon.</summary>
+    /// <summary>Does one round of the work. After an error that is not fatal, it is retried with backoff.</summary>
     protected abstract Task RunOnceAsync(CancellationToken stopping);
 
     /// <summary>Waits until the next run. Override it to let an event end the wait early.</summary>
@@ -40,13 +40,14 @@ public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
             if (WaitsFirst) await WaitAsync(stopping);
             while (!stopping.IsCancellationRequested)
             {
-                await RunOnceAsync(stopping);
+                await RetryAsync(() => RunOnceAsync(stopping), stopping);
                 await WaitAsync(stopping);
             }
         }
         finally
         {
-            await FinishAsync();
+            // Reported separately, so that an error here cannot replace a fatal one.
+            await TryRunAsync($"Stopping {Name}", FinishAsync, stopping);
         }
     }
 }

@@ -48,7 +48,10 @@ internal static class DashboardPageSender
             };
             try
             {
-                return await work(form, cancellation);
+                var result = DashboardActionResult.Overview;
+                await DashboardWriteAuthorizer.RunActionAsync(
+                    context, name, async () => result = await work(form, cancellation));
+                return result;
             }
             catch (Exception e) when (ControlService.ToExpectedError(e) is { } error)
             {

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Web.Http;
@@ -12,23 +13,31 @@ namespace WeightSwarm.Web.Dashboard;
 /// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
 /// cross-site request forgery, from a form on this dashboard.
 /// </summary>
-internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator, SwarmHandle swarm)
+internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator, SwarmHandle swarm, NodeStore store)
     : IHttpRouteProvider
 {
     private const int MaxFormBytes = 16 * 1024, MaxFileSelectionBytes = 256 * 1024;
 
-    private static readonly object _ownerKey = new(), _nameKey = new();
+    private static readonly object _ownerKey = new(), _nameKey = new(), _storeKey = new();
+
+    // Actions that save nothing, and so also run while the state folder cannot be written.
+    private static readonly string[] _queries = ["invite", "look-up", "review-proposal", "review-removal"];
 
     public void Map(WebApplication app) => app.Use((context, next) =>
     {
         if (context.GetEndpoint() is not RouteEndpoint) return next(context);
         context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
         context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : null;
+        context.Items[_storeKey] = store.Writability;
         if (IsFileSelection(context.Request))
             context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxFileSelectionBytes;
         return FindError(context.Request) is { } error
             ? DashboardPageSender.SendAsync(context, DashboardPage.FromError(error)) : next(context);
     });
+
+    /// <inheritdoc cref="StoreWritability.RunCommandAsync"/>
+    public static Task RunActionAsync(HttpContext context, string name, Func<Task> action) =>
+        _queries.Contains(name) ? action() : ((StoreWritability)context.Items[_storeKey]!).RunCommandAsync(action);
 
     /// <summary>Whether the request comes from a signed-in user; false unless this middleware has seen it.</summary>
     public static bool IsOwner(HttpContext context) => context.Items[_ownerKey] is true;

@@ -25,7 +25,8 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     private const string ScopePrefix = "/~", PassPurpose = "scoped-pass";
     private const long LinkMs = 10 * 60_000, PassMs = 12 * 3_600_000;
 
-    private readonly Lazy<byte[]> _secret = new(() => ReadOrCreateSecret(Path.Combine(state.FolderPath, "web.key")));
+    private readonly Lock _secretLock = new();
+    private byte[]? _secret;
     // Invalidates links from earlier runs, since there is no record of which were used.
     private readonly string _run = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
     private readonly Dictionary<string, long> _used = [];
@@ -107,7 +108,13 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     }
 
     private byte[] ComputeMac(string purpose, string text) =>
-        HMACSHA256.HashData(_secret.Value, Encoding.ASCII.GetBytes($"{purpose} {text}"));
+        HMACSHA256.HashData(GetSecret(), Encoding.ASCII.GetBytes($"{purpose} {text}"));
+
+    // Lazy<T> would keep the error of a full disk until the next start.
+    private byte[] GetSecret()
+    {
+        lock (_secretLock) return _secret ??= ReadOrCreateSecret(Path.Combine(state.FolderPath, "web.key"));
+    }
 
     private static byte[] ReadOrCreateSecret(string path)
     {

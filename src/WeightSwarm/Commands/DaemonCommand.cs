@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using System.CommandLine.Parsing;
 using System.Net;
+using System.Net.Sockets;
 using WeightSwarm.Node.Hosting;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -51,9 +54,11 @@ internal static class DaemonCommand
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            var failure = DescribeFailure(e, settings);
+            var fullDisk = DescribeFullDisk(e, session.StateFolder);
+            var failure = fullDisk ?? DescribeFailure(e, settings);
             failure.Save(session.StateFolder);
-            if (GetErrorCode(e) is not { } code) throw;
+            if (GetErrorCode(e) is null && fullDisk is null) throw;
+            var code = GetErrorCode(e) ?? ErrorCode.Io;
             if (isFirstStart && e is DaemonSetupException) MarkUnused(session.StateFolder, marker);
             var message = failure.Remedy.Length == 0 ? failure.Cause : $"{failure.Cause}. {failure.Remedy}";
             throw new CliException(ExitCode.Failure, code, message)
@@ -62,6 +67,21 @@ internal static class DaemonCommand
                     : ["The system service is installed, so you may not need another daemon: `weightswarm status`"],
             };
         }
+    }
+
+    /// <summary>Returns null unless the start failed because the state folder's disk is full.</summary>
+    private static DaemonFailureRecord? DescribeFullDisk(Exception error, string folder)
+    {
+        // Neither SQLite nor the bind of the control socket passes on the error number.
+        var mayBeFull = error switch
+        {
+            DatabaseCorruptException => false,
+            NodeStoreException => error.InnerException is not null,
+            DaemonSetupException { PortSetting: "network.control-port", InnerException: SocketException } => true,
+            _ => Disk.Classify(error.GetBaseException()) == DiskError.Full,
+        };
+        return mayBeFull && StateDiskFault.Probe(folder) is { Kind: StateDiskFaultKind.Full } fault
+            ? new DaemonFailureRecord(fault.Cause, SentenceFormatter.Capitalise(fault.Remedy)) : null;
     }
 
     private static DaemonFailureRecord DescribeFailure(Exception error, NodeSettings settings)

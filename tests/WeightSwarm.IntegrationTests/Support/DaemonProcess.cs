@@ -78,6 +78,9 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     /// <summary>Raised for each line of output as it arrives, on the thread that reads it.</summary>
     public event Action<string>? LineLogged;
 
+    /// <summary>Text of a background error that the test provokes. Any other fails the test on disposal.</summary>
+    public string? ExpectedBackgroundError { get; set; }
+
     public int Pid => _process.Id;
     public bool IsRunning => !_process.HasExited;
     public int ExitCode => _process.ExitCode;
@@ -172,6 +175,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     {
         if (!_process.HasExited) await KillAsync();
         _process.Dispose();
+        BackgroundErrors.AssertNone(_log, ExpectedBackgroundError);
     }
 
     private static string[] BuildArguments(string state, DaemonStart start) =>

@@ -81,8 +81,8 @@ internal sealed class NatSites : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var daemon in _daemons) await daemon.DisposeAsync();
-        await Internet.DisposeAsync();
-        Work.Dispose();
+        using var work = Work;
+        await using var internet = Internet;
+        await Task.WhenAll(_daemons.Select(daemon => daemon.DisposeAsync().AsTask()));
     }
 }

@@ -140,8 +140,8 @@ internal sealed class Swarm : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var node in _nodes) await node.DisposeAsync();
-        _folder.Dispose();
+        // Together, so that one node's background error leaves no other node running.
+        using (_folder) await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
     }
 
     private static JsonElement ReadHealth(RunResult result)

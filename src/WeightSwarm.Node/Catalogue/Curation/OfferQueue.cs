@@ -63,8 +63,7 @@ public sealed partial class OfferQueue(
         {
             if (isReady) await RunRoundAsync(stopping);
         }
-        catch (Exception e)
-            when (e is CommandException or IOException or UnauthorizedAccessException or DaemonSetupException)
+        catch (Exception e) when (e is CommandException or DaemonSetupException)
         {
             LogFailed(e.Message);
         }

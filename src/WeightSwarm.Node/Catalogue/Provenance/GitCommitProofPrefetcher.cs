@@ -44,33 +44,20 @@ internal sealed class GitCommitProofPrefetcher(
     private async Task FetchSpareAsync(
         CatalogueEntry entry, Hash256 proof, IReadOnlyList<NodeId> holders, CancellationToken stopping)
     {
+        if (store.GetSize(proof) is null
+            && await fetcher.GetAsync(entry.ManifestHash, MaxSpareBytes, holders, stopping) is { } listed
+            && Manifest.Parse(listed).Manifest is { } manifest)
+            await fetcher.GetAsync(
+                proof, MaxSpareBytes, holders, stopping,
+                bytes => CommitProofProvider.Check(bytes, entry.Revision, manifest).Proof is not null);
+        // Counted last, so that a full disk uses up no attempt.
         _spareAttempts[proof] = _spareAttempts.GetValueOrDefault(proof) + 1;
-        try
-        {
-            if (store.GetSize(proof) is null
-                && await fetcher.GetAsync(entry.ManifestHash, MaxSpareBytes, holders, stopping) is { } listed
-                && Manifest.Parse(listed).Manifest is { } manifest)
-                await fetcher.GetAsync(
-                    proof, MaxSpareBytes, holders, stopping,
-                    bytes => CommitProofProvider.Check(bytes, entry.Revision, manifest).Proof is not null);
-        }
-        catch (IOException)
-        {
-            // The disk may be full, and the holders have the proof.
-        }
     }
 
     private async Task FetchAsync(CatalogueEntry entry, CancellationToken stopping)
     {
-        try
-        {
-            var holders = await swarm.GetHoldersAsync(entry.ModelId, stopping);
-            if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
-                await proofs.GetAsync(content, holders, stopping);
-        }
-        catch (IOException)
-        {
-            // The disk may be full. The next round retries.
-        }
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, stopping);
+        if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
+            await proofs.GetAsync(content, holders, stopping);
     }
 }

@@ -13,7 +13,8 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// it in order, persists the records that it accepted, and only then executes its outputs. Nothing else accesses the
 /// state machine.
 /// </summary>
-internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore store, CoreOutputExecutor executor)
+internal sealed class SwarmEventLoop(
+    Clock clock, SwarmHandle swarm, NodeStore store, OwnRecordGuard ownRecords, CoreOutputExecutor executor)
     : BackgroundLoop
 {
     private const int MaxInputsPerBatch = 256;
@@ -25,6 +26,12 @@ internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore s
     private long _scoresSavedMs, _tickedMs, _processedMs = clock.Now.MonotonicMs;
     private bool _hasRecovered, _hasUnpublishedHoldings;
     private CoreInput.CapacityChanged? _space;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        ownRecords.Restore();
+        return base.StartAsync(cancellationToken);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -102,6 +109,7 @@ internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore s
                 executor.Execute(new CoreOutput.CloseSessionRequest(opened.Session, "this node belongs to no network"));
                 break;
             case SwarmHandle.InputItem input:
+                if (input.Value is CoreInput.RecordPublishRequested own) ownRecords.AddAuthor(own.Record.Author);
                 if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick)
                     (_tickedMs, _hasUnpublishedHoldings) = (clock.Now.MonotonicMs, false);
@@ -194,9 +202,8 @@ internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore s
             .Where(r => r.Kind != RecordKind.Claim).ToList();
         var forgotten = outputs.OfType<CoreOutput.DeleteRecordRequest>().Select(f => f.Record)
             .Where(r => r.Kind != RecordKind.Claim).ToList();
-        if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetKey));
-        if (accepted.Count > 0) store.Records.Upsert(accepted.Select(r => new StoredRecord(
-            GetKey(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+        if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(r => StoredRecord.FromRecord(r).Key));
+        if (accepted.Count > 0) store.Records.Upsert(accepted.Select(StoredRecord.FromRecord));
         if (accepted.FindLast(r => r.Kind == RecordKind.Charter) is { } charter)
             store.Membership.SaveCharter(charter.Bytes);
         var peers = accepted.Where(r => r.Kind == RecordKind.Node).SelectMany(ToKnownPeers).ToList();
@@ -213,6 +220,7 @@ internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore s
         store.Audits.Save(outputs.OfType<CoreOutput.SaveAuditHistoryRequest>());
         foreach (var ban in outputs.OfType<CoreOutput.BanPeerRequest>())
             store.Reputation.SaveBan(ban.Details, clock.Now);
+        ownRecords.Apply(outputs);
     }
 
     /// <summary>
@@ -223,7 +231,4 @@ internal sealed class SwarmEventLoop(Clock clock, SwarmHandle swarm, NodeStore s
         NodeRecordAddresses.GetGossip(RecordBodyCodec.ReadNode(node))
             .Concat(NodeRecordAddresses.GetIPv6Gossip(RecordBodyCodec.ReadNode(node))).Take(1)
             .Select(address => new KnownPeer(node.Author, address, clock.Now.UnixMs));
-
-    private static StoredRecordKey GetKey(Record record) =>
-        new(record.Author, (uint)record.Kind, record.Subject.ToArray());
 }

@@ -36,7 +36,7 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
         {
             return new BackupFile(keys, CollectNode());
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or NodeStoreException)
         {
             warn($"the backup has only the keys, because {e.Message.TrimEnd('.')}. See `weightswarm doctor`, and " +
                 "then make another backup");

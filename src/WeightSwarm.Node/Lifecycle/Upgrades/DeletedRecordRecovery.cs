@@ -25,7 +25,7 @@ internal static class DeletedRecordRecovery
     {
         // Scanned first, because the migration reuses free pages.
         var found = FindEnvelopes(Path.Combine(stateFolder, NodeStore.DatabaseName));
-        var store = NodeStore.Open(stateFolder, time);
+        var store = NodeStore.OpenForDaemon(stateFolder, time);
         if (found.Count > 0 && store.Membership.Get() is { } membership)
             Reinstate(found, membership.Network, store.Records, time.GetUtcNow().ToUnixTimeMilliseconds());
         return store;
@@ -42,8 +42,7 @@ internal static class DeletedRecordRecovery
             .GroupBy(r => r.Key, (_, versions) => versions.MaxBy(r => r.Seq)!)
             // A record that was deleted within its lease was revoked.
             .Where(r => r.IssuedMs + r.TtlMs <= nowMs)
-            .Select(r => new StoredRecord(
-                new StoredRecordKey(r.Author, (uint)r.Kind, r.Subject.ToArray()), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes))
+            .Select(StoredRecord.FromRecord)
             .ToList());
     }
 

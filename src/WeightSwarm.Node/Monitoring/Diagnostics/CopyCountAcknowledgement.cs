@@ -109,7 +109,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
         if (_singleCopy.Get() == id.ToString())
         {
             if (!reach.Others.Any()) return new AcceptedCopies(Nodes: null);
-            TryWrite(WithdrawSingleCopy);
+            WithdrawSingleCopy();
         }
         lock (_lock)
         {
@@ -117,7 +117,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
             var accepted = Review(new AcceptedCopies(saved.Nodes, saved.SingleCopyModels), reach);
             var current = accepted is null ? null
                 : saved with { Nodes = accepted.Nodes ?? 0, SingleCopyModels = accepted.SingleCopyModels };
-            if (current != saved) TryWrite(() => _fewCopies.Save(current));
+            if (current != saved) _fewCopies.Save(current);
             return accepted;
         }
     }
@@ -146,18 +146,6 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
 
     private static CommandException Refuse(ErrorCode code, string message) =>
         new(CommandExitCode.Refused, code, message);
-
-    private static void TryWrite(Action write)
-    {
-        try
-        {
-            write();
-        }
-        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-        {
-            // A full disk must not stop the check that reports it. The next check tries again.
-        }
-    }
 
     private async Task<(NetworkId, PeerReachability?)> ReadAsync(CancellationToken cancellation)
     {

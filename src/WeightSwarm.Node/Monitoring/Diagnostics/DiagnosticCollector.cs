@@ -8,7 +8,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Collects this node's current problems. A problem exists only while its source reports it; only its start time is
 /// remembered. Thread-safe.
 /// </summary>
-public sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, SwarmHandle swarm, Clock clock)
+public sealed class DiagnosticCollector(
+    IEnumerable<IDiagnosticSource> sources, SwarmHandle swarm, Clock clock, BackgroundFailureHandler? failures = null)
 {
     private readonly Lock _lock = new();
     private Dictionary<(string Kind, string About), long> _since = [];
@@ -23,9 +24,26 @@ public sealed class DiagnosticCollector(IEnumerable<IDiagnosticSource> sources, 
 
     internal IReadOnlyList<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var found = sources.SelectMany(source => source.Check(snapshot)).ToList();
+        var found = sources.SelectMany(source => RunCheck(source, snapshot)).ToList();
         return [.. AddStartTimes(found).OrderByDescending(t => t.Kind.Severity).ThenBy(t => t.SinceMs)
             .ThenBy(t => t.Kind.Name, StringComparer.Ordinal).ThenBy(t => t.About, StringComparer.Ordinal)];
+    }
+
+    // One failing check must not hide every other problem, or its own failure.
+    private List<Diagnostic> RunCheck(IDiagnosticSource source, DiagnosticSnapshot? snapshot)
+    {
+        var name = $"The check {source.GetType().Name}";
+        try
+        {
+            var found = source.Check(snapshot).ToList();
+            failures?.Clear(name);
+            return found;
+        }
+        catch (Exception e)
+        {
+            if (failures?.TryReport(owner: null, name, e) is null) throw;
+            return [];
+        }
     }
 
     private List<Diagnostic> AddStartTimes(List<Diagnostic> found)

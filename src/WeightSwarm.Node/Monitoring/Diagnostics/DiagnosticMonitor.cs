@@ -1,5 +1,4 @@
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -22,21 +21,14 @@ internal sealed partial class DiagnosticMonitor(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        try
-        {
-            var all = await diagnostics.CheckAsync(stopping);
-            var found = all.ToDictionary(t => (t.Kind.Name, t.About));
-            foreach (var (key, diagnostic) in found)
-                if (!_known.ContainsKey(key)) LogDetected(diagnostic.Kind.Name, diagnostic.Text);
-            foreach (var (key, diagnostic) in _known)
-                if (!found.ContainsKey(key)) LogResolved(diagnostic.Kind.Name, diagnostic.Text);
-            _known = found;
-            latest.Set(all);
-        }
-        catch (Exception e) when (e is NodeStoreException or IOException or UnauthorizedAccessException)
-        {
-            LogCheckFailed(e.Message);
-        }
+        var all = await diagnostics.CheckAsync(stopping);
+        var found = all.ToDictionary(t => (t.Kind.Name, t.About));
+        foreach (var (key, diagnostic) in found)
+            if (!_known.ContainsKey(key)) LogDetected(diagnostic.Kind.Name, diagnostic.Text);
+        foreach (var (key, diagnostic) in _known)
+            if (!found.ContainsKey(key)) LogResolved(diagnostic.Kind.Name, diagnostic.Text);
+        _known = found;
+        latest.Set(all);
     }
 
     /// <summary>Waits in steps, so that joining a demo network shortens a wait in progress.</summary>
@@ -52,7 +44,4 @@ internal sealed partial class DiagnosticMonitor(
 
     [LoggerMessage(2401, LogLevel.Information, "Problem {Name} resolved: {Text}")]
     private partial void LogResolved(string name, string text);
-
-    [LoggerMessage(2402, LogLevel.Warning, "Could not check this node for problems: {Problem}")]
-    private partial void LogCheckFailed(string problem);
 }

@@ -8,8 +8,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Checks a state folder on disk without changing it. Works whether or not a daemon is running.</summary>
 public static class StateFolderCheck
 {
-    // With less free space the database soon becomes unwritable and cannot be backed up.
-    private const long NeededBytes = 100_000_000;
     private const UnixFileMode GroupOrOtherAccess =
         UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
@@ -18,18 +16,14 @@ public static class StateFolderCheck
     /// <exception cref="IOException">The disk could not be queried.</exception>
     public static IEnumerable<Diagnostic> FindProblems(string folder)
     {
-        if (Posix.IsReadOnly(folder))
-            yield return new Diagnostic(
-                DiagnosticKinds.DiskReadOnly, folder, $"The state folder {folder} is on a read-only disk",
-                SentenceFormatter.Capitalise(FileSystemIdentifier.FormatRemountHint(folder)));
         var (_, free) = Posix.GetSpace(folder);
-        if (free < NeededBytes)
+        if (StateDiskFault.Find(folder) is { } fault) yield return Describe(folder, fault);
+        else if (free < StateDiskFault.LowBytes)
             yield return new Diagnostic(
                 DiagnosticKinds.DiskFull, folder,
                 $"The disk of the state folder {folder} has {ByteSize.Format(free)} " +
-                $"free, and the node's database needs {ByteSize.Format(NeededBytes)}",
-                $"Free some space there: `du -xh {ShellQuoting.Quote(folder)} | sort -h | tail` lists the largest " +
-                "folders");
+                $"free, and the node's database needs {ByteSize.Format(StateDiskFault.LowBytes)}",
+                SentenceFormatter.Capitalise(StateDiskFault.SuggestFreeingSpace(folder)));
         if ((ContainerEnvironment.IsCurrent ? CheckAccess(folder) : CheckOwners(folder)) is { } wrongOwner)
             yield return wrongOwner;
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))
@@ -47,6 +41,18 @@ public static class StateFolderCheck
                 $"Every user of this machine can read the network's id or the webhooks' addresses in {folder}",
                 $"Restrict access: `{ContainerEnvironment.Sudo}chmod o-r " +
                 $"{string.Join(' ', open.Select(ShellQuoting.Quote))}`");
+    }
+
+    internal static Diagnostic Describe(string folder, StateDiskFault fault)
+    {
+        var kind = fault.Kind switch
+        {
+            StateDiskFaultKind.Full => DiagnosticKinds.DiskFull,
+            StateDiskFaultKind.ReadOnly => DiagnosticKinds.DiskReadOnly,
+            _ => DiagnosticKinds.DiskFails,
+        };
+        return new Diagnostic(
+            kind, folder, SentenceFormatter.Capitalise(fault.Cause), SentenceFormatter.Capitalise(fault.Remedy));
     }
 
     /// <summary>

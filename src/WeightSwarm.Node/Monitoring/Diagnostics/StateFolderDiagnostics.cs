@@ -8,7 +8,19 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal sealed class StateFolderDiagnostics(StateFolder state, NodeStore store) : IDiagnosticSource
 {
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
-        StateFolderCheck.FindProblems(state.FolderPath).Concat(CheckRescue());
+        CheckWritability().Concat(StateFolderCheck.FindProblems(state.FolderPath)).Concat(CheckRescue());
+
+    // This has the kind and subject of the warning about a nearly full disk, so it replaces that without a new alert.
+    private IEnumerable<Diagnostic> CheckWritability()
+    {
+        if (store.Writability.Check() is not { } fault) yield break;
+        var problem = StateFolderCheck.Describe(state.FolderPath, fault);
+        yield return problem with
+        {
+            Text = $"{problem.Text}. The node serves its copies, but fetches and erases nothing until it can save " +
+                "its database",
+        };
+    }
 
     private IEnumerable<Diagnostic> CheckRescue()
     {

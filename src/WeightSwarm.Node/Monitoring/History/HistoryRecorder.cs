@@ -7,13 +7,12 @@ using WeightSwarm.Platform.Threading;
 namespace WeightSwarm.Node.Monitoring.History;
 
 /// <summary>Records the network's events, and the copy counts for the charts. Thread-safe.</summary>
-public sealed partial class HistoryRecorder(
-    SwarmHandle swarm, Clock clock, NodeStore store, ILogger<HistoryRecorder> log) : PeriodicLoop(clock)
+public sealed class HistoryRecorder(
+    SwarmHandle swarm, Clock clock, NodeStore store) : PeriodicLoop(clock)
 {
     private readonly AsyncLock _lock = new();
     private readonly NetworkChangeDetector _detector = new(store.History);
     private long _version, _dueMs;
-    private bool _isFailing;
 
     /// <summary>The latest count of <see cref="ReplicaCountHistoryStore.AllModels"/>, and its target.</summary>
     public (int Copies, int Target) Total { get; private set; }
@@ -21,7 +20,7 @@ public sealed partial class HistoryRecorder(
     /// <inheritdoc/>
     protected override long IntervalMs => swarm.PollTimings.PlanMs;
 
-    /// <summary>Brings the history up to date. On a full disk, new events stay in memory.</summary>
+    /// <summary>Brings the history up to date.</summary>
     public Task RefreshAsync(CancellationToken cancellation) => RecordAsync(isForced: true, cancellation);
 
     /// <inheritdoc/>
@@ -30,17 +29,8 @@ public sealed partial class HistoryRecorder(
     private async Task RecordAsync(bool isForced, CancellationToken cancellation)
     {
         using var locked = await _lock.EnterAsync(cancellation);
-        try
-        {
-            if (swarm.Charter is not null) await ObserveAsync(isForced, cancellation);
-            store.History.Save();
-            _isFailing = false;
-        }
-        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-        {
-            if (!_isFailing) LogRecordFailed(e.Message);
-            _isFailing = true;
-        }
+        if (swarm.Charter is not null) await ObserveAsync(isForced, cancellation);
+        store.History.Save();
     }
 
     private async Task ObserveAsync(bool isForced, CancellationToken cancellation)
@@ -69,7 +59,4 @@ public sealed partial class HistoryRecorder(
                 .Append((ReplicaCountHistoryStore.AllModels, Total.Copies)),
             now.UnixMs);
     }
-
-    [LoggerMessage(2120, LogLevel.Warning, "Could not save the history: {Problem}")]
-    private partial void LogRecordFailed(string problem);
 }

@@ -1,16 +1,15 @@
 using System.Threading.Channels;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>Notifies each receiver of new and resolved problems after every diagnostic check.</summary>
-internal sealed partial class NotificationLoop(
+internal sealed class NotificationLoop(
     DiagnosticResultCache latest, NotificationReceivers receivers, RecipientNotifier notifier, SwarmHandle swarm,
-    Clock clock, ILogger<NotificationLoop> log) : BackgroundLoop
+    Clock clock) : BackgroundLoop
 {
     private readonly ChannelReader<IReadOnlyList<Diagnostic>> _results = Subscribe(latest);
     private readonly AlertTracker _tracker = new();
@@ -24,17 +23,10 @@ internal sealed partial class NotificationLoop(
             var now = clock.Now;
             _tracker.Record(alerts, now.MonotonicMs, timings.GapMs);
             _tracker.Forget(now.MonotonicMs, timings.WeekMs);
-            try
-            {
-                // Send concurrently, so that an unresponsive receiver does not delay the others.
-                await Task.WhenAll(receivers.GetAll().Select(recipient => recipient.IsHeartbeat
-                    ? notifier.SendHeartbeatAsync(recipient, timings, stopping)
-                    : notifier.NotifyAsync(recipient, alerts, _tracker, timings, stopping)));
-            }
-            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-            {
-                LogNotificationsFailed(e.Message);
-            }
+            // Send concurrently, so that an unresponsive receiver does not delay the others.
+            await Task.WhenAll(receivers.GetAll().Select(recipient => recipient.IsHeartbeat
+                ? notifier.SendHeartbeatAsync(recipient, timings, stopping)
+                : notifier.NotifyAsync(recipient, alerts, _tracker, timings, stopping)));
         }
     }
 
@@ -45,7 +37,4 @@ internal sealed partial class NotificationLoop(
         latest.Checked += diagnostics => results.Writer.TryWrite(diagnostics);
         return results.Reader;
     }
-
-    [LoggerMessage(2411, LogLevel.Warning, "Could not send notifications: {Problem}")]
-    private partial void LogNotificationsFailed(string problem);
 }

@@ -91,15 +91,8 @@ public sealed partial class HostNameResolver(
         var (network, announced) = (status.Network, ListAnnouncedNames(status).ToList());
         if (announced.Count == 0 || !announced.Take(MaxNames).Except(store.Membership.GetHostNames(network)).Any())
             return;
-        try
-        {
-            store.Membership.UpdateHostNames(network, stored => stored.Where(n => n.Node is null).Concat(
-                announced.Concat(stored.Where(n => n.Node is not null)).DistinctBy(n => n.Node).Take(MaxNames)));
-        }
-        catch (NodeStoreException e)
-        {
-            LogNotSaved(e.Message);
-        }
+        store.Membership.UpdateHostNames(network, stored => stored.Where(n => n.Node is null).Concat(
+            announced.Concat(stored.Where(n => n.Node is not null)).DistinctBy(n => n.Node).Take(MaxNames)));
     }
 
     private bool IsConnected(PeerHostName name, SwarmStatus status) => status.Peers.Any(peer =>
@@ -144,7 +137,4 @@ public sealed partial class HostNameResolver(
 
     [LoggerMessage(1034, LogLevel.Debug, "Could not resolve {Host}: {Problem}")]
     private partial void LogNotResolved(string host, string problem);
-
-    [LoggerMessage(1035, LogLevel.Warning, "Could not save the host names of members: {Problem}")]
-    private partial void LogNotSaved(string problem);
 }

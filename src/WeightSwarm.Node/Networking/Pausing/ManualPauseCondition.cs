@@ -56,15 +56,8 @@ public sealed class ManualPauseCondition(NodeStore store, Clock clock) : IPauseC
             if (untilMs > now.UnixMs) return request with { UntilMs = untilMs };
             // The clock may be ahead; the pause then resumes once it is corrected.
             if (maxLeftMs > 0) return null;
-            try
-            {
-                // If it stayed stored, the pause would apply again after a boot with the clock in the past.
-                Set(null);
-            }
-            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-            {
-                // A full disk must not prolong the pause; the next call retries.
-            }
+            // If it stayed stored, the pause would apply again after a boot with the clock in the past.
+            Set(null);
             return null;
         }
     }

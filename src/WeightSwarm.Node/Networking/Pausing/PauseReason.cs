@@ -11,6 +11,9 @@ public sealed record PauseReason(string Name, string Description, string Remedy,
 /// <summary>A condition that can pause the node. Implementations must be thread-safe.</summary>
 public interface IPauseCondition
 {
+    /// <summary>Whether the node still serves and verifies its copies during the pause.</summary>
+    bool PausesOnlyFetches => false;
+
     /// <summary>Returns the current reason to pause; null if none.</summary>
     PauseReason? Check();
 }

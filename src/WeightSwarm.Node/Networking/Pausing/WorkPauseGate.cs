@@ -17,8 +17,19 @@ public sealed class WorkPauseGate : IDisposable
     {
         _conditions = [.. conditions];
         _open.SetResult();
+        Fetches = new WorkPauseGate();
         Refresh();
     }
+
+    private WorkPauseGate()
+    {
+        _conditions = [];
+        _open.SetResult();
+        Fetches = this;
+    }
+
+    /// <summary>The gate for storing new data. It also closes for conditions that let the node keep serving.</summary>
+    public WorkPauseGate Fetches { get; }
 
     /// <summary>All current reasons to pause; empty if work may proceed.</summary>
     public IReadOnlyList<PauseReason> Reasons => _reasons;
@@ -44,7 +55,13 @@ public sealed class WorkPauseGate : IDisposable
     /// <summary>Re-checks the pause conditions, and pauses or resumes work accordingly.</summary>
     internal void Refresh()
     {
-        PauseReason[] reasons = [.. _conditions.Select(condition => condition.Check()).OfType<PauseReason>()];
+        var found = _conditions.ToLookup(condition => condition.PausesOnlyFetches, condition => condition.Check());
+        SetReasons([.. found[false].OfType<PauseReason>()]);
+        Fetches.SetReasons([.. _reasons, .. found[true].OfType<PauseReason>()]);
+    }
+
+    private void SetReasons(PauseReason[] reasons)
+    {
         CancellationTokenSource stopped;
         lock (_lock)
         {
@@ -64,5 +81,9 @@ public sealed class WorkPauseGate : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _pauseSource.Dispose();
+    public void Dispose()
+    {
+        _pauseSource.Dispose();
+        Fetches._pauseSource.Dispose();
+    }
 }

@@ -151,16 +151,9 @@ public sealed class MonthlyTrafficCounter
                 state = _state;
             }
             if (state == _saved) return;
-            try
-            {
-                _savedMs = _clock.Now.MonotonicMs;
-                _values.MonthlyTraffic.Save(state);
-                _saved = state;
-            }
-            catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-            {
-                // Transfers and their limits must keep working.
-            }
+            _savedMs = _clock.Now.MonotonicMs;
+            _values.MonthlyTraffic.Save(state);
+            _saved = state;
         }
     }
 

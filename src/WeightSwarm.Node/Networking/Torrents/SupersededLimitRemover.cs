@@ -8,12 +8,12 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// <summary>Removes the values from <c>limits set</c> that are in <see cref="SupersededLimits"/>.</summary>
 public sealed partial class SupersededLimitRemover(
     StateFolder state, LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly,
-    ILogger<SupersededLimitRemover> log) : IHostedService
+    NodeStore store, ILogger<SupersededLimitRemover> log) : IHostedService
 {
     private readonly AsyncLock _lock = new();
 
     /// <summary>Removes the listed values, and then the list. Schedules and other limits stay.</summary>
-    /// <exception cref="IOException">The database or the state folder cannot be written.</exception>
+    /// <exception cref="IOException">The state folder cannot be written.</exception>
     public async Task RemoveAsync(CancellationToken cancellation)
     {
         using var held = await _lock.EnterAsync(cancellation);
@@ -22,7 +22,8 @@ public sealed partial class SupersededLimitRemover(
         var schedule = bandwidth.CliRules.WithoutDefault(
             up: listed.Contains(SettingTable.Upload), down: listed.Contains(SettingTable.Download));
         await bandwidth.SetAsync(schedule, cancellation);
-        SupersededLimits.Delete(state.FolderPath);
+        // Otherwise the next start must repeat the removal.
+        if (store.Writability.IsWritable) SupersededLimits.Delete(state.FolderPath);
     }
 
     /// <inheritdoc/>
@@ -32,7 +33,7 @@ public sealed partial class SupersededLimitRemover(
         {
             await RemoveAsync(cancellationToken);
         }
-        catch (Exception e) when (e is (IOException and not DatabaseCorruptException) or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogNotRemoved(e.Message);
         }

@@ -17,14 +17,7 @@ internal sealed class TrafficTotalsSaver(
     {
         await bandwidth.CountTrafficAsync(stopping);
         monthly.Save();
-        try
-        {
-            await traffic.SaveAsync(stopping);
-            store.TrafficHistory.Save();
-        }
-        catch (NodeStoreException e) when (e is not DatabaseCorruptException)
-        {
-            // On a full disk, the counts stay in memory until the next run.
-        }
+        await traffic.SaveAsync(stopping);
+        store.TrafficHistory.Save();
     }
 }

@@ -61,6 +61,7 @@ public static class DiagnosticKinds
         OriginChanged = new("origin-changed", Note, "a model has changed at its source"),
         ModelIncomplete = new("model-incomplete", Attention, "one of your models is missing files"),
         FilesOmitted = new("files-omitted", Note, "a model lacks its hidden files"),
+        TaskFailing = new("task-failing", Attention, "a background task is failing") { IsWarning = true },
         Paused = new("paused", Note, "copying is paused"),
         Draining = new("draining", Note, "this node is handing its copies over") { IsWarning = true };
 

@@ -55,7 +55,8 @@ internal static class CorruptDatabaseRecovery
             File.Move(copy, path);
             FileFlusher.FlushFolder(Path.GetDirectoryName(path)!);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException
+            or NodeStoreException)
         {
             throw new DatabaseCorruptException(
                 path, damage.Detail, $"The damaged file cannot be replaced: {e.Message.TrimEnd('.')}. Check the " +

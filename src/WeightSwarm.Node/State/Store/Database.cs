@@ -1,6 +1,7 @@
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -15,33 +16,80 @@ internal enum SqliteRowChange
 /// <summary>
 /// The single, lock-protected connection to the node's SQLite database. Writes are durable (WAL, synchronous=FULL)
 /// before they return. Any corruption raises <see cref="DatabaseCorruptException"/> and blocks all further writes.
+/// A daemon's database instead continues in memory when a write fails; see <see cref="StoreWritability"/>.
 /// </summary>
 public sealed class Database : IDisposable
 {
-    private const int NoCheckpointOnClose = 1006; // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
-
     // PERM, BUSY, READONLY, IOERR, FULL, CANTOPEN and PROTOCOL come from the environment. Any other code is a bug.
     private static readonly int[] _environmentErrors = [3, 5, 8, 10, 13, 14, 15];
 
     private readonly Lock _lock = new();
-    private readonly SqliteConnection _connection;
+    private readonly bool _mayUseMemory;
+    private SqliteConnection _connection;
+
+    // Stays open while the database is in memory: closing it would delete the WAL's index, which `keys backup` needs
+    // and cannot create on a full disk.
+    private SqliteConnection? _idleFile;
+    private volatile StateDiskFault? _fault;
+    private Action<SqliteConnection>? _addCallbacks;
     private DatabaseCorruptException? _corruption;
     private bool _isClosed;
 
-    private Database(SqliteConnection connection, string path) => (_connection, FilePath) = (connection, path);
+    private Database(SqliteConnection connection, string path, bool mayUseMemory) =>
+        (_connection, FilePath, _mayUseMemory) = (connection, path, mayUseMemory);
 
     internal string FilePath { get; }
+
+    internal string Folder => Path.GetDirectoryName(FilePath)!;
+
+    /// <inheritdoc cref="StoreWritability.Fault"/>
+    internal StateDiskFault? Fault => _fault;
+
+    internal WakeSignal MovedToMemory { get; } = new();
 
     /// <summary>Checks the file, creates or migrates it, and opens it for reading and writing.</summary>
     /// <exception cref="DatabaseCorruptException">The file is corrupt or not a database.</exception>
     /// <exception cref="NodeStoreException">The file is newer than this program, or cannot be opened.</exception>
-    internal static Database Open(string path)
+    internal static Database Open(string path, bool mayUseMemory = false)
+    {
+        try
+        {
+            return OpenFile(path, mayUseMemory);
+        }
+        catch (NodeStoreException e) when (mayUseMemory && e is not DatabaseCorruptException
+            && e.InnerException is SqliteException && new FileInfo(path) is { Exists: true, Length: > 0 })
+        {
+            if (StateDiskFault.Probe(Path.GetDirectoryName(path)!) is not { } fault) throw;
+            return OpenInMemory(path, fault);
+        }
+    }
+
+    private static Database OpenInMemory(string path, StateDiskFault fault)
+    {
+        var database = new Database(DatabaseCopier.OpenMemory(), path, mayUseMemory: true) { _fault = fault };
+        try
+        {
+            database.Guard(() =>
+            {
+                DatabaseCopier.CopyWithoutWriting(path, database._connection);
+                DatabaseSchema.Apply(database._connection, DatabaseIntegrityCheck.Inspect(database._connection, path));
+            });
+            return database;
+        }
+        catch
+        {
+            database.Dispose();
+            throw;
+        }
+    }
+
+    private static Database OpenFile(string path, bool mayUseMemory)
     {
         var version = DatabaseIntegrityCheck.CheckAndGetVersion(path);
         // SQLite gives the journal and WAL files the mode of the database.
         SecretFiles.Create(path);
         var connection = new SqliteConnection(ConnectionString(path, SqliteOpenMode.ReadWriteCreate));
-        var database = new Database(connection, path);
+        var database = new Database(connection, path, mayUseMemory);
         try
         {
             database.Guard(() => Prepare(connection, version));
@@ -60,15 +108,31 @@ public sealed class Database : IDisposable
         lock (_lock) return Guard(() => work(new SqlSession(_connection)));
     }
 
-    /// <summary>Runs <paramref name="work"/> in a transaction, which is on disk when this returns.</summary>
+    /// <summary>
+    /// Runs <paramref name="work"/> in a transaction, which is on disk when this returns unless <see cref="Fault"/> is
+    /// set. If the write moves the database to memory, the work is rolled back and runs a second time.
+    /// </summary>
     internal T Write<T>(Func<SqlSession, T> work)
     {
         lock (_lock)
-            return Guard(() =>
+        {
+            try
             {
-                var session = new SqlSession(_connection);
-                return session.InTransaction(() => work(session));
-            });
+                return Guard(Run);
+            }
+            catch (NodeStoreException e) when (_mayUseMemory && _fault is null && e is not DatabaseCorruptException
+                && e.InnerException is SqliteException)
+            {
+                TryMoveToMemory(StateDiskFault.FromError(Folder, e));
+                return Guard(Run);
+            }
+        }
+
+        T Run()
+        {
+            var session = new SqlSession(_connection);
+            return session.InTransaction(() => work(session));
+        }
     }
 
     /// <inheritdoc cref="Write{T}"/>
@@ -90,16 +154,57 @@ public sealed class Database : IDisposable
     {
         lock (_lock)
         {
-            raw.sqlite3_update_hook(
-                _connection.Handle, (_, type, _, table, _) => rowChanged(table, (SqliteRowChange)type), null);
-            raw.sqlite3_create_function(
-                _connection.Handle, "meta_changed", 1, null,
-                (_, _, arguments) => metaChanged(raw.sqlite3_value_text(arguments[0]).utf8_to_string()));
+            _addCallbacks = AddCallbacks;
+            Guard(() => AddCallbacks(_connection));
         }
-        // The update hook gets only a row id. Temporary triggers see the key, and are not stored in the file.
-        foreach (var (change, row) in new[] { ("INSERT", "new"), ("UPDATE", "new"), ("DELETE", "old") })
-            Read(session => session.Execute(
-                $"CREATE TEMP TRIGGER meta_{change} AFTER {change} ON meta BEGIN SELECT meta_changed({row}.key); END"));
+
+        void AddCallbacks(SqliteConnection connection)
+        {
+            raw.sqlite3_update_hook(
+                connection.Handle, (_, type, _, table, _) => rowChanged(table, (SqliteRowChange)type), null);
+            raw.sqlite3_create_function(
+                connection.Handle, "meta_changed", 1, null,
+                (_, _, arguments) => metaChanged(raw.sqlite3_value_text(arguments[0]).utf8_to_string()));
+            // The update hook gets only a row id. Temporary triggers see the key, and are not stored in the file.
+            foreach (var (change, row) in new[] { ("INSERT", "new"), ("UPDATE", "new"), ("DELETE", "old") })
+                new SqlSession(connection).Execute(
+                    $"CREATE TEMP TRIGGER meta_{change} AFTER {change} ON meta " +
+                    $"BEGIN SELECT meta_changed({row}.key); END");
+        }
+    }
+
+    internal long GetBytes() =>
+        Read(session => session.Scalar("PRAGMA page_count") * session.Scalar("PRAGMA page_size")) ?? 0;
+
+    /// <summary>Continues on a copy in memory. Returns false if the database was not opened to allow that.</summary>
+    /// <exception cref="NodeStoreException">The file cannot be read either.</exception>
+    internal bool TryMoveToMemory(StateDiskFault fault)
+    {
+        if (!_mayUseMemory) return false;
+        lock (_lock)
+        {
+            if (_fault is not null) return true;
+            _idleFile = SwitchTo(DatabaseCopier.OpenMemory(), prepare: _ => { });
+            _fault = fault;
+        }
+        MovedToMemory.Set();
+        return true;
+    }
+
+    /// <summary>Writes the copy in memory to the file, in one transaction, and continues there.</summary>
+    /// <exception cref="NodeStoreException">The write failed; neither the file nor the copy has changed.</exception>
+    internal void MoveToDisk()
+    {
+        lock (_lock)
+        {
+            if (_fault is null) return;
+            SecretFiles.Create(FilePath);
+            var file = new SqliteConnection(ConnectionString(FilePath, SqliteOpenMode.ReadWriteCreate));
+            SwitchTo(file, connection => Prepare(connection, DatabaseSchema.LatestVersion)).Dispose();
+            _idleFile?.Dispose();
+            _idleFile = null;
+            _fault = null;
+        }
     }
 
     /// <summary>
@@ -146,6 +251,7 @@ public sealed class Database : IDisposable
         {
             _isClosed = true;
             _connection.Dispose();
+            _idleFile?.Dispose();
         }
     }
 
@@ -158,16 +264,45 @@ public sealed class Database : IDisposable
         DefaultTimeout = 10,
     }.ToString();
 
-    private static bool Prepare(SqliteConnection connection, int version)
+    private static void Prepare(SqliteConnection connection, int version)
     {
         connection.Open();
         var session = new SqlSession(connection);
         session.Execute("PRAGMA busy_timeout = 5000");
         session.Execute("PRAGMA journal_mode = WAL");
         session.Execute("PRAGMA synchronous = FULL");
+        // Otherwise a large sort needs a temporary file, and a read fails on a full disk.
+        session.Execute("PRAGMA temp_store = MEMORY");
         DatabaseSchema.Apply(connection, version);
-        return true;
     }
+
+    /// <summary>Copies the database to another connection and continues there. Returns the previous one.</summary>
+    private SqliteConnection SwitchTo(SqliteConnection next, Action<SqliteConnection> prepare)
+    {
+        var previous = _connection;
+        try
+        {
+            Guard(() =>
+            {
+                prepare(next);
+                DatabaseCopier.Copy(previous, next);
+                _addCallbacks?.Invoke(next);
+            });
+        }
+        catch
+        {
+            next.Dispose();
+            throw;
+        }
+        _connection = next;
+        return previous;
+    }
+
+    private void Guard(Action work) => Guard(() =>
+    {
+        work();
+        return true;
+    });
 
     private T Guard<T>(Func<T> work)
     {
@@ -180,7 +315,7 @@ public sealed class Database : IDisposable
         }
         catch (SqliteException e) when (DatabaseIntegrityCheck.IsCorruption(e))
         {
-            raw.sqlite3_db_config(_connection.Handle, NoCheckpointOnClose, 1, out _);
+            DatabaseCopier.SkipCheckpointOnClose(_idleFile ?? _connection);
             _corruption = new DatabaseCorruptException(FilePath, e.Message, e);
             throw _corruption;
         }

@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
@@ -13,6 +14,7 @@ internal static class DatabaseBackup
     internal static void Save(Database database, CancellationToken cancellation)
     {
         var (path, unfinished) = (database.FilePath, database.FilePath + CorruptDatabaseRecovery.UnfinishedSuffix);
+        if (database.Fault is { } fault) throw new StateUnwritableException($"{path} was not backed up", fault);
         try
         {
             CorruptDatabaseRecovery.Delete(unfinished);
@@ -23,7 +25,7 @@ internal static class DatabaseBackup
             File.Move(unfinished, path + CorruptDatabaseRecovery.CopySuffix, overwrite: true);
             FileFlusher.FlushFolder(Path.GetDirectoryName(path)!);
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
         {
             throw new NodeStoreException($"the backup of {path} cannot be written: {e.Message}", e);
         }

@@ -3,7 +3,7 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Explains how to fix SQLite errors caused by an unsuitable file system or by file permissions.</summary>
+/// <summary>Explains how to fix SQLite errors caused by a full or unsuitable file system, or by permissions.</summary>
 internal static class DatabaseErrors
 {
     private const int CannotLock = 3850, CannotMap = 5386; // SQLITE_IOERR_LOCK, SQLITE_IOERR_SHMMAP
@@ -12,6 +12,7 @@ internal static class DatabaseErrors
     public static string? Explain(string path, SqliteException error)
     {
         var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        if (StateDiskFault.Probe(folder) is { } fault) return $"It needs free space and write access, but {fault}";
         if (error.SqliteExtendedErrorCode is CannotLock or CannotMap)
         {
             var type = MountEntry.Find(Posix.RealPath(folder))?.Type ?? "unknown";

@@ -28,7 +28,9 @@ internal static class DatabaseIntegrityCheck
         }
         try
         {
-            return Inspect(path);
+            using var connection = new SqliteConnection(Database.ConnectionString(path, SqliteOpenMode.ReadOnly));
+            connection.Open();
+            return Inspect(connection, path);
         }
         catch (SqliteException e) when (IsCorruption(e))
         {
@@ -42,10 +44,9 @@ internal static class DatabaseIntegrityCheck
         }
     }
 
-    private static int Inspect(string path)
+    /// <summary>Checks an open database that was read from <paramref name="path"/>, and returns its version.</summary>
+    internal static int Inspect(SqliteConnection connection, string path)
     {
-        using var connection = new SqliteConnection(Database.ConnectionString(path, SqliteOpenMode.ReadOnly));
-        connection.Open();
         var session = new SqlSession(connection);
         var findings = session.Query("PRAGMA quick_check(3)", row => row.GetString(0));
         if (findings is not ["ok"]) throw new DatabaseCorruptException(path, string.Join("; ", findings));

@@ -6,6 +6,9 @@ public sealed class DonationStore(Database database, LocalModelFolderStore model
     /// <summary>Records which slices in donated folders are only cached for HTTP clients, and not replicas.</summary>
     public required CachedSliceStore Cache { get; init; }
 
+    /// <inheritdoc cref="StoreWritability.IsWritable"/>
+    internal bool IsSaved => database.Fault is null;
+
     /// <summary>Lists all donated folders, oldest first.</summary>
     public IReadOnlyList<Donation> List() => database.Read(session => session.Query(
         "SELECT id, path, quota_bytes, reserve_bytes, created_ms, is_returning, since_ms, reason, deadline_ms " +

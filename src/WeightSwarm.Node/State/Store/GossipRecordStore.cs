@@ -12,7 +12,12 @@ internal sealed record StoredRecordKey(NodeId Author, uint Kind, ReadOnlyMemory<
 /// An accepted gossip record in its stored form: its author's sequence number, its expiry in Unix milliseconds and the
 /// signed bytes as received. Immutable.
 /// </summary>
-internal sealed record StoredRecord(StoredRecordKey Key, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
+internal sealed record StoredRecord(StoredRecordKey Key, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope)
+{
+    public static StoredRecord FromRecord(Record record) => new(
+        new StoredRecordKey(record.Author, (uint)record.Kind, record.Subject.ToArray()), record.Seq,
+        record.IssuedMs + record.TtlMs, record.Bytes);
+}
 
 /// <summary>
 /// Stores the signed gossip records that this node has accepted. Writes always replace the stored value; the protocol
@@ -22,6 +27,16 @@ internal sealed class GossipRecordStore(Database database)
 {
     /// <summary>Writes records in one transaction. A later record replaces an earlier one with the same key.</summary>
     public void Upsert(IEnumerable<StoredRecord> records) => database.Write(session => Upsert(session, records));
+
+    /// <summary>Writes those of the records whose stored version is missing or has a lower sequence number.</summary>
+    public void UpsertNewer(IEnumerable<StoredRecord> records) => database.Write(session =>
+    {
+        const string select = "SELECT seq FROM record WHERE author = $author AND kind = $kind AND subject = $subject";
+        foreach (var record in records)
+            if (session.Query(select, row => row.ReadUnsigned(0), ToKeyParameters(record.Key)) is not [var seq]
+                || seq < record.Seq)
+                Upsert(session, [record]);
+    });
 
     internal static void Upsert(SqlSession session, IEnumerable<StoredRecord> records) =>
         session.ExecuteEach(

@@ -2,7 +2,8 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// A node's persistent state: one SQLite file and a content folder. Synchronous; every write is on disk before it
-/// returns. Thread-safe, but limited to one process at a time by the state folder's lock.
+/// returns, unless <see cref="Writability"/> reports a fault. Thread-safe, but limited to one process at a time by the
+/// state folder's lock.
 /// </summary>
 public sealed class NodeStore : IDisposable
 {
@@ -20,6 +21,8 @@ public sealed class NodeStore : IDisposable
         _database = database;
         Membership = new NetworkMembershipStore(database, time);
         Sequence = new SequenceNumberStore(database, new SequenceNumberFile(Path.Combine(folder, "sequence")));
+        Writability = new StoreWritability(database, Sequence);
+        OwnRecords = new OwnRecordFile(folder);
         Records = new GossipRecordStore(database);
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
@@ -65,12 +68,16 @@ public sealed class NodeStore : IDisposable
     internal static NodeStore Open(string folder, TimeProvider time) =>
         Open(folder, time, PowerCutRecovery.ReadBootId());
 
+    /// <summary>Opens or creates a store that continues in memory while its disk cannot be written.</summary>
+    internal static NodeStore OpenForDaemon(string folder, TimeProvider time) =>
+        Open(folder, time, PowerCutRecovery.ReadBootId(), mayUseMemory: true);
+
     /// <summary>
     /// Opens or creates the store, given the kernel's boot id. A changed id means that the system rebooted.
     /// </summary>
-    internal static NodeStore Open(string folder, TimeProvider time, string bootId)
+    internal static NodeStore Open(string folder, TimeProvider time, string bootId, bool mayUseMemory = false)
     {
-        var (database, rescued) = OpenOrRescue(Path.Combine(folder, DatabaseName), time);
+        var (database, rescued) = OpenOrRescue(Path.Combine(folder, DatabaseName), time, mayUseMemory);
         try
         {
             return new NodeStore(database, folder, time, bootId, rescued);
@@ -96,6 +103,10 @@ public sealed class NodeStore : IDisposable
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
     internal DatabaseRecoveryInfo? LastRecovery { get; private set; }
+
+    /// <summary>Whether writes reach the disk.</summary>
+    public StoreWritability Writability { get; }
+    internal OwnRecordFile OwnRecords { get; }
 
     /// <summary>The network that this node belongs to.</summary>
     public NetworkMembershipStore Membership { get; }
@@ -194,6 +205,7 @@ public sealed class NodeStore : IDisposable
             Deadlines.Flush();
             MarkClean(1);
             History.Save();
+            Writability.TryResume();
         }
         catch (NodeStoreException)
         {
@@ -206,18 +218,18 @@ public sealed class NodeStore : IDisposable
         }
     }
 
-    private static (Database Database, bool Rescued) OpenOrRescue(string path, TimeProvider time)
+    private static (Database Database, bool Rescued) OpenOrRescue(string path, TimeProvider time, bool mayUseMemory)
     {
         try
         {
             if (CorruptDatabaseRecovery.IsLost(path))
                 throw new DatabaseCorruptException(path, "the file is missing or empty");
-            return (Database.Open(path), false);
+            return (Database.Open(path, mayUseMemory), false);
         }
         catch (DatabaseCorruptException damage)
         {
             CorruptDatabaseRecovery.Run(path, damage, time.GetUtcNow().ToUnixTimeMilliseconds());
-            return (Database.Open(path), true);
+            return (Database.Open(path, mayUseMemory), true);
         }
     }
 

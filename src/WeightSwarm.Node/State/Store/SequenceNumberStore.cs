@@ -31,6 +31,12 @@ internal sealed class SequenceNumberStore : ISequenceNumberSource
 
     public ulong Last => (ulong)Volatile.Read(ref _last);
 
+    /// <summary>
+    /// Whether the file covers every number issued. If not, the database is in memory, and a crash could repeat them.
+    /// </summary>
+    public bool IsFileCurrent { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } =
+        true;
+
     /// <summary>Reserves on disk and returns the next number: max(last + 1, <paramref name="unixMs"/>).</summary>
     /// <exception cref="NodeStoreException">The reservation could not be written; no number was issued.</exception>
     public ulong Next(long unixMs)
@@ -71,9 +77,29 @@ internal sealed class SequenceNumberStore : ISequenceNumberSource
         }
     }
 
+    /// <summary>Repeats a write of the file that has failed, if any.</summary>
+    /// <exception cref="NodeStoreException">The file cannot be written.</exception>
+    public void SaveFile()
+    {
+        lock (_lock)
+        {
+            if (!IsFileCurrent) _file.Write(_reserved);
+            IsFileCurrent = true;
+        }
+    }
+
     private void Reserve(long reserved)
     {
-        _file.Write(reserved);
+        try
+        {
+            _file.Write(reserved);
+            IsFileCurrent = true;
+        }
+        catch (NodeStoreException e)
+        {
+            if (!_database.TryMoveToMemory(_database.Fault ?? StateDiskFault.FromError(_database.Folder, e))) throw;
+            IsFileCurrent = false;
+        }
         _database.Write(
             "INSERT INTO sequence (id, reserved) VALUES (1, $reserved) " +
             "ON CONFLICT DO UPDATE SET reserved = excluded.reserved",

@@ -148,9 +148,7 @@ public sealed class StateFolder : IDisposable
         {
             // FileShare.None is flock(LOCK_EX), which the kernel releases however the process ends.
             var held = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            held.SetLength(0);
-            held.Write(Encoding.ASCII.GetBytes(Environment.ProcessId.ToString(CultureInfo.InvariantCulture) + "\n"));
-            held.Flush();
+            WritePid(held);
             return held;
         }
         catch (UnauthorizedAccessException e)
@@ -169,14 +167,28 @@ public sealed class StateFolder : IDisposable
         }
     }
 
+    private static void WritePid(FileStream held)
+    {
+        var pid = Encoding.ASCII.GetBytes(Environment.ProcessId.ToString(CultureInfo.InvariantCulture) + "\n");
+        try
+        {
+            // In place, because a full disk may not give back a block that truncation has freed.
+            RandomAccess.Write(held.SafeFileHandle, pid, 0);
+            held.SetLength(pid.Length);
+        }
+        catch (IOException e) when (Errno.Classify(e.HResult) == DiskError.Full)
+        {
+            // The lock holds without the pid, which only a second daemon's error message shows.
+        }
+    }
+
     /// <summary>Describes a failure to write a path in the folder, with a remedy if one is known.</summary>
     private static string Explain(Exception error, string folder, string path)
     {
-        const int ReadOnlyVolume = 30; // EROFS
         // Outside a container, another user's folder is probably another daemon's, which a chown would stop.
         var isOurs = ContainerEnvironment.IsCurrent
             || Directory.Exists(folder) && FileOwner.GetUserId(folder) == FileOwner.CurrentUserId;
-        var remedy = error.HResult == ReadOnlyVolume ? FileSystemIdentifier.FormatRemountHint(folder)
+        var remedy = error.HResult == Errno.ReadOnly ? FileSystemIdentifier.FormatRemountHint(folder)
             : error is not UnauthorizedAccessException ? null
             : isOurs ? FileAccessCheck.SuggestFix(folder, path)
             : $"let user {FileOwner.CurrentUserId} write there, or choose another folder with --state DIR";

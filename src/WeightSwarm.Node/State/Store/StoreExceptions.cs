@@ -4,7 +4,15 @@ namespace WeightSwarm.Node.State.Store;
 /// Thrown when the node's database or stored state cannot be used. The message names the file, the problem and the
 /// remedy.
 /// </summary>
-public class NodeStoreException(string message, Exception? inner = null) : IOException(message, inner);
+public class NodeStoreException(string message, Exception? inner = null) : Exception(message, inner);
+
+/// <summary>The state folder's disk is full, read-only or failing. The message starts with the consequence.</summary>
+public sealed class StateUnwritableException(string consequence, StateDiskFault fault)
+    : NodeStoreException($"{consequence}, because {fault}")
+{
+    /// <summary>The cause and the remedy.</summary>
+    public StateDiskFault Fault => fault;
+}
 
 /// <summary>The database file is corrupt. It is left unmodified, and the message gives the remedy.</summary>
 public sealed class DatabaseCorruptException : NodeStoreException

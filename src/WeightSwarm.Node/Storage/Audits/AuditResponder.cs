@@ -56,8 +56,13 @@ internal sealed partial class AuditResponder(
     private async ValueTask AnswerAllAsync(Channel<Pending> queue, CancellationToken stopping)
     {
         await foreach (var pending in queue.Reader.ReadAllAsync(stopping))
-            if (await pending.AnswerAsync(stopping) is { } answer) pending.Send(new Frame { Answer = answer });
-            else LogNotMember(pending.Peer.ShortId);
+            await TryRunAsync(Name, () => SendAnswerAsync(pending, stopping), stopping);
+    }
+
+    private async Task SendAnswerAsync(Pending pending, CancellationToken stopping)
+    {
+        if (await pending.AnswerAsync(stopping) is { } answer) pending.Send(new Frame { Answer = answer });
+        else LogNotMember(pending.Peer.ShortId);
     }
 
     private async Task<Answer?> AnswerAsync(PossessionChallenge challenge, NodeId peer, CancellationToken stopping)

@@ -23,24 +23,30 @@ internal sealed partial class AuditSender(
     private readonly Channel<Job> _audits = Channel.CreateUnbounded<Job>(), _proofs = Channel.CreateUnbounded<Job>();
     private readonly Channel<Job> _progress = Channel.CreateUnbounded<Job>(), _timed = Channel.CreateUnbounded<Job>();
 
-    private delegate Task<CoreInput> Job(CancellationToken stopping);
+    /// <summary>A challenge, and the outcome to report after an error on this node.</summary>
+    private sealed record Job(Func<CancellationToken, Task<CoreInput>> RunAsync, CoreInput Inconclusive);
 
     /// <summary>Queues a scheduled audit of a replica. A failure is kept as evidence.</summary>
-    public void Enqueue(CoreOutput.AuditChallengeRequest request) =>
-        _audits.Writer.TryWrite(stopping => RunAsync(request, stopping));
+    public void Enqueue(CoreOutput.AuditChallengeRequest request) => _audits.Writer.TryWrite(new Job(
+        stopping => RunAsync(request, stopping),
+        new CoreInput.AuditEnded(request.Copy, request.Nonce, StorageChallengeOutcome.Unknown, "")));
 
     /// <summary>
     /// Queues a request for proof that a peer stores a slice, before this node deletes either its own replica of that
     /// slice, or other data to make space for fetching it.
     /// </summary>
-    public void Enqueue(CoreOutput.PossessionChallengeRequest request) =>
-        _proofs.Writer.TryWrite(stopping => RunAsync(request, stopping));
+    public void Enqueue(CoreOutput.PossessionChallengeRequest request) => _proofs.Writer.TryWrite(new Job(
+        stopping => RunAsync(request, stopping),
+        new CoreInput.PossessionChallengeEnded(
+            request.Holder, request.Model, request.Slice, request.Nonce, StorageChallengeOutcome.Unknown, 0)));
 
-    public void Enqueue(CoreOutput.DownloadProofChallengeRequest request) =>
-        _progress.Writer.TryWrite(stopping => RunAsync(request, stopping));
+    public void Enqueue(CoreOutput.DownloadProofChallengeRequest request) => _progress.Writer.TryWrite(new Job(
+        stopping => RunAsync(request, stopping),
+        new CoreInput.DownloadProofChallengeEnded(request.Claim, request.Nonce, StorageChallengeOutcome.Unknown)));
 
-    public void Enqueue(CoreOutput.TimedAuditRequest request) =>
-        _timed.Writer.TryWrite(stopping => RunAsync(request, stopping));
+    public void Enqueue(CoreOutput.TimedAuditRequest request) => _timed.Writer.TryWrite(new Job(
+        stopping => RunAsync(request, stopping),
+        new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, TimedAuditOutcome.Unknown)));
 
     protected override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(
         [_audits, _proofs, _progress, _timed],
@@ -53,7 +59,14 @@ internal sealed partial class AuditSender(
         await Parallel.ForEachAsync(
             queue.Reader.ReadAllAsync(stopping),
             new ParallelOptions { MaxDegreeOfParallelism = limit, CancellationToken = stopping },
-            async (job, token) => swarm.Post(await job(token)));
+            RunJobAsync);
+    }
+
+    private async ValueTask RunJobAsync(Job job, CancellationToken stopping)
+    {
+        var outcome = job.Inconclusive;
+        await TryRunAsync(Name, async () => outcome = await job.RunAsync(stopping), stopping);
+        swarm.Post(outcome);
     }
 
     private async Task<CoreInput> RunAsync(CoreOutput.AuditChallengeRequest request, CancellationToken stopping)

@@ -85,6 +85,8 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
         var next = Math.Max(status.Generation + 1, store.GetGenerations(donation.Id).Max);
         MarkChanged(donation.Id);
         store.SaveGenerations(donation.Id, status.Generation, next);
+        // After a crash, a marker that is ahead of the database would make the node verify the whole folder again.
+        if (!store.IsSaved) return new IOException("the node's database cannot be written");
         try
         {
             donation.Disk.Run(() => WriteMarker(status, next), Disk.SlowSeconds);

@@ -239,6 +239,8 @@ public sealed class DonationLedger
     public SpaceReservation? TryReserve(Guid donation, long bytes)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
+        // New data could not be recorded.
+        if (!_store.IsSaved) return null;
         lock (_lock)
             return GetStatus(donation) is { State: DonationState.Present } status && status.AvailableBytes >= bytes
                 ? new SpaceReservation(_space[donation], bytes)

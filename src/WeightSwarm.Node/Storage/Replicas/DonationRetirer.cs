@@ -52,6 +52,8 @@ internal sealed partial class DonationRetirer(
     {
         foreach (var status in donations.Where(s => !s.Donation.Returning))
             warnings.Clear(DiagnosticKinds.FilesLeftBehind, status.Donation.Path);
+        // After a crash, the database would still list a folder whose marker is gone.
+        if (!store.Writability.IsWritable) return;
         foreach (var status in donations.Where(s => s.State == DonationState.Returning))
             await FinishReturnAsync(status, timings, stopping);
     }

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -19,15 +21,18 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// deletion was approved and its time in the trash has expired. The user's own files are never modified or
 /// deleted.</para> Work items run one at a time, in order. Slow operations (getting metadata from peers, disk scans,
 /// fsync) run in the background and queue their results. <see cref="ReplicaSynchroniser"/> runs after each item.
+/// A file or engine error in an item reloads only the model that it concerns.
 /// </summary>
 internal sealed class LocalReplicaEventLoop(
     ReplicaWorkQueue queue, Clock clock, ReplicaSynchroniser synchroniser, TorrentEngineEventHandler events,
     StalledDiskMonitor stalls, ReplicaStatePoller poller, PlannerRequestHandler planner, ReplicaReconciler reconciler,
     InPlaceModelSeeder inPlace, DownloadedModelImporter importer, StopSharingModelOperation unsharing,
-    SliceRepair repair, DiskErrorHandler diskErrors,
+    SliceRepair repair, DiskErrorHandler diskErrors, NodeStore store,
     TorrentDownloadController downloads) : BackgroundLoop
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
+
+    protected override bool IsRestartable => false;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -35,7 +40,8 @@ internal sealed class LocalReplicaEventLoop(
         try
         {
             // The first task to finish ends the loop, which stops the daemon.
-            await await Task.WhenAny(events.PumpAsync(stopping), PumpPollsAsync(stopping), processing, queue.Failed);
+            await await Task.WhenAny(
+                events.PumpAsync(stopping), RetryAsync(() => PumpPollsAsync(stopping), stopping), processing);
         }
         finally
         {
@@ -66,22 +72,50 @@ internal sealed class LocalReplicaEventLoop(
         await foreach (var (work, done) in queue.Reader.ReadAllAsync(stopping))
         {
             if (work is not PollReplicasRequest) poller.OnActivity();
-            Exception? error = null;
-            try
-            {
-                await DispatchAsync(work, stopping);
-            }
-            // An I/O or engine error goes to the requester, if there is one, instead of stopping the daemon.
-            catch (Exception e) when (done is not null
-                && e is TorrentEngineException or IOException or UnauthorizedAccessException)
-            {
-                error = e;
-            }
-            await synchroniser.SyncAsync(stopping);
+            var error = await HandleAsync(work, hasRequester: done is not null, stopping);
+            await TryRunAsync(nameof(ReplicaSynchroniser), () => synchroniser.SyncAsync(stopping), stopping);
             if (error is null) done?.SetResult();
-            else done!.SetException(error);
+            else done?.SetException(error);
         }
     }
+
+    /// <summary>Runs a work item, and returns its error unless that is fatal.</summary>
+    private async Task<Exception?> HandleAsync(WorkItem work, bool hasRequester, CancellationToken stopping)
+    {
+        try
+        {
+            await DispatchAsync(work, stopping);
+            return null;
+        }
+        catch (Exception e) when (hasRequester
+            && e is TorrentEngineException or IOException or UnauthorizedAccessException)
+        {
+            return e;
+        }
+        catch (Exception e)
+        {
+            var model = FindModel(work);
+            var name = model is null ? Name : $"Serving {store.Entries.Get(model.Value)?.Model ?? $"{model}"}";
+            if (TryReport(name, e, stopping) is not { } failure) throw;
+            if (model is { } id)
+                await TryRunAsync(
+                    nameof(ReplicaReconciler), () => reconciler.ReloadLaterAsync(id, failure.BackoffMs, stopping),
+                    stopping);
+            return e;
+        }
+    }
+
+    /// <summary>Returns the model to reload if an item fails; null if the next poll repeats the work.</summary>
+    private static Hash256? FindModel(WorkItem work) => work switch
+    {
+        QueuedCallback callback => callback.Model,
+        PlannerRequest { Output: CoreOutput.StartFetchRequest start } => start.Model,
+        PlannerRequest { Output: CoreOutput.TrashSliceRequest trash } => trash.Model,
+        PlannerRequest { Output: CoreOutput.EvictSliceRequest evict } => evict.Model,
+        CheckUserFilesRequest request => request.Key.Model,
+        AuditFailed audit => audit.Replica.Entry.ModelId,
+        _ => null,
+    };
 
     private Task DispatchAsync(WorkItem work, CancellationToken stopping) => work switch
     {

@@ -26,13 +26,19 @@ internal sealed class PlannerRequestHandler(
                 reporter.OnReleaseHandled(release.Model, release.Slice, toTrash: true);
                 break;
             case CoreOutput.EvictSliceRequest(var model, var slice):
-                if (!await IsStaleAsync(model)) await trash.EvictAsync(model, slice, stopping);
-                reporter.OnReleaseHandled(model, slice, toTrash: false);
-                // With the old figures, the planner would free the same space again.
-                reclaimer.PublishDemands();
-                reporter.ReportHolding(model);
-                capacity.Report();
-                reporter.ReportEvictionEnded(model, slice);
+                try
+                {
+                    if (!await IsStaleAsync(model)) await trash.EvictAsync(model, slice, stopping);
+                    reporter.OnReleaseHandled(model, slice, toTrash: false);
+                    // With the old figures, the planner would free the same space again.
+                    reclaimer.PublishDemands();
+                    reporter.ReportHolding(model);
+                    capacity.Report();
+                }
+                finally
+                {
+                    reporter.ReportEvictionEnded(model, slice);
+                }
                 break;
         }
 

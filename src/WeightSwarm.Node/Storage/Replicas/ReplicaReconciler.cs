@@ -60,6 +60,18 @@ internal sealed partial class ReplicaReconciler(
         return RunAsync(model, stopping);
     }
 
+    /// <summary>
+    /// Unloads a model that an error may have left half changed. A pass loads it again from the database, once
+    /// <paramref name="backoffMs"/> has passed.
+    /// </summary>
+    public async Task ReloadLaterAsync(Hash256 model, long backoffMs, CancellationToken stopping)
+    {
+        var wasApplied = _applied.Remove(model, out var last);
+        await donated.UnloadAsync(model, stopping, isFault: true);
+        if (wasApplied)
+            _applied[model] = last with { WasAccountedFor = false, RetryAtMs = clock.Now.MonotonicMs + backoffMs };
+    }
+
     /// <summary>Records a model folder that is missing from the database, and starts verifying its files.</summary>
     public async Task RebuildAsync(LocalModelFolder local, CatalogueEntry entry, CancellationToken stopping)
     {

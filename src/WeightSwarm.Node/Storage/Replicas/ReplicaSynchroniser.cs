@@ -1,4 +1,3 @@
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Fetch;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
@@ -61,8 +60,7 @@ internal sealed partial class ReplicaSynchroniser(
             flusher.FlushComplete(replica, stopping);
             if (replica.IsShared && !replica.Fetching.IsEmpty) await downloads.ConnectAsync(replica, stopping);
         }
-        catch (Exception e) when (e is TorrentEngineException or IOException and not NodeStoreException
-            or UnauthorizedAccessException)
+        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
         {
             LogFailed(replica.Entry.Model, e.Message);
             replica.NeedsReload = true;

@@ -26,7 +26,7 @@ internal sealed class SliceFlusher(
             replica.EngineFlush = WaitForBothAsync(replica.EngineFlush, written);
             var job = FlushAsync(replica, slice.Folder, slice.Index, written, stopping);
             slice.Job = job;
-            queue.Watch(job, problem => replica.IsLoaded && slice.Job == job
+            queue.Watch(replica.Entry.ModelId, job, problem => replica.IsLoaded && slice.Job == job
                 ? OnFlushedAsync(replica, slice.Index, problem, stopping) : Task.CompletedTask);
         }
     }

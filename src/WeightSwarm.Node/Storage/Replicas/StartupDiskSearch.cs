@@ -20,15 +20,7 @@ internal sealed class StartupDiskSearch(
     {
         if (await swarm.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
             is not { } waiting) return;
-        try
-        {
-            await rescans.FindUnrecordedAsync(stopping);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or Torrent.TorrentEngineException)
-        {
-            // Retried on the next tick. The planner stops waiting when its quiet period ends.
-            return;
-        }
+        await rescans.FindUnrecordedAsync(stopping);
         // After a switch of networks, the search must be repeated with the new catalogue.
         if (await swarm.QueryAsync(core => core == waiting, stopping))
             swarm.Post(new CoreInput.ReplicaSearchStateChanged(IsPending: false));

@@ -20,12 +20,12 @@ internal sealed class TorrentEngineEventHandler(
             {
                 // Later pieces must not overtake this event.
                 open = null;
-                queue.Post(token => OnEventAsync(engineEvent, token));
+                queue.Post(token => OnEventAsync(engineEvent, token), ParseModel(engineEvent));
             }
             else if (open?.TryAppend(piece) != true)
             {
                 var batch = open = new VerifiedPieceBatch(piece);
-                queue.Post(token => OnVerifiedAsync(batch, token));
+                queue.Post(token => OnVerifiedAsync(batch, token), ParseModel(piece));
             }
         }
     }
@@ -60,8 +60,11 @@ internal sealed class TorrentEngineEventHandler(
         if (replica.Fetching.Slices.Any(replica.Pieces.IsComplete)) replica.MarkDirty();
     }
 
+    private static Hash256? ParseModel(TorrentEvent engineEvent) =>
+        Hash256.TryParseHex(engineEvent.Key, out var model) ? model : null;
+
     private LocalReplica? FindReplica(TorrentEvent engineEvent) =>
-        Hash256.TryParseHex(engineEvent.Key, out var model) && table.Models.TryGetValue(model, out var replica)
+        ParseModel(engineEvent) is { } model && table.Models.TryGetValue(model, out var replica)
             && replica.Key == engineEvent.Key && replica.Addition == engineEvent.AdditionId ? replica : null;
 
     /// <summary>

@@ -52,7 +52,7 @@ internal sealed partial class UnrecordedReplicaFinder(
         {
             await RebuildAsync(cancellation);
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // A donated volume can disappear at any time. It is searched again when it returns.
             LogNotReadable(e.Message);

@@ -3,7 +3,6 @@ using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -22,16 +21,9 @@ internal sealed class WithdrawnModelDeleter(
         foreach (var model in store.Entries.Snapshot.Keys)
             if (await orders.CheckSettingAsync(model, stopping) == DeletionOrderState.InForce)
                 current.Add(model);
-        try
-        {
-            // A model must be found twice, because `add` stores a withdrawn model before it lists it again.
-            foreach (var model in current.Intersect(_previous))
-                await queue.InvokeAsync(token => TryDeleteAsync(model, token));
-        }
-        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
-        {
-            // A disk is faulty, which is reported elsewhere. The next round retries.
-        }
+        // A model must be found twice, because `add` stores a withdrawn model before it lists it again.
+        foreach (var model in current.Intersect(_previous))
+            await queue.InvokeAsync(token => TryDeleteAsync(model, token));
         _previous = current;
     }
 

@@ -51,11 +51,12 @@ internal sealed partial class ScrubLoop(
             catch (VolumeNotRespondingException)
             {
                 // The blocked read keeps its thread and its buffer. The other volumes go on with new ones.
-                (_reader, _surveyedMs, _sample) = (readers(), null, null);
-                _lanes.Clear();
+                _reader = readers();
             }
             finally
             {
+                (_surveyedMs, _sample) = (null, null);
+                _lanes.Clear();
                 progress.Save(force: true);
             }
         }

@@ -11,6 +11,7 @@ public sealed class RemedyCoverageTests
         ["key-shared"] = "no command: the owner must choose which of the two machines to stop",
         ["private-leaks"] = "no command: other people must upgrade",
         ["machine-busy"] = "no command: it ends by itself",
+        ["task-failing"] = "no command: the node retries, and the fix depends on the error",
         ["daemon-starting"] = "no command: it ends by itself",
         ["many-nodes-gone"] = "no command: it ends by itself",
         ["origin-unusable"] = "no command: other sources are used",

@@ -49,6 +49,9 @@ internal sealed class InProcessDaemon : IAsyncDisposable
 
     public Faults Faults { get; } = new();
 
+    /// <summary>Text of a background error that the test provokes. Any other fails the test on disposal.</summary>
+    public string? ExpectedBackgroundError { get; set; }
+
     public string Log => string.Join('\n', _log.Lines);
 
     /// <summary>Starts a daemon without waiting for it. <paramref name="replace"/> may replace its services.</summary>
@@ -92,6 +95,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         await _stop.CancelAsync();
         await Eventually.Ends(_running, _timeout, () => $"the daemon did not stop\n{Log}");
         _stop.Dispose();
+        BackgroundErrors.AssertNone(_log.Lines, ExpectedBackgroundError);
     }
 
     private void ReplaceServices(IServiceCollection services)

@@ -36,6 +36,25 @@ internal sealed class TmpfsVolume : IDisposable
         _isMounted = false;
     }
 
+    /// <summary>Takes all the free space with a file named "rest".</summary>
+    internal void Fill()
+    {
+        using var rest = File.OpenHandle(At("rest"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+        var block = new byte[1 << 20];
+        try
+        {
+            while (true) RandomAccess.Write(rest, block, RandomAccess.GetLength(rest));
+        }
+        catch (IOException)
+        {
+            // The volume is now full.
+        }
+    }
+
+    internal void Unfill() => File.Delete(At("rest"));
+
+    internal void LimitInodes(int count) => Run("mount", "-o", $"remount,nr_inodes={count}", Folder);
+
     internal void RemountReadOnly() => Run("mount", "-o", "remount,ro", Folder);
 
     public void Dispose()

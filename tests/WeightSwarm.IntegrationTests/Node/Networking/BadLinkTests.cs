@@ -39,7 +39,7 @@ public sealed class BadLinkTests
         }
         finally
         {
-            foreach (var node in nodes) await node.DisposeAsync();
+            await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
         }
     }
 

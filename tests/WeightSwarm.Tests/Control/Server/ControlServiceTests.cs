@@ -4,14 +4,18 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Control;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.V1;
 using WeightSwarm.Web;
 
 namespace WeightSwarm.Tests.Control.Server;
 
-public sealed class ControlServiceTests
+public sealed class ControlServiceTests : IDisposable
 {
+    private readonly TempFolder _folder = new();
+    private readonly NodeStore _store;
     private readonly StartupProgress _startup = new();
 
     private readonly List<Rpc> _rpcs =
@@ -20,6 +24,17 @@ public sealed class ControlServiceTests
             .Where(service => service.ServiceType == typeof(IControlHandler))
             .SelectMany(service => ((IControlHandler)service.ImplementationFactory!(new HollowServices())).Rpcs),
     ];
+
+    public ControlServiceTests() => _store = StoreFiles.Open(_folder);
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public void Queries_AreRpcs() => Assert.Empty(QueryRpcs.Names.Except(_rpcs.Select(rpc => rpc.Name)));
 
     [Fact]
     public void EveryRpc_IsBound() =>
@@ -112,7 +127,7 @@ public sealed class ControlServiceTests
     private Dictionary<string, Func<object?, Task>> Bind()
     {
         var collector = new CallCollector();
-        new ControlService([new Handler(_rpcs)], _startup).Build().BindService(collector);
+        new ControlService([new Handler(_rpcs)], _store, _startup).Build().BindService(collector);
         return collector.Calls;
     }
 

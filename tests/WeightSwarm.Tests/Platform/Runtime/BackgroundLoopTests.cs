@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Platform.Runtime;
 
@@ -125,17 +126,46 @@ public sealed class BackgroundLoopTests
         Assert.Equal(0, failure.ExitCode);
     }
 
+    [Fact]
+    public async Task Host_ErrorIsNotFatal_RestartsTheLoopWithBackoff_AndLogsItOnce()
+    {
+        var (log, time, seconds) = (new LogLines(), new AutoAdvancingTimeProvider(0), new List<long>());
+        using var host = CreateHost(_ =>
+        {
+            seconds.Add(time.UnixMs / 1_000);
+            throw new IOException("a file was renamed");
+        }, log, time);
+        var elapsed = time.RunAsync(150_000);
+
+        await host.StartAsync();
+        await elapsed.WaitAsync(_deadline);
+        await host.StopAsync().WaitAsync(_deadline);
+
+        Assert.Equal([0, 1, 3, 7, 15, 31, 63, 123, 183], seconds);
+        Assert.Single(log.Lines, line => line.Contains("a file was renamed", StringComparison.Ordinal));
+        Assert.Equal((9, 0), (Assert.Single(GetFailure(host).List()).Count, GetFailure(host).ExitCode));
+        time.Advance(121_000);
+        Assert.Empty(GetFailure(host).List());
+    }
+
     /// <summary>Call this before running the host, which disposes it.</summary>
     private static BackgroundFailureHandler GetFailure(IHost host) =>
         host.Services.GetRequiredService<BackgroundFailureHandler>();
 
-    private static IHost CreateHost(Func<CancellationToken, Task> work, LogLines log)
+    private static IHost CreateHost(Func<CancellationToken, Task> work, LogLines log, TimeProvider? time = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
-        builder.Services.AddSingleton<BackgroundFailureHandler>();
+        builder.Services.AddSingleton<BackgroundFailureHandler>().AddSingleton<IBackgroundErrorPolicy, RetriesIo>();
+        builder.Services.AddSingleton(new Clock(time ?? TimeProvider.System));
         builder.Services.AddSingleton(work).AddHosted<Loop>(StartupOrder.Ready);
         return builder.Build();
+    }
+
+    private sealed class RetriesIo : IBackgroundErrorPolicy
+    {
+        public BackgroundErrorKind Classify(BackgroundLoop? owner, Exception exception) =>
+            exception is IOException ? BackgroundErrorKind.Environment : BackgroundErrorKind.Fatal;
     }
 
     private sealed class Loop(Func<CancellationToken, Task> work) : BackgroundLoop

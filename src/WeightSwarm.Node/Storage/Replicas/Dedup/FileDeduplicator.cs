@@ -23,19 +23,19 @@ internal sealed class FileDeduplicator(
     /// </summary>
     public void Update(CancellationToken stopping)
     {
-        if (_isComparing || gate.IsPaused) return;
+        if (_isComparing || gate.Fetches.IsPaused) return;
         if (_candidates.Count == 0) FindCandidates();
         while (_candidates.TryDequeue(out var files))
         {
             if (files.Key.IsBusy) files.Key.IsDeduplicated = false;
             if (files.Key.IsBusy || !files.Key.IsLoaded) continue;
             _isComparing = true;
-            queue.Watch(CompareAsync(files, stopping), compared =>
+            queue.Watch(files.Key.Entry.ModelId, CompareAsync(files, stopping), compared =>
             {
                 _isComparing = false;
                 if (files.Key.IsBusy || !compared.IsComplete) files.Key.IsDeduplicated = false;
                 return merger.MergeAsync(files.Key, compared.Duplicates, stopping);
-            });
+            }, onFailed: () => _isComparing = false);
             return;
         }
     }
@@ -56,7 +56,7 @@ internal sealed class FileDeduplicator(
     private async Task<(List<DuplicateFilePair> Duplicates, bool IsComplete)> CompareAsync(
         IEnumerable<Candidate> files, CancellationToken stopping)
     {
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.PauseToken);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.Fetches.PauseToken);
         using var thread = new DiskReaderThread("merge", idle: true);
         var (token, found) = (cancellation.Token, new List<DuplicateFilePair>());
         try
@@ -75,6 +75,6 @@ internal sealed class FileDeduplicator(
     }
 
     /// <summary>Whether a donated folder may still have duplicate files that will soon become hard links.</summary>
-    public bool IsPending(Guid donation) => !gate.IsPaused && table.ListFolders(donation).Exists(
+    public bool IsPending(Guid donation) => !gate.Fetches.IsPaused && table.ListFolders(donation).Exists(
         each => _isComparing || _candidates.Count > 0 || !each.Replica.IsBusy && !each.Replica.IsDeduplicated);
 }

@@ -41,7 +41,7 @@ internal sealed class DonatedModelFolders(
             await OnCreatedAsync(content, donation, key.Folder, stopping);
             return folder;
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             warnings.SetFileError(key.Folder, $"{content.Entry.Model}: cannot create {key.Folder}", e);
             return null;

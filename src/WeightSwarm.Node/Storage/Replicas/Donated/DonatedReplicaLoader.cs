@@ -90,8 +90,7 @@ internal sealed partial class DonatedReplicaLoader(
             if (!table.Models.ContainsKey(model) && !table.Unavailable.ContainsKey(model))
                 reporter.Drop(model);
         }
-        catch (Exception e) when (e is TorrentEngineException or IOException and not NodeStoreException
-            or UnauthorizedAccessException)
+        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
         {
             LogNotLoaded(content!.Entry.Model, e.Message);
             reporter.Drop(model, isFault: true);

@@ -22,8 +22,9 @@ internal sealed partial class ModelFolderEraser(
 
     private long _retryAtMs = long.MinValue;
 
-    /// <summary>Whether a folder is writable and not waiting to retry a failed deletion.</summary>
-    public bool CanErase(ReplicaFolder folder) => folder.IsWritable && clock.Now.MonotonicMs >= folder.RetryAtMs;
+    /// <summary>Whether a folder and the database are writable, and no failed deletion is backing off.</summary>
+    public bool CanErase(ReplicaFolder folder) =>
+        folder.IsWritable && store.Writability.IsWritable && clock.Now.MonotonicMs >= folder.RetryAtMs;
 
     /// <summary>Whether a folder contains nothing but unfinished fetches.</summary>
     public async Task<bool> IsEmptyAsync(LocalReplica replica, ReplicaFolder folder)
@@ -32,7 +33,7 @@ internal sealed partial class ModelFolderEraser(
         {
             return await evidence.HasOnlyLeftoversAsync(replica, folder);
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             OnFailed(replica, folder, $"cannot read {folder.SaveFolder}", e);
             return false;
@@ -49,7 +50,7 @@ internal sealed partial class ModelFolderEraser(
             if (await gate.EraseSlicesAsync(replica, folder, wanted, reason, close, stopping))
                 warnings.Clear(DiagnosticKinds.FilesRefused, folder.SaveFolder);
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // They stay marked, so the deletion is retried.
             OnFailed(replica, folder, $"cannot free space in {folder.SaveFolder}", e);
@@ -76,7 +77,7 @@ internal sealed partial class ModelFolderEraser(
             warnings.ClearFolder(folder.SaveFolder);
             return true;
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             OnFailed(replica, folder, $"cannot remove {folder.SaveFolder}", e);
             return false;
@@ -137,7 +138,7 @@ internal sealed partial class ModelFolderEraser(
             warnings.ClearFolder(key.Folder);
             LogDeleted(key.Folder);
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             _retryAtMs = clock.Now.MonotonicMs + RetryMs;
             warnings.SetFileError(key.Folder, $"{key.Folder} could not be deleted (will retry)", e);

@@ -82,7 +82,7 @@ internal sealed class ErasureEvidence(
             }
             return true;
         }
-        catch (IOException e) when (e is not NodeStoreException)
+        catch (IOException)
         {
             return false;
         }

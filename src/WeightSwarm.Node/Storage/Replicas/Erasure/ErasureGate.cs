@@ -14,7 +14,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 /// The only type that erases weights. Each method establishes the facts itself, asks <see cref="ErasureRule"/>, and
 /// records the reason in the history. BannedSymbols.txt keeps other storage and import code from deleting files.
 /// Methods run on the replica loop unless they say otherwise, and throw <see cref="IOException"/> or
-/// <see cref="UnauthorizedAccessException"/> if the disk fails.
+/// <see cref="UnauthorizedAccessException"/> if the disk fails. Nothing is erased while the database cannot be
+/// written, because after a crash the node would advertise the erased data.
 /// </summary>
 internal sealed partial class ErasureGate(
     NodeStore store, DonationLedger ledger, ReplicaWorkQueue queue, ErasureEvidence evidence, OwnerDeadlines deadlines,
@@ -32,7 +33,7 @@ internal sealed partial class ErasureGate(
     {
         var facts = await evidence.CollectAsync(
             replica, folder, wanted, asksPeers: reason == ErasureReason.CopiesElsewhere, stopping);
-        var slices = SliceSet.Create(facts.Keys.Where(slice => ErasureRule.Permits(reason, facts[slice])));
+        var slices = SliceSet.Create(facts.Keys.Where(slice => Permits(reason, facts[slice])));
         if (slices.IsEmpty) return false;
 
         // Marked first, so that a crash cannot leave erased data advertised.
@@ -54,7 +55,7 @@ internal sealed partial class ErasureGate(
         LocalReplica replica, ReplicaFolder folder, Func<Task> detach, CancellationToken stopping)
     {
         var facts = new ErasureFacts { IsLeftover = await evidence.HasOnlyLeftoversAsync(replica, folder) };
-        if (!ErasureRule.Permits(ErasureReason.Unverified, facts)) return false;
+        if (!Permits(ErasureReason.Unverified, facts)) return false;
         await detach();
         await ChargeAsync(folder.Donation!.Value, () => RunAsync(folder.Disk, () =>
         {
@@ -73,7 +74,7 @@ internal sealed partial class ErasureGate(
     {
         var state = await orders.CheckAsync(key, isPostponed, stopping);
         var facts = new ErasureFacts { IsOrdered = state == DeletionOrderState.InForce };
-        if (!ErasureRule.Permits(ErasureReason.OwnersOrder, facts)) return false;
+        if (!Permits(ErasureReason.OwnersOrder, facts)) return false;
         var entry = store.Entries.Get(key.Model);
         var content = entry is null ? null : ModelContentProvider.Read(store.Content, entry).Content;
         await ChargeAsync(donation.Id, () => RunAsync(donation.Disk, () =>
@@ -99,7 +100,7 @@ internal sealed partial class ErasureGate(
     public bool ReplaceWithLink(DuplicateFilePair pair)
     {
         var facts = new ErasureFacts { HasLocalDuplicate = ErasureEvidence.IsUnchanged(pair) };
-        if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, facts)) return false;
+        if (!Permits(ErasureReason.LocalDuplicate, facts)) return false;
         var (spare, link) = (pair.Redundant, SliceEraser.GetScratchPath(pair.Redundant.Folder.SaveFolder));
         spare.Folder.Disk.Run(() =>
         {
@@ -122,7 +123,8 @@ internal sealed partial class ErasureGate(
         var isInPlace = Paths.IsWithin(download, key.Folder);
         var isComplete = isInPlace || await donation.Disk.RunAsync(
             () => ErasureEvidence.HasAllFiles(download, content.Metainfo), Disk.SlowSeconds);
-        if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, new ErasureFacts { HasLocalDuplicate = isComplete }))
+        RequireSavedDatabase();
+        if (!Permits(ErasureReason.LocalDuplicate, new ErasureFacts { HasLocalDuplicate = isComplete }))
             throw new IOException($"files of {entry.Model} have disappeared from '{download}': add the model again");
         store.Models.Remove(key);
         await RunAsync(donation.Disk, () =>
@@ -147,7 +149,7 @@ internal sealed partial class ErasureGate(
         return await queue.InvokeAsync(async _ =>
         {
             var facts = new ErasureFacts { HasLocalDuplicate = wasIntact && IsComplete() };
-            if (!ErasureRule.Permits(ErasureReason.LocalDuplicate, facts)) return false;
+            if (!Permits(ErasureReason.LocalDuplicate, facts)) return false;
             await RunAsync(donation.Disk, () => ScratchFiles.DeleteFolder(download));
             Record(stored.Entry, stored.Entry.Bytes, ErasureReason.LocalDuplicate);
             return true;
@@ -191,8 +193,20 @@ internal sealed partial class ErasureGate(
             deadlines.OnFreed(donation, before.Value - after);
     }
 
-    private static Task RunAsync(Disk disk, Action operation) =>
-        disk.RunAsync(operation, Disk.SlowSeconds);
+    private bool Permits(ErasureReason reason, ErasureFacts facts) =>
+        ErasureRule.Permits(reason, facts) && store.Writability.Check() is null;
+
+    private Task RunAsync(Disk disk, Action erase)
+    {
+        // The write that prepared this erasure may have been the first to fail.
+        RequireSavedDatabase();
+        return disk.RunAsync(erase, Disk.SlowSeconds);
+    }
+
+    private void RequireSavedDatabase()
+    {
+        if (store.Writability.Check() is { } fault) throw new IOException(fault.Cause, Errno.NoSpace);
+    }
 
     private static long CountBytes(string folder)
     {

@@ -21,7 +21,7 @@ internal sealed partial class LeftoverPieceScanner(
         replica.IsScanRunning = true;
         var job = ScanAsync(replica, stopping);
         foreach (var slice in replica.Scanning.Slices) replica.Slices[slice].Job = job;
-        queue.Watch(job, findings => OnScannedAsync(replica, job, findings));
+        queue.Watch(replica.Entry.ModelId, job, findings => OnScannedAsync(replica, job, findings));
     }
 
     private async Task<List<SliceVerificationResult>> ScanAsync(LocalReplica replica, CancellationToken stopping)

@@ -19,7 +19,9 @@ internal sealed class SliceFetcher(
         // If the model had only trash, making space may have just removed it.
         if (replica is not { IsLoaded: true } && reporter.AwaitingMetadata.Add(model))
             queue.Watch(
-                creator.FetchMetadataAsync(model, stopping), content => OnMetadataAsync(model, content, stopping));
+                model, creator.FetchMetadataAsync(model, stopping),
+                content => OnMetadataAsync(model, content, stopping),
+                onFailed: () => reporter.AwaitingMetadata.Remove(model));
     }
 
     /// <summary>Cancels a fetch that the planner no longer wants. Never deletes a stored slice.</summary>

@@ -48,13 +48,13 @@ internal sealed class CapacityReporter(
         var offered = donations.Select(
             d => Math.Max(0, available[d.Donation.Id] - ledger.Intake.GetKeptBytes(d.Donation))).ToList();
         // Report no space while paused, so that peers do not wait for this node's turn.
-        var free = gate.IsPaused ? 0 : offered.Sum();
+        var free = gate.Fetches.IsPaused ? 0 : offered.Sum();
         swarm.Post(new CoreInput.CapacityChanged(largest, free, ledger.DonatedBytes)
         {
             AvailableByModel = constrained,
             Reserved = reserved,
             IntakeBytes = largest - offered.DefaultIfEmpty(0).Max(),
-            IsPaused = gate.IsPaused,
+            IsPaused = gate.Fetches.IsPaused,
         });
     }
 }

@@ -4,7 +4,6 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Scrub;
-using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -20,7 +19,6 @@ public sealed class ReplicaWorkQueue
     private readonly Channel<bool> _inPlace = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    private readonly BackgroundTaskGroup _background = new();
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private long _sequence;
@@ -56,7 +54,7 @@ public sealed class ReplicaWorkQueue
     internal sealed record PollReplicasRequest : WorkItem;
 
     /// <summary>Work whose sender can name the handler, such as the result of a background job.</summary>
-    internal sealed record QueuedCallback(Func<CancellationToken, Task> Run) : WorkItem;
+    internal sealed record QueuedCallback(Func<CancellationToken, Task> Run, Hash256? Model = null) : WorkItem;
 
     /// <summary>The queued work. <c>Done</c> is null if nobody waits for it.</summary>
     internal ChannelReader<(WorkItem Work, TaskCompletionSource? Done)> Reader => _work.Reader;
@@ -151,22 +149,31 @@ public sealed class ReplicaWorkQueue
 
     internal void Post(WorkItem work) => _work.Writer.TryWrite((work, null));
 
-    internal void Post(Func<CancellationToken, Task> run) => Post(new QueuedCallback(run));
+    internal void Post(Func<CancellationToken, Task> run, Hash256? model = null) =>
+        Post(new QueuedCallback(run, model));
 
     private void Post(CoreOutput output) => Post(new PlannerRequest(output, NextSequence()));
 
-    /// <summary>Stops the loop if a background job fails.</summary>
-    internal void Watch(Task job) => _background.Start(() => job);
-
-    /// <summary>Handles a background job's result on the loop. Stops the loop if the job fails.</summary>
-    internal void Watch<T>(Task<T> job, Func<T, Task> onCompleted) => _background.Start(async () =>
+    /// <summary>Passes a background job's error, if any, to the loop.</summary>
+    internal void Watch(Task job) => _ = AfterAsync(job, () =>
     {
-        var result = await job;
-        Post(_ => onCompleted(result));
+        if (!job.IsCompletedSuccessfully) Post(_ => job);
     });
 
-    /// <summary>A task that faults when background work throws.</summary>
-    internal Task Failed => _background.Failed;
+    /// <summary>
+    /// Handles the result of a model's background job on the loop. If the job fails, the loop reloads the model, and
+    /// <paramref name="onFailed"/> must reset whatever outlives that.
+    /// </summary>
+    internal void Watch<T>(Hash256 model, Task<T> job, Func<T, Task> onCompleted, Action? onFailed = null)
+    {
+        _ = AfterAsync(job, () => Post(_ => HandleAsync(), model));
+
+        async Task HandleAsync()
+        {
+            if (!job.IsCompletedSuccessfully) onFailed?.Invoke();
+            await onCompleted(await job);
+        }
+    }
 
     /// <summary>
     /// Cancels the tasks that await queued work. Call when <see cref="LocalReplicaEventLoop"/> stops.
@@ -180,5 +187,11 @@ public sealed class ReplicaWorkQueue
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _work.Writer.TryWrite((work, done));
         await await Task.WhenAny(done.Task, _stopped.Task);
+    }
+
+    private static async Task AfterAsync(Task job, Action then)
+    {
+        await job.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        then();
     }
 }

@@ -45,11 +45,13 @@ internal sealed partial class ChangedFileVerifier(
         var previous = _last;
         var task = VerifyAsync();
         _last = task;
-        queue.Watch(task, same => onVerified(Save(key, content.Entry.Model, stamps, same)));
+        queue.Watch(
+            key.Model, task, same => onVerified(Save(key, content.Entry.Model, stamps, same)),
+            onFailed: () => _running.Remove(key));
 
         async Task<List<UserFileFingerprint>?> VerifyAsync()
         {
-            await previous;
+            await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             using var thread = new DiskReaderThread("reverify", idle: false);
             var reading = thread.RunAsync(() => FindSame(content, key, stamps, stopping));
             return await InPlaceModelFiles.GetDisk(key.Folder, [.. stamps]).WaitAsync(reading)

@@ -87,13 +87,13 @@ internal sealed partial class UnrecordedSliceScanner(
             _lastScans.GetValueOrDefault(disk, Task.CompletedTask), scan,
             now => isRequested || now == seen && !(now, scan.Stored).Equals(scanned), stopping);
         _lastScans[disk] = task;
-        queue.Watch(task, completed => OnScannedAsync(completed, stopping));
+        queue.Watch(folder.Key.Model, task, completed => OnScannedAsync(completed, stopping));
     }
 
     private async Task<ScanCompleted?> RunAsync(
         Task previous, FolderScan scan, Func<long, bool> isDue, CancellationToken stopping)
     {
-        await previous;
+        await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         bool IsLoaded() => !stopping.IsCancellationRequested && scan.Replica.IsLoadedFrom(scan.Folder);
         if (!IsLoaded()) return null;
         try

@@ -57,9 +57,16 @@ internal sealed partial class SliceMover(
                 () => !stopping.IsCancellationRequested && batch.Replica.IsLoaded);
             using var thread = new DiskReaderThread("move", idle: false);
             queue.Watch(
-                thread.RunAsync(() => Run(batch, copier, target.Held)), moved => OnCompletedAsync(moved, stopping));
+                batch.Replica.Entry.ModelId, thread.RunAsync(() => Run(batch, copier, target.Held)),
+                moved => OnCompletedAsync(moved, stopping), onFailed: () => Abandon(batch));
             return;
         }
+    }
+
+    private void Abandon(MoveBatch batch)
+    {
+        if (_running == batch) _running = null;
+        batch.Space?.Dispose();
     }
 
     /// <summary>Switches the copied slices to their new folder, and deletes them from the old one.</summary>
@@ -113,7 +120,7 @@ internal sealed partial class SliceMover(
             move.Source.CopiedPartials.UnionWith(slices.Where(move.Source.Partial.Contains));
             return new MoveBatch(replica, move.Source, target, replica.Moving, space);
         }
-        catch (Exception e) when (e is IOException and not NodeStoreException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             LogFailed(entry.Model, move.Source.SaveFolder, e.Message);
             return Postpone(move);

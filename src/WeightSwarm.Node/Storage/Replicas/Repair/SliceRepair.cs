@@ -134,7 +134,8 @@ internal sealed partial class SliceRepair(
         replica.NeedsReload |= pieces is null || !replica.Pieces.Matches(pieces, slice);
         var folder = replica.GetFolder(slice);
         // Never write to a disk that has read errors, or to the user's files.
-        var willFetch = folder.IsWritable && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
+        var willFetch = folder.IsWritable && store.Writability.IsWritable
+            && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
             && (replica.IsShared || finding.Bad.IsEmpty) && await TryReserveAsync(replica, finding, stopping);
         if (willFetch)
         {
