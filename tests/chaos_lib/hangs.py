@@ -12,11 +12,11 @@ from .node import Node, Violation
 TIMEOUT = 90
 
 
-def wait_until(condition: Callable[[], object], breach: str) -> None:
+def wait_until(condition: Callable[[], object], breach: str, label: str = "hang") -> None:
     deadline = time.monotonic() + TIMEOUT
     while not condition():
         if time.monotonic() > deadline:
-            raise Violation(f"hang: {breach} within {TIMEOUT} s")
+            raise Violation(f"{label}: {breach} within {TIMEOUT} s")
         time.sleep(0.2)
 
 

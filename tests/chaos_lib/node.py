@@ -14,6 +14,8 @@ from .sandbox import ROOT, find_faketime
 
 PROCESS_TIMEOUT = 60
 BAD_USAGE = 2
+# BackgroundFailureHandler.LogMarker
+BACKGROUND_ERROR = "failed in the background"
 
 
 class Violation(Exception):
@@ -104,6 +106,10 @@ class Node:
     def check_alive(self) -> None:
         if self._process and (code := self._process.poll()) is not None:
             raise Violation(f"crash: {self.name} exited by itself with {code}")
+        # The daemon survives these, but no fault of the harness should get past the code that expects it.
+        for line in self.log.read_text(errors="replace").splitlines() if self.log.exists() else []:
+            if BACKGROUND_ERROR in line:
+                raise Violation(f"background error: {self.name}: {line}")
 
     def freeze(self) -> None:
         """Returns once every thread has stopped, so that no write is still in progress."""

@@ -5,8 +5,9 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from . import hangs, invariants, recovery, report, sandbox
+from . import hangs, invariants, recovery, report, sandbox, system_disk
 from .cluster import MB, QUOTAS, ROOMY, Cluster
+from .disks import create_volume
 from .ledger import Ledger
 from .models import SLICE_BYTES
 from .node import Node, Reply, Violation
@@ -90,6 +91,10 @@ class Scenario:
             self.cluster.add_disk(node, quotas.pop(0), subfolder=self._rng.choice(["", "weightswarm"]))
         if in_state:
             self.cluster.add_disk(node, quotas.pop(0), node.state, "donation")
+        else:
+            # A volume of its own, so that it can fill up.
+            node.state.mkdir()
+            sandbox.shell("mount", "--bind", create_volume(f"{node.name}-state", node.uid), node.state)
         for disk in self.cluster.disks_of(node):
             self.cluster.note(f"{disk.name}: {disk.quota // MB} MB at {disk.folder}")
 
@@ -102,6 +107,7 @@ class Scenario:
         self._problems += self._wait(self._timeout, lambda: invariants.check_all(cluster, ledger))
         if not self._problems:
             hangs.check_isolation(cluster, self._rng)
+            system_disk.check_serving(cluster, ledger, self._rng)
             self._problems += self._wait(self._timeout, lambda: invariants.check_all(cluster, ledger))
         survivors = invariants.list_survivors(cluster, ledger)
         cluster.note(f"restoring the {len(survivors)} of {len(cluster.shares)} models whose bytes survive")

@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 
-from . import hangs
+from . import hangs, system_disk
 from .cluster import MAX_MODELS, MB, QUOTAS, Cluster, Share
 from .disks import Disk, erase, list_files
 from .ledger import Ledger
@@ -41,7 +41,7 @@ class Steps:
             self.break_permissions: 2, self.take_snapshot: 1, self.roll_back: 3, self.fill_holes: 2, self.rot: 2,
             self.shift_timestamps: 2, self.delete_own_folder: 3,
             self.unshare: 2, self.resize: 3, self.take_back: 2, self.forget_absent_disk: 5, self.drain: 2,
-            self.pause: 1, self.sleep: 4, self.hang_disk: 2}
+            self.pause: 1, self.sleep: 4, self.hang_disk: 2, self.fill_system_disk: 3}
         always = {
             self.add: 3, self.start: 10, self.correct_clock: 4, self.heal_partition: 4, self.attach_disk: 4,
             self.declare_disk: 6, self.make_writable: 3, self.fix_permissions: 4, self.cancel_drain: 3, self.resume: 4,
@@ -156,6 +156,17 @@ class Steps:
             hang()
             if not hangs.check_reported(disk):
                 self._note_miss("no effect: the node has no donation there")
+
+    def fill_system_disk(self) -> None:
+        node, seconds = self._pick_running(), self._pick([0, 2, 5])
+        how = self._pick([None, signal.SIGTERM, signal.SIGKILL])
+        self._say(f"the system disk of {node.name} is full for {seconds} s"
+                  + (f", and for a restart by {how.name}" if how else ""))
+        with system_disk.filled(node) as fill:
+            system_disk.check_refuses_changes(node)
+            time.sleep(seconds)
+            if how:
+                system_disk.restart(node, how, fill)
 
     def move_disk(self) -> None:
         disk = self._pick(self._external_disks())
