@@ -11,15 +11,8 @@ publish() {
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"
 }
 
-# Builds for this machine, with its libtorrent if that is supported.
-compile_for_this_machine() {
-  need_dotnet
-  "$root/deploy/packages"
-  if [ -e "$root/out/libtorrent" ]; then compile_with_engine; else publish; fi
-}
-
 # Builds with the selected toolchain, and without the engine, which the caller adds.
-compile_for_packages() {
+compile_without_engine() {
   local runtime=linux-${architecture/amd/x}
   local options=(
     --runtime "$runtime" "${quick_options[@]}" -p:BundlesEngine=true
@@ -41,7 +34,7 @@ compile_for_packages() {
 compile_with_engine() {
   select_toolchain
   build_engine
-  compile_for_packages
+  compile_without_engine
   install_engine "$published"
 }
 

@@ -7,7 +7,10 @@ libtorrent_version=2.0.11
 libtorrent_sha256=78ab1f98874be1a10438734f7870d8bc3bd5289e1af527d68170ed055c1f56b2
 
 libtorrent_archive=$build_cache/libtorrent-rasterbar_$libtorrent_version.orig.tar.xz
-libtorrent_source=$build_cache/$libtorrent_version/source
+libtorrent_patch=$root/deploy/libtorrent-$libtorrent_version.patch
+# Checkouts share the cache, and one must never get the library of another's patch.
+libtorrent_name=$libtorrent_version-$(cat "$libtorrent_patch" "$root/deploy/libtorrent.cmake" | sha256sum | cut -c 1-8)
+libtorrent_source=$build_cache/$libtorrent_name/source
 
 # logged COMMAND...: shows the command's output only if it fails.
 logged() {
@@ -31,16 +34,17 @@ download_libtorrent() {
   fail "cannot download $name with SHA-256 $libtorrent_sha256: get it from a Debian mirror, and put it in $build_cache"
 }
 
-# Unpacks and patches the source. Unchanged files keep their times, and are not compiled again.
+# Unpacks and patches the source, once.
 unpack_libtorrent() {
-  local fresh=$build_cache/unpacked patch=$root/deploy/libtorrent-$libtorrent_version.patch
+  local fresh=$libtorrent_source.new
+  [ ! -d "$libtorrent_source" ] || return 0
   rm -rf "$fresh"
-  mkdir -p "$fresh" "$libtorrent_source"
+  mkdir -p "$fresh"
   tar --extract --file "$libtorrent_archive" --directory "$fresh" --strip-components 1 --no-same-owner
-  logged patch --directory "$fresh" --strip 1 --fuzz 0 --force --input "$patch" || fail "$patch does not apply"
+  logged patch --directory "$fresh" --strip 1 --fuzz 0 --force --input "$libtorrent_patch" ||
+    fail "$libtorrent_patch does not apply"
   cp "$root/deploy/libtorrent.cmake" "$fresh/weightswarm.cmake"
-  rsync --recursive --links --checksum --delete "$fresh/" "$libtorrent_source"
-  rm -rf "$fresh"
+  mv "$fresh" "$libtorrent_source"
 }
 
 # Prints the number of compiler jobs: one for each processor, and at most one for each 2 GB of memory.
@@ -68,7 +72,7 @@ build_libtorrent() {
   unpack_libtorrent
   # Upgraded packages have old file times, so make would not notice them.
   versions=$("${tools}g++" --version | cat - "$toolchain/include/boost/version.hpp" | sha256sum)
-  folder=$build_cache/$libtorrent_version/$architecture-${versions:0:8}
+  folder=$build_cache/$libtorrent_name/$architecture-${versions:0:8}
   with_progress "Compiling libtorrent $libtorrent_version for $architecture; the result is kept in $build_cache" \
     build_with_cmake "$libtorrent_source" "$folder" -DCMAKE_CXX_STANDARD=17 -Dlogging=OFF \
     -DCMAKE_PROJECT_INCLUDE="$libtorrent_source/weightswarm.cmake" -DCMAKE_INSTALL_PREFIX="$folder/installed" \
@@ -81,7 +85,7 @@ build_libtorrent() {
 # Compiles both libraries. Sets $engine_libraries to them and to those that they need from the selected toolchain.
 build_engine() {
   build_libtorrent
-  local shim=$root/out/engine/$libtorrent_version-${libtorrent_build##*/} installed=$libtorrent_build/installed/lib
+  local shim=$root/out/engine/$libtorrent_name-${libtorrent_build##*/} installed=$libtorrent_build/installed/lib
   build_with_cmake "$root/src/WeightSwarm.Torrent/native" "$shim" -DCMAKE_BUILD_WITH_INSTALL_RPATH=ON \
     -DCMAKE_INSTALL_RPATH=\$ORIGIN -DLibtorrentRasterbar_DIR="$installed/cmake/LibtorrentRasterbar"
   engine_libraries=("$installed/libtorrent-rasterbar.so.2.0" "$shim/libweightswarm_torrent.so")

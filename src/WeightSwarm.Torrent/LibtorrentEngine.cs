@@ -46,10 +46,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public static string Version => Marshal.PtrToStringUTF8(NativeMethods.ws_libtorrent_version())!;
 
     /// <summary>
-    /// The functions of the loaded libtorrent that could not be replaced, each with the consequence. A system's library
-    /// may have been linked in a way that prevents it.
+    /// Whether the loaded libtorrent is the pinned one with our patch. Only <c>dotnet build</c> uses the system's.
     /// </summary>
-    public static IReadOnlyList<string> MissingOverrides => NativeTorrentSession.GetMissingOverrides();
+    public static bool IsPatched => NativeTorrentSession.IsLibtorrentPatched();
 
     /// <inheritdoc />
     public int ListenPort { get; private set; }

@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 9;
+    public const int AbiVersion = 10;
 
     private const string Library = "weightswarm_torrent";
 
@@ -16,7 +16,7 @@ internal static unsafe partial class NativeMethods
     public static partial nint ws_libtorrent_version();
 
     [LibraryImport(Library)]
-    public static partial int ws_missing_overrides(out NativeBuffer lines, out NativeError error);
+    public static partial int ws_libtorrent_is_patched();
 
     [LibraryImport(Library)]
     public static partial void ws_buffer_free(NativeBuffer* buffer);

@@ -134,11 +134,10 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         return Encoding.UTF8.GetString(CopyAndFree(names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    public static string[] GetMissingOverrides()
+    public static bool IsLibtorrentPatched()
     {
         NativeLibraryCheck.Run();
-        Check(ws_missing_overrides(out var lines, out var error), error, "override libtorrent's functions");
-        return Encoding.UTF8.GetString(CopyAndFree(lines)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return ws_libtorrent_is_patched() != 0;
     }
 
     public void PostCounters() =>

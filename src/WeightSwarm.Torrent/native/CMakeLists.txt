@@ -14,9 +14,9 @@ endif()
 
 add_library(weightswarm_torrent SHARED
   alerts.cpp binding.cpp cut_files.cpp dht.cpp error.cpp linger.cpp magnet.cpp metainfo.cpp metainfo_create.cpp
-  on_demand.cpp outsiders.cpp overrides.cpp read_ahead.cpp reconnect.cpp save_folders.cpp session.cpp settings.cpp
+  on_demand.cpp outsiders.cpp read_ahead.cpp reconnect.cpp save_folders.cpp session.cpp settings.cpp
   spanning_disk.cpp torrent_add.cpp torrent_calls.cpp torrent_state.cpp)
-target_link_libraries(weightswarm_torrent PRIVATE LibtorrentRasterbar::torrent-rasterbar ${CMAKE_DL_LIBS})
+target_link_libraries(weightswarm_torrent PRIVATE LibtorrentRasterbar::torrent-rasterbar)
 target_compile_options(weightswarm_torrent PRIVATE -Wall -Wextra -Werror -ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
 set_target_properties(weightswarm_torrent PROPERTIES
   UNITY_BUILD ON # most of the time goes into libtorrent's headers

@@ -114,15 +114,6 @@ ws_buffer to_buffer(void const* data, std::size_t length);
 ws_endpoint to_endpoint(lt::tcp::endpoint const& endpoint) noexcept;
 lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
-// Must be called before a session is created. Afterwards, libtorrent's time points have no relation to the wall clock,
-// and must not be compared with lt::clock_type::now() in this library.
-void install_overrides();
-
-// Sets what the calling network thread does when an encrypted handshake matches none of its session's torrents. The
-// function gets the obfuscated info-hash. If it returns a torrent, the peer is attached by that torrent's info-hash.
-using encrypted_fallback = std::function<lt::torrent const*(lt::sha1_hash)>;
-void set_encrypted_fallback(lt::session_handle const& session, encrypted_fallback fallback);
-
 void add_reconnect_plugin(lt::session_handle session);
 
 // Puts every peer in the members' class, until ws_session_set_members is called.

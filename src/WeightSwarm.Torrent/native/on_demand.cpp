@@ -6,11 +6,11 @@
 #include <malloc.h>
 #endif
 
-#include <boost/asio/post.hpp>
 #include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
 #include <libtorrent/torrent_flags.hpp>
+#include <libtorrent/version.hpp>
 
 namespace ws {
 
@@ -26,20 +26,6 @@ static lt::add_torrent_params describe_placeholder(lt::sha1_hash const& hash)
     return params;
 }
 
-// Returns a torrent that has this info-hash but is not in the session, and is valid until the network thread's current
-// handler returns. Attaching a peer to it calls on_unknown_torrent, as a plaintext handshake does.
-static lt::torrent const* create_detached_torrent(lt::session_handle session, lt::sha1_hash const& hash)
-{
-    lt::error_code error;
-    auto const handle = session.add_torrent(describe_placeholder(hash), error);
-    if (error)
-        return nullptr;
-    auto const torrent = handle.native_handle();
-    session.remove_torrent(handle);
-    boost::asio::post(session.get_context(), [torrent] {});
-    return torrent.get();
-}
-
 // Runs on libtorrent's network thread, where calls to the session take effect before they return.
 class unknown_torrent_plugin final : public lt::plugin {
 public:
@@ -48,14 +34,16 @@ public:
     {
     }
 
-    void added(lt::session_handle const& session) override
+    void added(lt::session_handle const& session) override { session_ = session; }
+
+#ifdef LIBTORRENT_WEIGHTSWARM_PATCH
+    lt::sha1_hash resolve_obfuscated_hash(lt::sha1_hash const& obfuscated) override
     {
-        session_ = session;
-        set_encrypted_fallback(session, [session, resolve = resolve_, context = context_](lt::sha1_hash hash) {
-            auto const is_known = resolve(context, reinterpret_cast<std::uint8_t*>(hash.data())) != 0;
-            return is_known ? create_detached_torrent(session, hash) : nullptr;
-        });
+        auto hash = obfuscated;
+        auto const is_known = resolve_(context_, reinterpret_cast<std::uint8_t*>(hash.data())) != 0;
+        return is_known ? hash : lt::sha1_hash();
     }
+#endif
 
     bool on_unknown_torrent(
         lt::info_hash_t const& hashes, lt::peer_connection_handle const& peer, lt::add_torrent_params& params) override

@@ -8,6 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <libtorrent/aux_/path.hpp>
+#include <libtorrent/version.hpp>
+
 namespace {
 
 struct save_folder_set {
@@ -26,12 +29,26 @@ std::string with_final_slash(std::string path)
     return path;
 }
 
+#ifdef LIBTORRENT_WEIGHTSWARM_PATCH
 bool is_protected(std::string const& folder)
 {
     std::lock_guard<std::mutex> lock(save_folders.mutex);
     auto const next = save_folders.paths.lower_bound(folder);
     return next != save_folders.paths.end() && next->compare(0, folder.size(), folder) == 0;
 }
+
+// As mkdir(2), but fails with ENOENT instead of creating a protected folder or one of its parents.
+int make_unprotected_folder(char const* path, mode_t mode)
+{
+    if (!is_protected(with_final_slash(path)))
+        return mkdir(path, mode);
+    errno = access(path, F_OK) == 0 ? EEXIST : ENOENT;
+    return -1;
+}
+
+// Only the patched libtorrent has this symbol, so this library cannot be loaded with another by mistake.
+[[gnu::constructor]] void install_mkdir_hook() { lt::mkdir_hook = &make_unprotected_folder; }
+#endif
 
 } // namespace
 
@@ -44,12 +61,4 @@ std::shared_ptr<void const> ws::protect_save_folder(std::string path)
         std::lock_guard<std::mutex> removing(save_folders.mutex);
         save_folders.paths.erase(entry);
     }};
-}
-
-int ws::make_unprotected_folder(char const* path, mode_t mode)
-{
-    if (!is_protected(with_final_slash(path)))
-        return mkdir(path, mode);
-    errno = access(path, F_OK) == 0 ? EEXIST : ENOENT;
-    return -1;
 }

@@ -5,14 +5,9 @@
 #include <memory>
 #include <string>
 
-#include <sys/types.h>
-
 namespace ws {
 
-// Protects an absolute path for as long as the result lives. Thread-safe.
+// Protects an absolute path for as long as the result lives. Thread-safe. No effect with the system's libtorrent.
 std::shared_ptr<void const> protect_save_folder(std::string path);
-
-// As mkdir(2), but fails with ENOENT instead of creating a protected folder or one of its parents.
-int make_unprotected_folder(char const* path, mode_t mode);
 
 } // namespace ws

@@ -55,11 +55,19 @@ char const* ws_libtorrent_version() noexcept
     return lt::version();
 }
 
+int32_t ws_libtorrent_is_patched() noexcept
+{
+#ifdef LIBTORRENT_WEIGHTSWARM_PATCH
+    return 1;
+#else
+    return 0;
+#endif
+}
+
 int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, ws_session** out,
     ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {
-        ws::install_overrides();
         auto session = std::make_unique<ws_session>();
         auto params = make_params(settings, state);
         params.disk_io_constructor =

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 9
+#define WS_ABI_VERSION 10
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -172,8 +172,8 @@ typedef struct ws_new_file {
 WS_API int32_t ws_abi_version(void) WS_NOEXCEPT;
 /* The version of the loaded libtorrent, such as "2.0.11.0", in static storage. */
 WS_API char const* ws_libtorrent_version(void) WS_NOEXCEPT;
-/* The functions of the loaded libtorrent that could not be replaced, each on a line with the consequence. */
-WS_API int32_t ws_missing_overrides(ws_buffer* out, ws_error* error) WS_NOEXCEPT;
+/* 1 if this library was built for the pinned libtorrent with our patch, and 0 if for the system's. */
+WS_API int32_t ws_libtorrent_is_patched(void) WS_NOEXCEPT;
 WS_API void ws_buffer_free(ws_buffer* buffer) WS_NOEXCEPT;
 
 /* Session. settings: lines of name=value, with libtorrent's names. state: from ws_session_save_state; ignored if

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Support;
 
@@ -29,6 +30,10 @@ internal static class Prerequisites
     {
         if (!isMet) throw new MissingPrerequisiteException(reason);
     }
+
+    /// <summary>Requires a fix or hook that the system's libtorrent lacks.</summary>
+    public static void RequirePatchedEngine() =>
+        Require(LibtorrentEngine.IsPatched, "needs the package's libtorrent, which `tests/run --all` uses");
 
     /// <summary>Requires a program, given by its absolute path or by its name on PATH.</summary>
     public static void RequireTool(string program) => Require(

@@ -1,13 +1,17 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>Sends the engine BEP 52 hash messages that libtorrent does not validate.</summary>
+/// <summary>Sends the engine BEP 52 hash messages that only the patched libtorrent validates.</summary>
+[Trait("takes", "medium")]
 public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFactory>
 {
     private const byte HashRequest = 21, Hashes = 22, HashReject = 23;
     private const int BlockLayer = 0, PieceLayer = 1;
+
+    public InvalidHashMessageTests() => Prerequisites.RequirePatchedEngine();
 
     // The last file has eight pieces.
     private byte[] Root => Torrent.Metainfo.AsSpan(
@@ -16,7 +20,6 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
     [Fact]
     public async Task Hashes_ForPadding_CloseTheConnection()
     {
-        NativeLibraryTests.RequireOverrides();
         var seeder = await StartSeederAsync();
 
         var reply = await ExchangeAsync(seeder, CreateMessage(Hashes, new byte[32], BlockLayer, count: 2));
@@ -28,7 +31,6 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
     [Fact]
     public async Task HashRequest_ForPadding_IsRejected()
     {
-        NativeLibraryTests.RequireOverrides();
         var seeder = await StartSeederAsync();
 
         var reply = await ExchangeAsync(seeder, CreateMessage(HashRequest, new byte[32], BlockLayer, count: 2));
@@ -37,8 +39,7 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
         await AssertServesAsync(seeder);
     }
 
-    [BundledLibtorrentFact]
-    [Trait("takes", "long")]
+    [Fact]
     public async Task Hashes_OfZeros_DoNotDamageTheTree()
     {
         var seeder = await StartSeederAsync();
@@ -100,15 +101,5 @@ public sealed class InvalidHashMessageTests : EngineContract<LibtorrentTestFacto
         {
             return null;
         }
-    }
-}
-
-/// <summary>A test of a fix that only the packages' libtorrent has.</summary>
-internal sealed class BundledLibtorrentFactAttribute : FactAttribute
-{
-    public BundledLibtorrentFactAttribute()
-    {
-        if (!File.Exists(Path.Combine(AppContext.BaseDirectory, "libtorrent-rasterbar.so.2.0")))
-            Skip = "needs the bundled libtorrent: run tests/engine";
     }
 }

@@ -1,6 +1,4 @@
 using System.Text;
-using WeightSwarm.Tests.Support;
-using WeightSwarm.Torrent;
 using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -12,19 +10,6 @@ public sealed class NativeLibraryTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-library-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
-
-    /// <summary>Skips a test if the system's libtorrent cannot be corrected. The bundled one must be.</summary>
-    internal static void RequireOverrides() => Prerequisites.Require(
-        LibtorrentEngine.MissingOverrides.Count == 0
-            || File.Exists(Path.Combine(AppContext.BaseDirectory, "libtorrent-rasterbar.so.2.0")),
-        $"needs to override libtorrent's {string.Join("; ", LibtorrentEngine.MissingOverrides)}: run tests/engine");
-
-    [Fact]
-    public void EveryOverride_FindsItsFunction()
-    {
-        RequireOverrides();
-        Assert.Empty(LibtorrentEngine.MissingOverrides);
-    }
 
     [Fact]
     public void MissingLibrary_IsNamedWithItsFolder() =>

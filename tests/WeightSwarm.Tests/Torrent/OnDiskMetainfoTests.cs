@@ -57,8 +57,10 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task IdleTorrent_PeerThatPrefersEncryption_IsServedWithoutWaitingToReconnect()
     {
+        Prerequisites.RequirePatchedEngine();
         var holder = await StartHolderAsync();
         await SeedAsync(holder, _torrent);
 
@@ -68,8 +70,10 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task IdleTorrent_PeerThatRequiresEncryption_IsServedAtOnceAndLoadsOnlyItsTorrent()
     {
+        Prerequisites.RequirePatchedEngine();
         var holder = await StartHolderAsync();
         await SeedAsync(holder, TestTorrent.Typical(seed: 35, "other"));
         await SeedAsync(holder, _torrent);
@@ -92,8 +96,10 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     [Theory]
     [InlineData(PlaintextOnly)]
     [InlineData(RequireEncryption)]
+    [Trait("takes", "medium")]
     public async Task IdleTorrent_RemovedTorrent_IsNotServed(string encryption)
     {
+        Prerequisites.RequirePatchedEngine();
         var holder = await StartHolderAsync();
         var other = TestTorrent.Typical(seed: 35, "other");
         await SeedAsync(holder, _torrent);
@@ -111,8 +117,10 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     [Theory]
     [InlineData(PlaintextOnly)]
     [InlineData(RequireEncryption)]
+    [Trait("takes", "medium")]
     public async Task PeerRequestingEveryTorrent_IsServedWithinItsMemoryLimit(string encryption)
     {
+        Prerequisites.RequirePatchedEngine();
         var holder = await StartHolderAsync(limits => limits with { SoftBytes = 1, PerAddressBytes = 120 << 10 });
         var torrents = Enumerable.Range(0, 9).Select(seed => TestTorrent.Typical(seed, $"model-{seed}")).ToList();
         foreach (var torrent in torrents) await SeedAsync(holder, torrent);
@@ -192,8 +200,10 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("takes", "medium")]
     public async Task Fetch_WritesNothingToADiskThatWasSwappedIn()
     {
+        Prerequisites.RequirePatchedEngine();
         var (node, torrent) = (await StartHolderAsync(OneTreeAtATime), CreateTwoFiles(seed: 1));
         var source = await StartSourceAsync(torrent);
         await node.AddAndCheckAsync(Describe(torrent, "disk/models/m") with { PiecePriorities = Want(torrent, ..) });

@@ -28,6 +28,7 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
 
     private readonly ILogger _log;
     private readonly string _dhtStatePath;
+    private readonly bool _isLoopbackOnly;
 
     /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
     public TorrentEngineHost(
@@ -36,6 +37,7 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
     {
         _log = log ?? NullLogger<TorrentEngineHost>.Instance;
         _dhtStatePath = Path.Combine(options.StateFolder, "dht-nodes");
+        _isLoopbackOnly = options.IsLoopbackOnly;
         try
         {
             var share = FileDescriptorBudget.Current.MainEngine;
@@ -66,7 +68,7 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
         if (Engine is LibtorrentEngine)
         {
             LogVersion(LibtorrentEngine.Version);
-            foreach (var missing in LibtorrentEngine.MissingOverrides) LogMissingOverride(missing);
+            if (!LibtorrentEngine.IsPatched && !_isLoopbackOnly) LogUnpatchedEngine();
         }
     }
 
@@ -112,9 +114,9 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
     private partial void LogNotClosed();
 
     [LoggerMessage(3092, LogLevel.Warning,
-        "Cannot override libtorrent's {Problem}. Install WeightSwarm's package or archive, which has its own " +
-        "libtorrent, or add that to this build with `./deploy/build engine out/weightswarm`")]
-    private partial void LogMissingOverride(string problem);
+        "This development build uses the system's libtorrent, which any peer may be able to crash. For a real node, " +
+        "run `./deploy/build` and use out/weightswarm/weightswarm")]
+    private partial void LogUnpatchedEngine();
 
     [LoggerMessage(3091, LogLevel.Information, "Using libtorrent {Version}")]
     private partial void LogVersion(string version);
