@@ -6,21 +6,16 @@
 . "$root/deploy/debian-root.sh"
 
 # start_machine PUBLISHED: boots one that is made of this machine's /usr and a new everything else. In the guest the
-# program lies in /opt/weightswarm; .NET in the home folder of the user 'volunteer' and nowhere else; /disks/second is a
-# disk that waits to be mounted; and the state folder has a small disk of its own.
+# program lies in /opt/weightswarm; /disks/second is a disk that waits to be mounted; and the state folder has a small
+# disk of its own.
 start_machine() {
-  local dotnet
   prepare_machine
   make_root
-  dotnet=$(dotnet --list-runtimes | sed -n 's/^Microsoft.AspNetCore.App .*\[\(.*\)\/shared\/.*/\1/p' | tail -n 1)
   boot '
     mount --bind /usr root/usr && mount -o remount,bind,ro root/usr && mount --bind local root/usr/local || exit 1
-    for known in share lib; do
-      [ ! -d root/usr/$known/dotnet ] || mount --bind empty root/usr/$known/dotnet || exit 1
-    done
     mount -t tmpfs -o size=300M,mode=755 second second && mount -t tmpfs -o size=60M,mode=755 state state' \
     --bind="$machine/second:/disks/second" --bind="$machine/state:/var/lib/weightswarm" \
-    --bind-ro="$dotnet:/home/volunteer/.dotnet" --bind-ro="$1:/opt/weightswarm"
+    --bind-ro="$1:/opt/weightswarm"
 }
 
 # start_debian PACKAGE...: boots a bare Debian $debian_release (12 unless set) with the .deb files in /opt. Without a
@@ -49,9 +44,10 @@ start_debian() {
   boot :
 }
 
+machine_count=0
 prepare_machine() {
   machine=$(mktemp -d /var/tmp/weightswarm-service.XXXXXX)
-  machine_group=ws-$$ machine_process=
+  machine_group=ws-$$-$((++machine_count)) machine_process=
   # A script whose own trap calls stop_machine keeps it.
   [ -n "${stops_machine:-}" ] || trap stop_machine EXIT
 }
@@ -80,7 +76,7 @@ boot() {
 # This machine's settings (users, PAM, alternatives) without its services.
 make_root() {
   local root=$machine/root
-  mkdir -p "$root"/{usr,var,run,tmp,home,mnt,srv,opt,proc,sys,dev,disks} "$machine"/{local,empty,second,state}
+  mkdir -p "$root"/{usr,var,run,tmp,home,mnt,srv,opt,proc,sys,dev,disks} "$machine"/{local,second,state}
   install -d -m 0700 "$root/root"
   chmod 1777 "$root/tmp"
   ln -s usr/bin usr/lib usr/lib64 usr/sbin "$root/"

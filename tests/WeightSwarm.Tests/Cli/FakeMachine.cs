@@ -48,6 +48,7 @@ internal sealed class FakeMachine : IDisposable
         File.WriteAllText(folder.FullName + "/weightswarm", "program");
         File.WriteAllText(folder.FullName + "/libweightswarm_torrent.so", "native");
         File.WriteAllText(folder.FullName + "/libe_sqlite3.so", "native");
+        File.WriteAllText(folder.FullName + "/libtorrent-rasterbar.so.2.0", "native");
         return folder.FullName;
     }
 

@@ -124,6 +124,20 @@ public class ServiceTests
     }
 
     [Fact]
+    public async Task Install_BuildWithTheSystemsLibtorrent_IsRefused()
+    {
+        using var machine = new FakeMachine();
+        File.Delete(machine.Root + "/built/libtorrent-rasterbar.so.2.0");
+        File.Copy(AppContext.BaseDirectory + "weightswarm.deps.json", machine.Root + "/built/weightswarm.deps.json");
+
+        var result = await Run(machine, "install");
+
+        Assert.Equal(1, result.Code);
+        Assert.Contains("./deploy/build", result.Error, StringComparison.Ordinal);
+        Assert.False(File.Exists(machine.Root + UnitPath));
+    }
+
+    [Fact]
     public async Task Install_PackagedProgram_CopiesNothing()
     {
         using var machine = new FakeMachine(programFolder: "/usr/lib/weightswarm");
