@@ -8,13 +8,15 @@ namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 [Collection(SerialTests.Name)]
 public sealed class LatestReleaseTests
 {
-    private const string Version03 = "1a2fcbaf", Model = "org/model";
+    private const string Model = "org/model";
 
-    [Fact]
-    public async Task Version03_TakesOverAnUnsharedCopy_AndHandsItBackWhenDrained()
+    [Theory]
+    [InlineData("1a2fcbaf")]
+    [InlineData("7fb6795e")]
+    public async Task Release_TakesOverAnUnsharedCopy_AndHandsItBackWhenDrained(string release)
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(Version03) });
+        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(release) });
         var (current, old) = (swarm[1], swarm[2]);
         await swarm.JoinAsync([old]);
         var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
@@ -23,7 +25,7 @@ public sealed class LatestReleaseTests
         await swarm.WaitUntilHeldAsync(current, Model);
         await swarm.DonateAsync(2, "50MB");
 
-        (await ReleasedProgram.RunAsync(Version03, current, "unshare", Model, "--yes")).Succeeded();
+        (await ReleasedProgram.RunAsync(release, current, "unshare", Model, "--yes")).Succeeded();
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(current) == 0, "the hand-over", Model);
         await swarm.WaitUntilHeldAsync(old, Model);
 

@@ -8,7 +8,8 @@ namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 [Trait("takes", "long")]
 public sealed class MixedVersionTests
 {
-    private const string Version01 = "d34b1fd", Version02 = "7ae0314e", Version03 = "1a2fcbaf", Model = "org/model";
+    private const string Version01 = "d34b1fd", Version02 = "7ae0314e", Version03 = "1a2fcbaf", Version04 = "7fb6795e";
+    private const string Model = "org/model";
 
     [Fact]
     public async Task CurrentFounder_KeepsAnOldDaemonWorking_PastTheLease()
@@ -47,6 +48,9 @@ public sealed class MixedVersionTests
 
     [NamespaceFact]
     public Task Version03_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version03);
+
+    [NamespaceFact]
+    public Task Version04_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version04);
 
     private static async Task AssertWorksWithRelaysAsync(string release)
     {
@@ -114,6 +118,8 @@ public sealed class MixedVersionTests
     [InlineData(Version02, 1)]
     [InlineData(Version03, 0)]
     [InlineData(Version03, 1)]
+    [InlineData(Version04, 0)]
+    [InlineData(Version04, 1)]
     public async Task PrivateNetwork_AdmitsBothVersions_WhicheverCreatedIt(string release, int oldNode)
     {
         await using var swarm = new Swarm();
@@ -134,6 +140,7 @@ public sealed class MixedVersionTests
     [InlineData(Version01)]
     [InlineData(Version02)]
     [InlineData(Version03)]
+    [InlineData(Version04)]
     public async Task FullNetwork_WithAnOldDaemon_FreesSpaceForANewModel(string release)
     {
         const string Added = "org/added";
@@ -160,6 +167,7 @@ public sealed class MixedVersionTests
     [InlineData(Version01)]
     [InlineData(Version02)]
     [InlineData(Version03)]
+    [InlineData(Version04)]
     public async Task OldDaemon_CopiesAModelWithAliases_AndForwardsThem(string release)
     {
         const string FormerName = "was/model";

@@ -45,6 +45,13 @@ internal static class ReleasedState
     /// <summary>A lone node with an empty donation, after the deadline of <c>drain --deadline 3s</c>.</summary>
     internal const string Version03Drained = "1a2fcbaf-drained";
 
+    /// <summary>
+    /// Written by the package of 7fb6795e (0.4.0): org/own in place; org/theirs (pinned), org/gone and lab/followed in
+    /// the donation; a name, a monthly cap, a follow rule and a decline rule. After <c>backup.key</c> was written, the
+    /// founder withdrew org/gone, added org/later and raised the target to two.
+    /// </summary>
+    internal const string Version04 = "7fb6795e";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
