@@ -7,11 +7,11 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 300
     container:
       image: buildpack-deps:bookworm
-      # podman builds the images.
-      options: --privileged --init
+      # podman builds the images, and the tests create namespaces and mount disks.
+      options: --privileged --init --volume /dev:/dev
     steps:
       - uses: actions/checkout@v4
         with:
@@ -24,6 +24,8 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: ./deploy/build release
+      - run: bash .ci/run
+      - run: ./tests/run --long
       - uses: actions/upload-artifact@v4
         with:
           name: release

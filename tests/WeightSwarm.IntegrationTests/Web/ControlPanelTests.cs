@@ -150,7 +150,7 @@ public sealed class ControlPanelTests(BrowserFixture fixture) : IClassFixture<Br
         Assert.Equal(CommitSubsetRevisionName.GetRevision(repository.Commit, wanted), $"{job.GetProperty("revision")}");
     }
 
-    [Fact, Trait("takes", "long")]
+    [Fact]
     public async Task Proposals_AreDecidedByCurators_AndAcceptedOnlyAsReviewed()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);

@@ -12,7 +12,6 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>A published site below a sub-path of a static web server, in a real browser.</summary>
-[Trait("takes", "long")]
 [Collection(SerialTests.Name)]
 public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper output)
     : IClassFixture<BrowserFixture>, IDisposable
@@ -27,6 +26,7 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
     [InlineData(0)]
     [InlineData(60)]
     [InlineData(2_000)]
+    [Trait("takes", "long")]
     public async Task Index_WorksOnAPhoneAndWithoutScripts_AndUpdatesWithinASecond(int models)
     {
         await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
@@ -92,6 +92,7 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
     }
 
     [Fact]
+    [Trait("takes", "long")]
     public async Task Index_GroupsSortsAndFindsVersions_AndAPageShowsItsCard()
     {
         const string Commit = "0123456789abcdef0123456789abcdef01234567";
@@ -139,6 +140,7 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
     }
 
     [Fact]
+    [Trait("takes", "long")]
     public async Task MemberWithoutCopies_FetchesTheMetadata_AndKeepsItWhenTheHolderIsOffline()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);

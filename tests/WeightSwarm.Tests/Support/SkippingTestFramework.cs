@@ -17,8 +17,12 @@ public sealed class SkippingTestFramework(IMessageSink diagnostics) : XunitTestF
         return index < 0 || isCi ? null : failure.Messages[index];
     }
 
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
-        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName)
+    {
+        // tests/run sets it for this process's engine. Stock clients must not load our libtorrent.
+        Environment.SetEnvironmentVariable("LD_LIBRARY_PATH", null);
+        return new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+    }
 
     private sealed class Executor(AssemblyName name, ISourceInformationProvider sources, IMessageSink diagnostics)
         : XunitTestFrameworkExecutor(name, sources, diagnostics)

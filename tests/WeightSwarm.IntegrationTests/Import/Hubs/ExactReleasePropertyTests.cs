@@ -10,7 +10,7 @@ public sealed class ExactReleasePropertyTests(ITestOutputHelper output)
     public Task GeneratedRepositories_ArePreservedExactly() => RunAsync(firstSeed: 1, seeds: 6);
 
     [Fact]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public Task ManyGeneratedRepositories_ArePreservedExactly() => RunAsync(firstSeed: 7, seeds: 100);
 
     private async Task RunAsync(int firstSeed, int seeds)

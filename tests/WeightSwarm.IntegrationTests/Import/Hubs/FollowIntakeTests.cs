@@ -57,7 +57,6 @@ public sealed class FollowIntakeTests
     }
 
     [Fact]
-    [Trait("takes", "long")]
     public async Task TooFewNodes_StallsWithAWorkingRemedy_AndKeepsPinnedAndHandAddedModels()
     {
         await using var swarm = await StartAsync(nodes: 3, copies: 5);

@@ -68,7 +68,6 @@ public sealed class MirrorTests
     }
 
     [Fact]
-    [Trait("takes", "long")]
     public async Task UnusualModels_KeepTheirIds_WhileOthersLackASeederOrHideAHazard()
     {
         await using var swarm = await StartAsync();
@@ -207,7 +206,6 @@ public sealed class MirrorTests
     }
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public async Task PastedRemedy_FindsASeederInTheDht_WhichAPrivateMirrorNeverAsks()
     {
         using var work = new WorkFolder();

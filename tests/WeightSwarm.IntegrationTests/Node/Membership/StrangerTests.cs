@@ -12,7 +12,6 @@ public sealed class StrangerTests
     private const string Model = NatSites.Model;
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public async Task TenIdentitiesAtOneAddress_MakeNothingSafe_AndAreReplacedAfterABlock()
     {
         await using var sites = new NatSites();

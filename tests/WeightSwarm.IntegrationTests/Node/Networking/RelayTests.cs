@@ -115,7 +115,6 @@ public sealed class RelayTests
     }
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public async Task DeclinedModel_IsNotRelayed_ButAProposalIs()
     {
         const int mebibytes = 8;

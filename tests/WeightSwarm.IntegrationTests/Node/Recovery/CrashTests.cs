@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Node.Recovery;
 /// <summary>
 /// Sends SIGKILL at random points while downloading, verifying, publishing, releasing and repairing. After each kill:
 /// slices recorded as verified are intact, advertised slices were recorded, no last copy is lost, and nothing recorded
-/// is fetched again. WEIGHTSWARM_SEED repeats a run; WEIGHTSWARM_KILLS sets the number of kills in the long test.
+/// is fetched again. WEIGHTSWARM_SEED repeats a run; WEIGHTSWARM_KILLS sets the number of kills in the soak test.
 /// </summary>
 public sealed class CrashTests(ITestOutputHelper output)
 {
@@ -19,7 +19,7 @@ public sealed class CrashTests(ITestOutputHelper output)
 
     /// <summary>Takes about 5 s per kill.</summary>
     [Fact]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public Task Victim_KilledAThousandTimes_AdvertisesOnlyIntactSlices() =>
         RunAsync(ReadVariable("WEIGHTSWARM_KILLS") ?? 1000,
             ReadVariable("WEIGHTSWARM_SEED") ?? Random.Shared.Next(1_000_000));

@@ -7,7 +7,6 @@ namespace WeightSwarm.IntegrationTests.Node.Seeding;
 public sealed class IdleThreadTests
 {
     [Fact]
-    [Trait("takes", "long")]
     public async Task AfterATransfer_EveryThreadSleeps()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);

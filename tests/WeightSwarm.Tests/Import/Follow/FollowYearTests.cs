@@ -25,7 +25,7 @@ public sealed class FollowYearTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(AllSeeds))]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public Task EveryRelease_IsPreservedOrReported_InAHundredYears(int seed) => RunAsync(seed);
 
     private async Task RunAsync(int seed)

@@ -1,0 +1,51 @@
+# The stages of tests/run --long, which a release must pass. Sourced by tests/run, which has built the package.
+# shellcheck shell=bash disable=SC2154
+
+# Stages without a function here are the script tests/STAGE.
+release_stages=(simulations daemons versions clients comparison chaos defaults service packages debian readme container
+  archive arm64)
+
+stage_simulations() { start_simulations 'takes=long'; }
+
+stage_daemons() {
+  local other filter=takes=long
+  for other in MixedVersionTests RealClients SimulatorComparison; do filter+="&FullyQualifiedName!~.$other."; done
+  run Daemons "$integration" "$filter"
+}
+
+stage_versions() {
+  build_releases native d34b1fd 7ae0314e 1a2fcbaf 7fb6795e
+  run Versions "$integration" 'FullyQualifiedName~.MixedVersionTests.'
+}
+
+# Installs the real clients once, if micromamba is available.
+stage_clients() {
+  if [ -z "${CLIENTS_UNDER_TEST:-}" ] && command -v micromamba >/dev/null; then
+    export CLIENTS_UNDER_TEST=$root/out/clients
+    install_from_conda "$CLIENTS_UNDER_TEST" python=3.12 huggingface_hub 'llama.cpp=*=cpu*' 'ollama=*=cpu*' ||
+      { record_failure "micromamba could not install hf, llama.cpp and Ollama"; return; }
+  fi
+  run Clients "$integration" 'FullyQualifiedName~.RealClients.'
+}
+
+# This compares wall-clock times with the simulator's, so no other daemons may run at the same time.
+stage_comparison() { run Comparison "$integration" 'takes=long&FullyQualifiedName~.SimulatorComparison.'; }
+
+stage_chaos() { run_script chaos --program "$PROGRAM_UNDER_TEST" --seeds 1-2; }
+stage_service() { run_script service "$packaged"; }
+stage_arm64() { run_script arm64 --only-arm64; }
+
+# run_release_check [STAGE...]: runs those stages, or all. A failed stage does not stop the others.
+run_release_check() {
+  local stage
+  [ $# -gt 0 ] || set -- "${release_stages[@]}"
+  for stage; do
+    printf '%s\n' "${release_stages[@]}" | grep --fixed-strings --line-regexp -- "$stage" >/dev/null ||
+      fail "there is no stage '$stage': choose from ${release_stages[*]}"
+  done
+  prepare_packaged "$unit" "$integration"
+  for stage in "${release_stages[@]}"; do
+    [[ " $* " == *" $stage "* ]] || continue
+    if declare -F "stage_$stage" >/dev/null; then "stage_$stage"; else run_script "$stage" --no-build; fi
+  done
+}
