@@ -42,7 +42,11 @@ public static class Posix
     public static (long Bytes, long Inodes) GetUsableSpace(string path)
     {
         if (Libc.Statvfs(path, out var space) != 0 || space.Blocks == 0) return (long.MaxValue, long.MaxValue);
-        var blocks = FileOwner.CurrentUserId == 0 ? space.FreeBlocks : space.AvailableBlocks;
+        // ext4 counts up to this many blocks as free that not even root may take.
+        const ulong kernelBlocks = 4096;
+        var blocks = space.AvailableBlocks;
+        if (FileOwner.CurrentUserId == 0 && space.FreeBlocks > blocks + kernelBlocks)
+            blocks = space.FreeBlocks - kernelBlocks;
         var inodes = space.Inodes == 0 ? long.MaxValue : long.CreateSaturating(space.FreeInodes);
         return (long.CreateSaturating((UInt128)blocks * space.FragmentBytes), inodes);
     }

@@ -36,18 +36,15 @@ public sealed class StoreWritability
     /// <exception cref="StateUnwritableException">It was not started, or the disk filled during it.</exception>
     public async Task RunCommandAsync(Func<Task> command)
     {
-        if (Check() is { } before) throw new StateUnwritableException("nothing was changed", before);
+        if (Probe() is { } before) throw new StateUnwritableException("nothing was changed", before);
         await command();
         if (Fault is { } after)
             throw new StateUnwritableException("the change is in effect, but a restart could still undo it", after);
     }
 
     /// <summary>Whether <c>status</c> reports the disk as unwritable or nearly full.</summary>
-    internal bool IsDiskReported()
-    {
-        if (IsWritable && StateDiskFault.Probe(_database.Folder) is { } fault) Suspend(fault);
-        return !IsWritable || Posix.GetUsableSpace(_database.Folder).Bytes < StateDiskFault.LowBytes;
-    }
+    internal bool IsDiskReported() =>
+        Probe() is not null || Posix.GetUsableSpace(_database.Folder).Bytes < StateDiskFault.LowBytes;
 
     internal void Suspend(StateDiskFault fault) => _database.TryMoveToMemory(fault);
 
@@ -63,5 +60,12 @@ public sealed class StoreWritability
         _sequence.SaveFile();
         _database.MoveToDisk();
         return true;
+    }
+
+    /// <summary>As <see cref="Check"/>, but with a test write, which also reveals a quota.</summary>
+    private StateDiskFault? Probe()
+    {
+        if (IsWritable && StateDiskFault.Probe(_database.Folder) is { } fault) Suspend(fault);
+        return Fault;
     }
 }

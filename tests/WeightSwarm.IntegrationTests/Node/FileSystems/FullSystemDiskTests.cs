@@ -1,5 +1,7 @@
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Node.Notifications;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 
@@ -45,6 +47,31 @@ public sealed class FullSystemDiskTests : IDisposable
         await node.RestartAsync();
         await swarm[0].AssertRestoresAsync("org/first", first);
         Assert.DoesNotContain("damaged", node.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task HubDownload_Waits_AndThenFinishes()
+    {
+        using var work = new WorkFolder();
+        var model = new HubRepository("org/model", ModelFolder.Create(work.At("hub"), 1, 2, ModelFolder.MiB));
+        await using var hub = await HubUnderTest.StartAsync(model);
+        await using var node = await DaemonProcess.StartAsync(_disk.At("state"));
+        await node.AskAsync("network", "create", "test", "--copies", "1", "--pace", "drill");
+        await node.AskAsync("donate", "100MB", work.At("donation"));
+        var (responds, timeout) = (new TaskCompletionSource(), TimeSpan.FromMinutes(2));
+        hub.Misbehave = HubFaults.Hold(_ => true, responds.Task);
+        var command = node.RunAsync("add", model.Name, "--hub", hub.Url);
+        await Eventually.True(() => hub.CountRequests("signed") > 0, timeout, () => node.LogTail);
+
+        _disk.Fill();
+        await Eventually.True(
+            async () => $"{await node.AskAsync("jobs")}".Contains("paused while the disk", StringComparison.Ordinal),
+            timeout, () => node.LogTail);
+        responds.SetResult();
+        _disk.Unfill();
+
+        (await command).Succeeded();
+        await node.AssertRestoresAsync(model.Name, model.Folder);
     }
 
     [Fact]
