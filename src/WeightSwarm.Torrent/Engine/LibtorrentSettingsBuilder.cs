@@ -136,6 +136,8 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "utp_loss_multiplier", 80);
         Add(text, "mixed_mode_algorithm", 0);
         if (options.AnnounceOnDemand) Add(text, "dht_announce_interval", NeverSeconds);
+        // A client on the LAN announces itself when it starts, so it does not wait for this. The default is 5 minutes.
+        if (options.AnnounceOnDemand) Add(text, "local_service_announce_interval", 3600);
         // If a large node's announces exhaust this limit, it stops responding to other nodes' queries.
         Add(text, "dht_upload_rate_limit", DhtBytesPerSecond);
         text.Append(FormatDhtBootstrap(GetBootstrapNodes(options)));

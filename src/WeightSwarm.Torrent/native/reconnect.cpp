@@ -1,6 +1,8 @@
-// Makes a torrent dial its sources again when it wants more pieces. See docs/internals/libtorrent.md.
+// Makes a torrent dial its sources again when it wants more pieces, and not before. See docs/internals/libtorrent.md.
 #include "internal.hpp"
 
+#include <chrono>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -106,10 +108,105 @@ private:
     std::shared_ptr<unneeded_peers> unneeded_ = std::make_shared<unneeded_peers>();
 };
 
+// Two peers that want nothing close their connection in the handshake, and libtorrent dials again every 30 s, forever.
+// It can only forget all peers of a torrent, so this waits until the others have had their turn and none is connected.
+class redial_stopper final : public lt::torrent_plugin, public std::enable_shared_from_this<redial_stopper> {
+public:
+    redial_stopper(lt::session_handle session, lt::torrent_handle torrent)
+        : session_(std::move(session)), torrent_(std::move(torrent))
+    {
+    }
+
+    std::shared_ptr<lt::peer_plugin> new_connection(lt::peer_connection_handle const& peer) override
+    {
+        if (peer.type() != lt::connection_type::bittorrent)
+            return nullptr;
+        return std::make_shared<watched_peer>(peer, shared_from_this());
+    }
+
+    void on_state(lt::torrent_status::state_t state) override
+    {
+        first_close_.reset();
+        if (state == lt::torrent_status::downloading && std::exchange(has_forgotten_, false))
+            post(&redial_stopper::find_sources);
+    }
+
+private:
+    static constexpr std::chrono::seconds min_wait{25};
+    static constexpr std::size_t max_sources = 16;
+
+    struct watched_peer final : lt::peer_plugin {
+        watched_peer(lt::peer_connection_handle handle, std::shared_ptr<redial_stopper> owner)
+            : peer(std::move(handle)), stopper(std::move(owner))
+        {
+        }
+
+        void on_disconnect(lt::error_code const&) override { stopper->on_closed(peer); }
+
+        lt::peer_connection_handle peer;
+        std::shared_ptr<redial_stopper> stopper;
+    };
+
+    void on_closed(lt::peer_connection_handle const& peer)
+    {
+        if (!peer.native_handle())
+            return;
+        auto const now = std::chrono::steady_clock::now();
+        if (peer.upload_only()) {
+            first_close_ = first_close_.value_or(now);
+            if (peer.is_outgoing() && sources_.size() < max_sources)
+                sources_.insert(peer.remote());
+        }
+        // A caller is added to the list again. With another wait, two nodes would keep reminding each other.
+        auto const has_returned = has_forgotten_ && peer.upload_only();
+        if (has_returned || (first_close_ && now - *first_close_ >= min_wait))
+            post(&redial_stopper::forget_peers);
+    }
+
+    void forget_peers()
+    {
+        auto const status = torrent_.status({});
+        if (!first_close_ || !status.is_finished || status.num_connections > 0)
+            return;
+        torrent_.clear_peers();
+        first_close_.reset();
+        has_forgotten_ = true;
+    }
+
+    void find_sources()
+    {
+        for (auto const& source : std::exchange(sources_, {}))
+            torrent_.connect_peer(source, {}, lt::pex_encryption);
+        torrent_.force_dht_announce();
+    }
+
+    // Runs a step after libtorrent has finished the current one. By then, the torrent may have been removed.
+    void post(void (redial_stopper::*step)())
+    {
+        if (!session_.is_valid())
+            return;
+        boost::asio::post(session_.get_context(), [self = shared_from_this(), step] {
+            guarded(nullptr, [&] {
+                ((*self).*step)();
+                return 0;
+            });
+        });
+    }
+
+    lt::session_handle session_;
+    lt::torrent_handle torrent_;
+    std::set<lt::tcp::endpoint> sources_;
+    std::optional<std::chrono::steady_clock::time_point> first_close_;
+    bool has_forgotten_ = false;
+};
+
 void add_reconnect_plugin(lt::session_handle session)
 {
     session.add_extension([session](lt::torrent_handle const& torrent, lt::client_data_t) {
         return std::make_shared<reconnecting_torrent>(session, torrent);
+    });
+    session.add_extension([session](lt::torrent_handle const& torrent, lt::client_data_t) {
+        return std::make_shared<redial_stopper>(session, torrent);
     });
 }
 
