@@ -110,6 +110,8 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
         if (item.Bytes > 0 && Read(session, prefix, HistoryEvent.Parser) is [.., var (lastKey, last)]
             && last.Text == item.Text && last.AtMs <= item.AtMs && item.AtMs <= last.AtMs + MergeMs)
             (key, item) = (lastKey, new HistoryEvent(item) { Bytes = last.Bytes + item.Bytes });
+        // A merged event needs a new row id, which makes it the newest.
+        session.SetMeta(key, null);
         session.SetMeta(key, item.ToByteArray());
         Trim(session, prefix, MaxPerSubject);
     }

@@ -16,7 +16,8 @@ internal static class MetaTableExtensions
     /// <summary>Stores an integer, string or blob; null deletes the key. Returns the changed row count.</summary>
     public static int SetMeta(this SqlSession session, string key, object? value) => session.Execute(
         value is null ? "DELETE FROM meta WHERE key = $key"
-            : "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)",
+            // An update writes only the pages that differ. Replacing the row would write all of them, and the index.
+            : "INSERT INTO meta (key, value) VALUES ($key, $value) ON CONFLICT DO UPDATE SET value = $value",
         ("$key", key), ("$value", value));
 
     public static long? GetMeta(this Database database, string key) => database.Read(session => session.GetMeta(key));
