@@ -4,6 +4,7 @@ using WeightSwarm.Benchmarks.Copies;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Follow;
 using WeightSwarm.Benchmarks.Gateway;
+using WeightSwarm.Benchmarks.Idle;
 using WeightSwarm.Benchmarks.Ingest;
 using WeightSwarm.Benchmarks.Lines;
 using WeightSwarm.Benchmarks.Loading;
@@ -76,6 +77,15 @@ internal static class BenchList
             {Folder}
             {Json}
             """, GatewayBench.Run),
+        ["idle"] = new("CPU, traffic and disk writes of three idle nodes, compared with Syncthing; needs root", $"""
+              --files N         files of 64 KiB that every node stores (1000)
+              --models N        models that they are divided into (10)
+              --rest SECONDS    wait between the last copy and the measurement (600)
+              --seconds N       duration of the measurement (3600)
+              --cut SECONDS     fails if copying takes longer (1800)
+            {Folder}
+            {Json}
+            """, IdleBench.Run),
         ["ingest"] = new("hashing a model: ours, libtorrent, and sha256sum as the processor's limit", $"""
               --size SIZE       model size (2G)
               --rounds N        rounds per program (5)

@@ -20,7 +20,7 @@ def has_neighbours(address: str) -> bool:
     """Returns whether the node answers a look-up with a full list of other nodes."""
     query = {"t": "aa", "y": "q", "q": "find_node", "ro": 1, "a": {"id": os.urandom(20), "target": os.urandom(20)}}
     with socket.socket(type=socket.SOCK_DGRAM) as probe:
-        probe.settimeout(0.5)
+        probe.settimeout(2)
         probe.sendto(libtorrent.bencode(query), (address, PORT))
         try:
             return len(libtorrent.bdecode(probe.recv(1500))[b"r"].get(b"nodes", b"")) >= FULL_REPLY_BYTES
@@ -39,7 +39,9 @@ def main(addresses: list[str]) -> None:
     })
     while not all(map(has_neighbours, addresses)):
         for address in addresses:
+            # Every node then pings this one. Waiting for its reply keeps a busy machine from building up a backlog.
             session.add_dht_node((address, PORT))
+            has_neighbours(address)
         time.sleep(0.2)
     print("ready", flush=True)
     while True:

@@ -1,0 +1,131 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using WeightSwarm.Benchmarks.Models;
+using WeightSwarm.Benchmarks.Relay;
+using WeightSwarm.Benchmarks.Speed;
+
+namespace WeightSwarm.Benchmarks.Idle;
+
+/// <summary>A machine with a public address, a state disk and a data folder on another disk.</summary>
+internal sealed record IdleMachine(string Namespace, string Address, StateDisk Disk, string Data);
+
+/// <summary>A running node of either program.</summary>
+internal sealed record IdleNode(string Program, int Pid, StateDisk Disk);
+
+/// <summary>Three daemons with a DHT, and three Syncthing nodes, that all store the same files.</summary>
+internal sealed class IdleNetworks(string work, int models, int files, TimeSpan timeout) : IAsyncDisposable
+{
+    public const string Ours = "weightswarm", Theirs = "syncthing";
+
+    private const int Copies = 3, FileBytes = 64 << 10, DhtSite = 2 * Copies, DhtNodes = 24, Seed = 1;
+
+    private readonly ShapedInternet _internet = new(mbit: 0);
+    private readonly List<IdleMachine> _machines = [];
+    private readonly List<IAsyncDisposable> _processes = [];
+
+    public List<IdleNode> Nodes { get; } = [];
+
+    /// <summary>Starts both networks, and returns when every node has every file.</summary>
+    public async Task StartAsync()
+    {
+        for (var site = 0; site < 2 * Copies; site++)
+            _machines.Add(new IdleMachine(
+                _internet.AddServer(site), ShapedInternet.GetServerAddress(site),
+                new StateDisk(Path.Combine(work, $"s{site}")),
+                Directory.CreateDirectory(Path.Combine(work, $"data{site}")).FullName));
+        await Task.WhenAll(StartSyncthingAsync(_machines[Copies..]), StartDaemonsAsync(_machines[..Copies]));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var process in _processes) await process.DisposeAsync();
+        foreach (var machine in _machines) machine.Disk.Dispose();
+        _internet.Dispose();
+    }
+
+    private Task StartSyncthingAsync(List<IdleMachine> machines)
+    {
+        WriteModels(machines[0].Data);
+        var devices = machines.ConvertAll(machine => (Syncthing.CreateIdentity(machine), machine.Address));
+        foreach (var machine in machines)
+        {
+            var process = Syncthing.Start(machine, devices);
+            _processes.Add(process);
+            Nodes.Add(new IdleNode(Theirs, process.Id, machine.Disk));
+        }
+        return WaitForCopiesAsync(Theirs, () => machines.TrueForAll(
+            machine => Directory.GetFiles(machine.Data, "*.bin", SearchOption.AllDirectories).Length == files));
+    }
+
+    private async Task StartDaemonsAsync(List<IdleMachine> machines)
+    {
+        var (founder, bootstrap) = (machines[0], await StartDhtAsync());
+        WriteModels(founder.Data);
+        List<DaemonProcess> daemons = [];
+        foreach (var machine in machines)
+        {
+            var daemon = await DaemonProcess.StartInNamespaceAsync(
+                machine.Namespace, machine.Disk.Folder, "--dht-node", bootstrap);
+            daemons.Add(daemon);
+            _processes.Add(daemon);
+            Nodes.Add(new IdleNode(Ours, daemon.Process.Id, machine.Disk));
+        }
+        Ask(founder, "network", "create", "bench", "--copies", $"{Copies}");
+        var invite = RelayBench.ReadText(Ask(founder, "invite"), "invite");
+        foreach (var machine in machines.Skip(1))
+        {
+            Ask(machine, "network", "join", invite);
+            Ask(machine, "donate", "10GB", machine.Data);
+        }
+        foreach (var folder in Directory.GetDirectories(founder.Data))
+            Ask(founder, "add", folder, "--name", $"org/{Path.GetFileName(folder)}", "--licence", "MIT", "--force");
+        await WaitForCopiesAsync(
+            Ours, () => daemons[0].Control.Health(new()).Models.Count(model => model.Whole == Copies) == models);
+    }
+
+    /// <summary>Starts stock DHT nodes, and returns one as HOST:PORT.</summary>
+    private async Task<string> StartDhtAsync()
+    {
+        var machine = _internet.AddServer(DhtSite);
+        // A lookup asks only one node of each subnet.
+        string[] addresses = [.. Enumerable.Range(1, DhtNodes).Select(subnet => $"10.{subnet}.1.1")];
+        foreach (var address in addresses)
+            Command.GetOutput("/usr/sbin/ip", "-n", machine, "addr", "add", $"{address}/8", "dev", "wan");
+        Command.GetOutput(
+            "/usr/sbin/ip", "-n", ShapedInternet.BackboneNamespace, "route", "add", "10.0.0.0/8", "via",
+            ShapedInternet.GetServerAddress(DhtSite));
+        var dht = new PeerProcess(
+            "/usr/sbin/ip", ["netns", "exec", machine, "/usr/bin/python3", GetDhtScript(), .. addresses]);
+        _processes.Add(dht);
+        await dht.WaitForLineAsync("ready");
+        return $"{addresses[0]}:6881";
+    }
+
+    private void WriteModels(string parent)
+    {
+        var (random, content) = (new Random(Seed), new byte[FileBytes]);
+        for (var file = 0; file < files; file++)
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(parent, $"model{file % models}")).FullName;
+            random.NextBytes(content);
+            File.WriteAllBytes(Path.Combine(folder, $"weights{file}.bin"), content);
+        }
+    }
+
+    private async Task WaitForCopiesAsync(string program, Func<bool> isComplete)
+    {
+        var waited = Stopwatch.StartNew();
+        while (!isComplete())
+        {
+            if (waited.Elapsed > timeout)
+                throw new TimeoutException($"{program} has fewer than {Copies} copies after {timeout}");
+            await Pause.WhileMeasuringAsync(TimeSpan.FromSeconds(2));
+        }
+    }
+
+    private static string Ask(IdleMachine machine, params string[] command) =>
+        Command.GetOutput(DaemonProcess.Executable, ["--state", machine.Disk.Folder, "--json", .. command]);
+
+    private static string GetDhtScript([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "../../WeightSwarm.IntegrationTests/Support/Clients/dht_crowd.py");
+}
