@@ -138,6 +138,7 @@ public static class NodeServices
             .AddHosted<DhtAnnounceLoop>(StartupOrder.Replicas)
             .AddHosted<UserFileMonitor>(StartupOrder.Replicas)
             .AddHosted<UnrecordedReplicaFinder>(StartupOrder.Replicas)
+            .AddHosted<IdleStateLoop>(StartupOrder.Replicas)
             .AddHosted<StartupDiskSearch>(StartupOrder.Replicas)
             .AddHosted<DiskCatalogueLoop>(StartupOrder.Upkeep)
             .AddHosted<GitCommitProofPrefetcher>(StartupOrder.Upkeep)

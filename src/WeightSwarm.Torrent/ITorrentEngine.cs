@@ -200,6 +200,8 @@ public sealed record TorrentEngineOptions
     /// second.
     /// </summary>
     public bool AnnounceOnDemand { get; init; }
+    /// <summary>Called when an upload starts, and every five seconds while it lasts. It must not block.</summary>
+    public Action? OnUploading { get; init; }
     /// <summary>The version used in the user agent and the peer id prefix.</summary>
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
     /// <summary>Number of disk I/O threads for each volume; 0 means four per processor.</summary>

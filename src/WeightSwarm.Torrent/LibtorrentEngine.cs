@@ -24,7 +24,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private readonly int? _externalPort;
     private readonly TorrentTable _torrents;
     private readonly TorrentLoadScheduler _scheduler;
-    private readonly SessionAlertHandler _alerts = new();
+    private readonly SessionAlertHandler _alerts;
     private readonly DhtAndPortMappingClient _network;
     private readonly Channel<TorrentEvent> _events = Channel.CreateUnbounded<TorrentEvent>();
     private readonly LibtorrentAlertReader _reader;
@@ -34,6 +34,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private LibtorrentEngine(TorrentEngineOptions options)
     {
         (_session, _utp, _binder) = NetworkInterfaceBinder.CreateSession(options);
+        _alerts = new SessionAlertHandler(options.OnUploading);
         _externalPort = options.ExternalPort;
         _torrents = new TorrentTable(_session, options.Memory);
         _scheduler = new TorrentLoadScheduler(_session, _torrents, options.Memory);

@@ -44,6 +44,9 @@ public sealed record TorrentMemoryLimits
     /// <summary>The clock for idle timeouts. The default never advances, so that nothing is unloaded.</summary>
     public TimeProvider Time { get; init; } = new FrozenTimeProvider();
 
+    /// <summary>Maps the interval between checks to the next delay, so that they coincide with other timers.</summary>
+    public Func<TimeSpan, TimeSpan> AlignDelay { get; init; } = interval => interval;
+
     private sealed class FrozenTimeProvider : TimeProvider
     {
         public override long GetTimestamp() => 0;

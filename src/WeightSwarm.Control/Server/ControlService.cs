@@ -13,7 +13,7 @@ namespace WeightSwarm.Control.Server;
 /// reach the client without details.
 /// </summary>
 public sealed class ControlService(
-    IEnumerable<IControlHandler> handlers, NodeStore store, StartupProgress startup) : ServiceBinderBase
+    IEnumerable<IControlHandler> handlers, NodeStore store, StartupProgress startup, Clock clock) : ServiceBinderBase
 {
     // Long enough for most daemons to finish starting.
     private static readonly TimeSpan _startupWait = TimeSpan.FromSeconds(1);
@@ -88,6 +88,7 @@ public sealed class ControlService(
             throw new RpcException(
                 new Status(StatusCode.Unavailable, $"the daemon is starting ({startup.Describe()}); try again shortly"),
                 new Metadata { { ControlChannel.StartingTrailer, startup.Describe() } });
+        clock.ReportActivity();
         try
         {
             TTask task = null!;

@@ -42,6 +42,14 @@ public readonly record struct TcpSocket(int Descriptor, long Cookie, IPAddress P
         _ = SetOption(Descriptor, SocketLevel, MaxPacingRateOption, in value, sizeof(uint));
     }
 
+    /// <summary>Reads an open socket's statistics; all zero if the kernel has none.</summary>
+    internal static TcpInfo ReadInfo(int descriptor)
+    {
+        var bytes = TcpInfo.Bytes;
+        var result = GetOption(descriptor, TcpLevel, TcpInfoOption, out TcpInfo info, ref bytes);
+        return result == 0 && bytes >= TcpInfo.MinBytes ? info : default;
+    }
+
     private static IPAddress? GetPeer(int descriptor)
     {
         var (address, length) = (new byte[AddressBytes], AddressBytes);
@@ -94,6 +102,9 @@ public struct TcpInfo
 
     /// <summary>The bytes that the peer has acknowledged.</summary>
     [FieldOffset(120)] public long AckedBytes;
+    [FieldOffset(128)] internal long ReceivedBytes;
+    [FieldOffset(136)] internal uint SentSegments;
+    [FieldOffset(140)] internal uint ReceivedSegments;
 
     /// <summary>The bytes queued but not yet sent.</summary>
     [FieldOffset(144)] public uint UnsentBytes;
@@ -106,6 +117,9 @@ public struct TcpInfo
 
     /// <summary>Microseconds spent waiting for the peer's receive window.</summary>
     [FieldOffset(176)] public long ReceiverLimitedTime;
+
+    /// <summary>The bytes sent, including retransmissions; 0 before Linux 4.19.</summary>
+    [FieldOffset(200)] internal long SentBytes;
 
     /// <summary>The packets received out of order.</summary>
     [FieldOffset(224)] public uint OutOfOrderPackets;

@@ -16,10 +16,27 @@ public sealed class Clock(TimeProvider time)
     /// <summary>The time provider, for timers.</summary>
     public TimeProvider Time => time;
 
+    /// <summary>Whether the node has nothing to do, so that polls run only every 15 seconds.</summary>
+    public bool IsIdle => _polls.IsIdle;
+
     /// <summary>
     /// Waits for the next poll, aligned to a whole second so that all polling loops wake together. The wait is up to a
-    /// second shorter than <paramref name="interval"/>, so it is unsuitable for timeouts.
+    /// second shorter than <paramref name="interval"/>, and up to 14 seconds longer while <see cref="IsIdle"/>, so it
+    /// is unsuitable for timeouts. Sub-second waits are exact.
     /// </summary>
     public Task WaitForPollAsync(TimeSpan interval, CancellationToken cancellation) =>
         _polls.WaitAsync(interval, cancellation);
+
+    /// <summary>Waits for a poll at least a second away, and returns how many milliseconds too late it came.</summary>
+    public Task<long> MeasurePollLagMsAsync(TimeSpan interval, CancellationToken cancellation) =>
+        _polls.MeasureLagMsAsync(interval, cancellation);
+
+    /// <summary>Returns the delay that aligns another timer with the polls. The interval is at least 1 s.</summary>
+    public TimeSpan GetPollDelay(TimeSpan interval) => _polls.GetDelay(interval);
+
+    /// <summary>Ends the idle state, and runs the polls that it has put off.</summary>
+    public void ReportActivity() => _polls.ReportActivity();
+
+    /// <summary>Starts the idle state, unless there was activity in the last 15 seconds.</summary>
+    public bool TryBecomeIdle() => _polls.TryBecomeIdle();
 }

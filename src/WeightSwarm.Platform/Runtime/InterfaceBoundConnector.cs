@@ -17,11 +17,12 @@ public sealed class InterfaceBoundConnector(DaemonOptions options)
     public async Task<Socket> ConnectAsync(IPEndPoint remote, CancellationToken cancellation)
     {
         if (remote.Address.IsIPv4MappedToIPv6) remote = new IPEndPoint(remote.Address.MapToIPv4(), remote.Port);
-        var socket = new Socket(remote.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = new MeteredSocket(remote.AddressFamily) { NoDelay = true };
         try
         {
             if (options.IsBound && !IPAddress.IsLoopback(remote.Address)) Bind(socket, remote.Address);
             await socket.ConnectAsync(remote, cancellation);
+            socket.StartCounting(remote.Address);
             return socket;
         }
         catch

@@ -8,7 +8,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Platform.Runtime;
 
-/// <summary>Creates Kestrel's <see cref="InterfaceBoundListener"/> when the daemon is bound to one interface.</summary>
+/// <summary>Creates Kestrel's <see cref="InterfaceBoundListener"/> for a port that other machines use.</summary>
 /// <param name="options">The daemon's options.</param>
 /// <param name="restrictsReplies">Whether replies may leave only through the interface.</param>
 public sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool restrictsReplies)
@@ -19,7 +19,7 @@ public sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool re
 
     /// <inheritdoc/>
     public bool CanBind(EndPoint endpoint) =>
-        options.IsBound && endpoint is IPEndPoint { Address: var address } && address.Equals(options.BindAddress);
+        endpoint is IPEndPoint { Address: var address } && address.Equals(options.BindAddress);
 
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
@@ -28,7 +28,8 @@ public sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool re
 
 /// <summary>
 /// Accepts connections on <see cref="DaemonOptions.LocalAddress"/> and on the network interface that the daemon is
-/// restricted to. That interface may be missing at startup, and may come back with different addresses.
+/// restricted to. That interface may be missing at startup, and may come back with different addresses. An
+/// unrestricted daemon listens as Kestrel would. Every connection is a <see cref="MeteredSocket"/>.
 /// </summary>
 internal sealed class InterfaceBoundListener : IConnectionListener
 {
@@ -45,7 +46,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
     private readonly bool _restrictsReplies;
     private readonly int _port;
     private readonly Socket _local;
-    private readonly Timer _timer;
+    private readonly Timer? _timer;
     private BoundNetworkInterface? _current;
     private bool _isClosed;
 
@@ -54,10 +55,17 @@ internal sealed class InterfaceBoundListener : IConnectionListener
     {
         _contexts = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions { MaxReadBufferSize = readBufferBytes }, NullLogger.Instance);
-        (_options, _restrictsReplies, _port) = (options, restrictsReplies, port > 0 ? port : FindFreePort());
+        (_options, _restrictsReplies, _port) = (options, restrictsReplies, port);
+        if (port == 0 && options.IsBound) _port = FindFreePort();
         EndPoint = new IPEndPoint(options.BindAddress, _port);
         try
         {
+            if (!options.IsBound)
+            {
+                _local = Open(options.BindAddress, device: null);
+                EndPoint = _local.LocalEndPoint!;
+                return;
+            }
             _local = Open(options.LocalAddress, device: null);
             Update();
         }
@@ -99,7 +107,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
             CloseOutside();
         }
         _accepted.Writer.TryComplete();
-        return _timer.DisposeAsync();
+        return _timer?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 
     public async ValueTask DisposeAsync()
@@ -155,6 +163,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
         {
             // Accepted connections inherit the restriction.
             if (device is not null) LocalNetworkInterface.TryRestrict(socket, device);
+            if (address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             socket.Bind(new IPEndPoint(address, _port));
             socket.Listen(Backlog);
         }
@@ -171,10 +180,12 @@ internal sealed class InterfaceBoundListener : IConnectionListener
     {
         while (true)
         {
-            Socket? socket = null;
+            MeteredSocket? socket = null;
             try
             {
-                socket = await listener.AcceptAsync();
+                socket = new MeteredSocket(listener.AddressFamily);
+                await listener.AcceptAsync(socket);
+                socket.StartCounting(((IPEndPoint)socket.RemoteEndPoint!).Address);
                 await _accepted.Writer.WriteAsync(socket);
             }
             catch (Exception e) when (e is ObjectDisposedException or ChannelClosedException)
@@ -184,6 +195,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
             }
             catch (SocketException)
             {
+                socket?.Dispose();
                 // Out of descriptors, or the listener was closed, which the next call reports.
                 await Task.Delay(_acceptRetryDelay);
             }

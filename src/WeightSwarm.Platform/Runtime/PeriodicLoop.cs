@@ -6,7 +6,7 @@ public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
     /// <summary>The clock that times the interval.</summary>
     protected Clock Clock => clock;
 
-    /// <summary>The wait between runs, read before each wait. It may end up to a second early.</summary>
+    /// <summary>The wait between runs, read before each wait. See <see cref="Clock.WaitForPollAsync"/>.</summary>
     protected abstract long IntervalMs { get; }
 
     /// <summary>False if the daemon's options rule the job out. Read once, at startup.</summary>

@@ -7,7 +7,7 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>
 /// Handles libtorrent replies that concern the whole session rather than one torrent: ports, counters and DHT lookups.
 /// </summary>
-internal sealed class SessionAlertHandler
+internal sealed class SessionAlertHandler(Action? onUploading)
 {
     private readonly Lock _lock = new();
     private readonly List<DhtLookup> _lookups = [];
@@ -60,6 +60,9 @@ internal sealed class SessionAlertHandler
                 break;
             case NativeAlertType.Counters:
                 Counters.CompleteNext(ReadCounters(alert.Data.Bytes));
+                break;
+            case NativeAlertType.Uploading:
+                onUploading?.Invoke();
                 break;
             case NativeAlertType.DhtPeers:
                 AddPeers(alert.DhtKey, alert.ReadDhtPeers());

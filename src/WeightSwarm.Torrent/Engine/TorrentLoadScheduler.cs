@@ -7,6 +7,7 @@ namespace WeightSwarm.Torrent.Engine;
 internal sealed class TorrentLoadScheduler : IDisposable
 {
     private readonly Lock _updating = new();
+    private readonly TorrentMemoryLimits _limits;
     private readonly ITimer _timer;
     private bool _isDisposed;
 
@@ -15,8 +16,9 @@ internal sealed class TorrentLoadScheduler : IDisposable
         Loader = new TorrentLoader(torrents, limits);
         Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
         session.HandleUnknownTorrents(OnUnknownTorrent, torrents.ResolveObfuscatedHash);
-        var interval = limits.IdleTimeout / 30;
-        _timer = limits.Time.CreateTimer(_ => Update(), null, interval, interval);
+        _limits = limits;
+        _timer = limits.Time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        SetTimer();
     }
 
     public TorrentLoader Loader { get; }
@@ -41,6 +43,14 @@ internal sealed class TorrentLoadScheduler : IDisposable
         if (Volatile.Read(ref _isDisposed)) return;
         Loader.OnHandshake(infoHash, peer.Address);
         if (Loader.IsOverSoftLimit) ThreadPool.QueueUserWorkItem(_ => Update());
+    }
+
+    private void SetTimer() => _timer.Change(_limits.AlignDelay(_limits.IdleTimeout / 30), Timeout.InfiniteTimeSpan);
+
+    private void OnTimer()
+    {
+        Update();
+        SetTimer();
     }
 
     private void Update()

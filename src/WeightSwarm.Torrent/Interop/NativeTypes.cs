@@ -94,6 +94,7 @@ internal enum NativeAlertType
     NotListening = 17,
     Dropped = 18,
     ResumeRejected = 19,
+    Uploading = 20,
 }
 
 [StructLayout(LayoutKind.Sequential)]

@@ -6,6 +6,7 @@
 
 #include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/alert_types.hpp>
+#include <libtorrent/session_stats.hpp>
 #include <libtorrent/write_resume_data.hpp>
 
 namespace {
@@ -147,9 +148,14 @@ private:
 
     void count(lt::session_stats_alert const& alert)
     {
-        auto const values = alert.counters();
-        plain(WS_ALERT_COUNTERS).data = as_span({reinterpret_cast<char const*>(values.data()),
-            static_cast<std::size_t>(values.size()) * sizeof(std::int64_t)});
+        // ws_counter_names lists libtorrent's named counters, and then ours.
+        static auto const named = lt::session_stats_metrics().size();
+        std::vector<std::int64_t> values(alert.counters().begin(), alert.counters().end());
+        values.resize(named);
+        values.push_back(session_.loopback_sent);
+        values.push_back(session_.loopback_received);
+        plain(WS_ALERT_COUNTERS).data =
+            keep(std::string_view(reinterpret_cast<char const*>(values.data()), values.size() * sizeof(std::int64_t)));
     }
 
     ws_span keep(lt::tcp::endpoint const& peer)
@@ -228,6 +234,8 @@ int32_t ws_pop_alerts(ws_session* session, ws_alert const** alerts, ws_error* er
         for (auto* alert : session->popped)
             translate.translate(alert);
         report_removed(*session);
+        if (session->has_uploaded.exchange(false))
+            session->alerts.emplace_back().type = WS_ALERT_UPLOADING;
         *alerts = session->alerts.data();
         return static_cast<int32_t>(session->alerts.size());
     });

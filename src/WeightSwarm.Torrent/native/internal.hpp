@@ -5,6 +5,7 @@
 #include "spanning_disk.hpp"
 #include "weightswarm_torrent.h"
 
+#include <atomic>
 #include <condition_variable>
 #include <cstring>
 #include <deque>
@@ -41,6 +42,10 @@ struct ws_session {
     std::shared_ptr<ws::cut_folders> cut_folders = std::make_shared<ws::cut_folders>();
     std::shared_ptr<ws::span_layouts> span_layouts = std::make_shared<ws::span_layouts>();
     std::shared_ptr<ws::volume_monitor> volumes = std::make_shared<ws::volume_monitor>();
+    // Payload exchanged over loopback: with tunnels, the web seed proxy and local clients.
+    std::atomic<std::int64_t> loopback_sent{0}, loopback_received{0};
+    // Whether a WS_ALERT_UPLOADING is due.
+    std::atomic<bool> has_uploaded{false};
     std::unique_ptr<lt::session> session;
     std::shared_ptr<ws::peer_classes> classes;
     // Null unless ws_session_bind was called.
@@ -117,7 +122,7 @@ lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 void add_reconnect_plugin(lt::session_handle session);
 
 // Puts every peer in the members' class, until ws_session_set_members is called.
-std::shared_ptr<peer_classes> add_peer_classes(lt::session& session);
+std::shared_ptr<peer_classes> add_peer_classes(ws_session& owner);
 
 lt::settings_pack parse_settings(std::string_view lines);
 

@@ -1,5 +1,5 @@
 // Separates members from outsiders by address, so that outsiders' uploads can be counted, limited and refused. See
-// docs/internals/outsiders.md.
+// docs/internals/outsiders.md. Peers on loopback are also counted apart, because their data crosses no network.
 #include "internal.hpp"
 
 #include <atomic>
@@ -14,8 +14,9 @@ namespace ws {
 
 class peer_classes {
 public:
-    explicit peer_classes(lt::session& session)
-        : members_(session.create_peer_class("members")), outsiders_(session.create_peer_class("outsiders"))
+    peer_classes(lt::session& session, ws_session& owner)
+        : owner_(owner), members_(session.create_peer_class("members")),
+          outsiders_(session.create_peer_class("outsiders"))
     {
         // Under a rate limit, libtorrent divides the bandwidth by priority. Outsiders have the lowest, 1.
         auto members = session.get_peer_class(members_);
@@ -51,6 +52,17 @@ public:
         return filter_.access(address) == to_mask(outsiders_);
     }
 
+    // Only for the network thread.
+    void report_upload()
+    {
+        auto const now = std::chrono::steady_clock::now();
+        if (now < next_report_)
+            return;
+        next_report_ = now + std::chrono::seconds(5);
+        owner_.has_uploaded = true;
+        ws_wake(&owner_, nullptr);
+    }
+
     // 0 is unlimited, and a negative value refuses outsiders.
     std::atomic<int> outsider_rate{0};
     std::atomic<std::int64_t> member_bytes{0}, outsider_bytes{0};
@@ -79,6 +91,8 @@ private:
         filter_ = std::move(filter);
     }
 
+    ws_session& owner_;
+    std::chrono::steady_clock::time_point next_report_;
     lt::peer_class_t const members_, outsiders_;
     mutable std::mutex mutex_;
     lt::ip_filter filter_;
@@ -95,6 +109,7 @@ public:
     void sent_payload(int bytes) override
     {
         (is_outsider_ ? classes_->outsider_bytes : classes_->member_bytes) += bytes;
+        classes_->report_upload();
     }
 
     // Returns true to drop the request.
@@ -132,6 +147,35 @@ private:
     bool is_outsider_;
 };
 
+class loopback_peer final : public lt::peer_plugin {
+public:
+    explicit loopback_peer(ws_session& owner) : owner_(owner) {}
+
+    void sent_payload(int bytes) override { owner_.loopback_sent += bytes; }
+
+    bool on_piece(lt::peer_request const& block, lt::span<char const>) override
+    {
+        owner_.loopback_received += block.length;
+        return false;
+    }
+
+private:
+    ws_session& owner_;
+};
+
+class loopback_counting_torrent final : public lt::torrent_plugin {
+public:
+    explicit loopback_counting_torrent(ws_session& owner) : owner_(owner) {}
+
+    std::shared_ptr<lt::peer_plugin> new_connection(lt::peer_connection_handle const& peer) override
+    {
+        return peer.remote().address().is_loopback() ? std::make_shared<loopback_peer>(owner_) : nullptr;
+    }
+
+private:
+    ws_session& owner_;
+};
+
 class classifying_torrent final : public lt::torrent_plugin {
 public:
     explicit classifying_torrent(std::shared_ptr<peer_classes> classes) : classes_(std::move(classes)) {}
@@ -147,9 +191,13 @@ private:
     std::shared_ptr<peer_classes> classes_;
 };
 
-std::shared_ptr<peer_classes> add_peer_classes(lt::session& session)
+std::shared_ptr<peer_classes> add_peer_classes(ws_session& owner)
 {
-    auto classes = std::make_shared<peer_classes>(session);
+    auto& session = *owner.session;
+    session.add_extension([&owner](lt::torrent_handle const&, lt::client_data_t) {
+        return std::make_shared<loopback_counting_torrent>(owner);
+    });
+    auto classes = std::make_shared<peer_classes>(session, owner);
     session.add_extension([classes](lt::torrent_handle const&, lt::client_data_t) {
         return std::make_shared<classifying_torrent>(classes);
     });

@@ -74,7 +74,7 @@ int32_t ws_session_create(ws_span settings, ws_span state, int32_t plain_peers, 
             ws::with_spans(ws::with_cut_files(session->cut_folders), session->span_layouts, session->volumes);
         session->session = std::make_unique<lt::session>(std::move(params));
         add_extensions(*session->session, plain_peers != 0);
-        session->classes = ws::add_peer_classes(*session->session);
+        session->classes = ws::add_peer_classes(*session);
         auto* raw = session.get();
         session->session->set_alert_notify([raw] {
             std::lock_guard<std::mutex> lock(raw->alerts_mutex);
@@ -165,6 +165,7 @@ int32_t ws_counter_names(ws_buffer* out, ws_error* error) noexcept
         std::string joined;
         for (auto const& name : names)
             joined += name + "\n";
+        joined += "net.sent_loopback_payload_bytes\nnet.recv_loopback_payload_bytes\n";
         *out = ws::to_buffer(joined.data(), joined.size());
         return 0;
     });

@@ -74,6 +74,7 @@ enum ws_alert_type {
     WS_ALERT_NOT_LISTENING = 17,     /* a = port, b = 0 TCP, 1 UDP, code, message */
     WS_ALERT_DROPPED = 18,           /* the queue overflowed: any other alert may be missing */
     WS_ALERT_RESUME_REJECTED = 19,   /* tag, code, text = file, message; a check of all files follows */
+    WS_ALERT_UPLOADING = 20,         /* payload was sent; at most one in five seconds */
 };
 
 typedef struct ws_alert {

@@ -13,8 +13,8 @@ namespace WeightSwarm.Web.Dashboard;
 /// Authorises all dashboard requests other than GET and HEAD. They must come from a signed-in user and, to prevent
 /// cross-site request forgery, from a form on this dashboard.
 /// </summary>
-internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authenticator, SwarmHandle swarm, NodeStore store)
-    : IHttpRouteProvider
+internal sealed class DashboardWriteAuthorizer(
+    DashboardAuthenticator authenticator, SwarmHandle swarm, NodeStore store, Clock clock) : IHttpRouteProvider
 {
     private const int MaxFormBytes = 16 * 1024, MaxFileSelectionBytes = 256 * 1024;
 
@@ -29,6 +29,7 @@ internal sealed class DashboardWriteAuthorizer(DashboardAuthenticator authentica
         context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
         context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : null;
         context.Items[_storeKey] = store.Writability;
+        if (HttpMethods.IsPost(context.Request.Method)) clock.ReportActivity();
         if (IsFileSelection(context.Request))
             context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxFileSelectionBytes;
         return FindError(context.Request) is { } error

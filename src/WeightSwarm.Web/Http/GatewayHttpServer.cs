@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Gateway;
@@ -17,7 +16,8 @@ namespace WeightSwarm.Web.Http;
 /// <summary>Serves the public gateway to anyone, if the owner has configured a port for it.</summary>
 internal sealed partial class GatewayHttpServer(
     DaemonOptions options, GatewayEndpoint endpoint, GatewayPieceBuffer buffer, BandwidthLimiter bandwidth,
-    GatewayTraffic traffic, LiveSettings settings, HttpServerProblems problems, ILogger<GatewayHttpServer> log)
+    GatewayTraffic traffic, LiveSettings settings, HttpServerProblems problems, Clock clock,
+    ILogger<GatewayHttpServer> log)
     : OptionalHttpServer("gateway", SettingTable.GatewayPort, settings, problems)
 {
     private const int MaxConnections = 512, MaxRequestBytes = 64 << 10;
@@ -55,7 +55,6 @@ internal sealed partial class GatewayHttpServer(
     }
 
     protected override void AddServices(IServiceCollection services) => services
-        .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = MaxRequestBytes)
         .AddSingleton<IConnectionListenerFactory>(
             new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = MaxRequestBytes });
 
@@ -81,6 +80,7 @@ internal sealed partial class GatewayHttpServer(
 
     private async Task HandleAsync(HttpContext context)
     {
+        clock.ReportActivity();
         context.Response.OnStarting(() =>
         {
             var headers = context.Response.Headers;

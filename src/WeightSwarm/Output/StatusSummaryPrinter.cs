@@ -35,6 +35,7 @@ internal static class StatusSummaryPrinter
         if (reply.Following.Count > rules)
             text.Field("Following", $"{reply.Following.Count - rules} more: `weightswarm follow` lists them");
         if (reply.Limits?.Monthly is { } month) text.Field("This month", TrafficFormatter.FormatMonth(month));
+        if (reply.Traffic?.SinceStart is { } totals) text.Field("All traffic", FormatTotals(totals));
         if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay, text.ShowsDetails) is { } relay)
             text.Field("Relay", relay);
         text.Field("Network", FormatNetwork(reply));
@@ -55,6 +56,14 @@ internal static class StatusSummaryPrinter
         }
         var briefs = string.Join("; ", notes.Select(t => t.Brief).Distinct());
         if (notes.Count > 0) text.Field("Note", $"{briefs}: run `weightswarm status --wide` for details");
+    }
+
+    private static string FormatTotals(TrafficTotals totals)
+    {
+        var dht = ByteSize.FormatCompact(totals.DhtSentBytes + totals.DhtReceivedBytes);
+        var gossip = ByteSize.FormatCompact(totals.GossipSentBytes + totals.GossipReceivedBytes);
+        return $"{ByteSize.FormatCompact(totals.SentBytes)} sent, {ByteSize.FormatCompact(totals.ReceivedBytes)} " +
+            $"received since startup (DHT {dht}, messages and checks {gossip})";
     }
 
     private static string FormatStored(StatusReply reply)

@@ -1,17 +1,22 @@
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>Passes each of the core's outputs to the service that carries it out. Never blocks.</summary>
 internal sealed class CoreOutputExecutor(
     GossipStreamTable streams, GossipFrameRouter router, ReplicaWorkQueue replicas, AuditSender audits,
-    GossipAdmissionControl admission)
+    GossipAdmissionControl admission, Clock clock)
 {
     public void Execute(CoreOutput output)
     {
+        // Polling loops act on these records. Pings, audits and renewals leave the node idle.
+        if (output is CoreOutput.SaveRecordRequest { Record.Kind: not (RecordKind.Renewal or RecordKind.AuditReport) })
+            clock.ReportActivity();
         switch (output)
         {
             case CoreOutput.SendFrameRequest send: streams.Send(send.Session, send.Frame); break;

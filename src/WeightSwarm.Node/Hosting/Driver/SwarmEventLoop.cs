@@ -46,13 +46,10 @@ internal sealed class SwarmEventLoop(
     /// </summary>
     private async Task MonitorLagAsync(CancellationToken stopping)
     {
-        var beforeMs = clock.Now.MonotonicMs;
         while (true)
         {
-            await clock.WaitForPollAsync(TimeSpan.FromMilliseconds(LagCheckIntervalMs), stopping);
+            ReportLag(await clock.MeasurePollLagMsAsync(TimeSpan.FromMilliseconds(LagCheckIntervalMs), stopping));
             var atMs = clock.Now.MonotonicMs;
-            ReportLag(atMs - beforeMs - LagCheckIntervalMs);
-            beforeMs = atMs;
             swarm.PostMarker(() => ReportLag(clock.Now.MonotonicMs - atMs));
         }
     }
@@ -84,7 +81,7 @@ internal sealed class SwarmEventLoop(
     {
         List<CoreOutput> outputs = [];
         List<Action> after = [];
-        // The lag monitor posts every second. After a sleep the core must hear of the gap before it judges any peer.
+        // The lag monitor posts at each poll. After a sleep the core must hear of the gap before it judges any peer.
         var gap = new CoreInput.EventLoopLagged(clock.Now.MonotonicMs - _processedMs);
         _processedMs += gap.Ms;
         if (gap.IsSleep && core is not null) outputs.AddRange(core.Handle(gap, clock.Now));

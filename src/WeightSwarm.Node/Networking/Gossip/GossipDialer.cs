@@ -1,6 +1,8 @@
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -71,9 +73,16 @@ public sealed partial class GossipDialer(
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         UseProxy = false,
-        ConnectCallback = connector.ConnectHttpAsync,
+        ConnectCallback = ConnectAsync,
         SslOptions = PeerCertificateIdentity.CreateClientOptions(certificate, accept),
     };
+
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        var stream = await connector.ConnectHttpAsync(context, cancellation);
+        if (stream is NetworkStream { Socket: MeteredSocket socket }) socket.IsGossip = true;
+        return stream;
+    }
 
     [LoggerMessage(1001, LogLevel.Debug, "Could not open a gossip session with {Address}: {Reason}")]
     private partial void LogDialFailed(IPEndPoint address, string reason);

@@ -4,12 +4,13 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -28,7 +29,7 @@ public interface ITunnelListener
 /// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
 public sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, GossipStreamTable streams, GossipAdmissionControl admission,
-    ITunnelListener tunnels)
+    ITunnelListener tunnels, Clock clock)
     : KestrelHostedService("gossip")
 {
     // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.
@@ -58,11 +59,20 @@ public sealed class GossipServer(
                 HandshakeTimeout = TimeSpan.FromSeconds(5),
             });
             endpoint.Use(next => connection => GossipAdmissionControl.OnHandshakeCompletedAsync(connection, next));
-            endpoint.Use(next => connection =>
-                connection.Features.Get<ISslStreamFeature>()?.SslStream is { } tls &&
-                tls.NegotiatedApplicationProtocol == ITunnelListener.Protocol
-                    ? tunnels.RunAsync(connection, tls) : next(connection));
+            endpoint.Use(next => connection => RouteAsync(connection, next));
         });
+    }
+
+    private Task RouteAsync(ConnectionContext connection, ConnectionDelegate gossip)
+    {
+        if (connection.Features.Get<ISslStreamFeature>()?.SslStream is { } tls
+            && tls.NegotiatedApplicationProtocol == ITunnelListener.Protocol)
+        {
+            clock.ReportActivity();
+            return tunnels.RunAsync(connection, tls);
+        }
+        if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is MeteredSocket socket) socket.IsGossip = true;
+        return gossip(connection);
     }
 
     /// <summary>Sets Kestrel's limits: one stream per peer, and a flow-control window that fits one frame.</summary>
@@ -77,7 +87,6 @@ public sealed class GossipServer(
 
     /// <inheritdoc/>
     protected override void AddServices(IServiceCollection services) => services
-        .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = ReadBufferBytes)
         .AddSingleton<IConnectionListenerFactory>(
             new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
         .AddGrpcService(V1.Gossip.BindService(new GossipService(streams, admission)))

@@ -39,7 +39,10 @@ internal sealed partial class LocalAddressMonitor(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        if (!(options.IsBound ? UpdateInterface() : UpdateAddresses())) return;
+        var hasChanged = options.IsBound ? UpdateInterface() : UpdateAddresses();
+        // A missing interface is polled often, so that the node resumes within seconds of its return.
+        if (hasChanged || options.IsBound && _bound is null) Clock.ReportActivity();
+        if (!hasChanged) return;
         await host.Engine.ListenAgainAsync(stopping);
         description.Refresh();
         if (options.IsBound) swarm.Post(new CoreInput.NetworkInterfaceChanged());

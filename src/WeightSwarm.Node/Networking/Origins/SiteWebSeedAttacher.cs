@@ -46,6 +46,7 @@ public sealed class SiteWebSeedAttacher(
         }
         foreach (var state in wanted.Except(_tokens.Keys).ToList())
         {
+            await proxy.EnsureStartedAsync();
             _tokens[state] = origins.IssueToken(state);
             await engine.AddWebSeedAsync(key, proxy.GetUrl(_tokens[state]), cancellation);
         }

@@ -23,6 +23,7 @@ public sealed class WebSeedAttacher(
         if (wanted == IsAttached) return;
         if (wanted)
         {
+            await proxy.EnsureStartedAsync();
             _token = origins.IssueToken(metadata);
             if (_token is not null) await engine.AddWebSeedAsync(key, proxy.GetUrl(_token), cancellation);
             return;

@@ -2,7 +2,9 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Hosting;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
@@ -11,9 +13,14 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// engine would follow any redirect and take any error status for a missing file. The proxy therefore passes on
 /// neither: it sends exactly the requested range, or drops the connection so that the engine retries.
 /// </summary>
-public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedService("web-seed")
+public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedService("web-seed"), IHostedService
 {
     private const string Root = "/ws/";
+
+    private readonly AsyncLock _starting = new();
+
+    // The daemon starts this server on first use, because Kestrel wakes a thread every second.
+    Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
@@ -27,6 +34,22 @@ public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedSe
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 
     internal Uri GetUrl(string token) => new($"http://127.0.0.1:{Port}{Root}{token}/");
+
+    /// <summary>Starts the server unless it is running. Call before <see cref="GetUrl"/>.</summary>
+    /// <exception cref="IOException">No port can be opened now.</exception>
+    internal async Task EnsureStartedAsync()
+    {
+        using var locked = await _starting.EnterAsync(CancellationToken.None);
+        try
+        {
+            if (Port == 0) await StartAsync(CancellationToken.None);
+        }
+        catch (DaemonSetupException e)
+        {
+            await DisposeAsync();
+            throw new IOException(e.Message, e);
+        }
+    }
 
     private async Task HandleAsync(HttpContext context)
     {

@@ -13,6 +13,9 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// </summary>
 public sealed class BandwidthLimiter
 {
+    // Bytes per second. Less is relayed gossip or BitTorrent's own messages.
+    private const long MinTransferRate = 8_000;
+
     private static readonly TimeSpan _leaveTimeout = TimeSpan.FromSeconds(2);
 
     private readonly AsyncLock _applyLock = new();
@@ -33,10 +36,13 @@ public sealed class BandwidthLimiter
         TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
     {
         (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
-        _members = [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine), new(monthly, store))];
+        _members = [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine, Engines), new(monthly, store))];
         _outsiders = new OutsiderLimiter(host.Engine, monthly, clock);
         settings.Changed += _changed.Set;
     }
+
+    /// <summary>The network traffic of all engines that have shared the limits, as of the last count.</summary>
+    internal EngineTraffic Engines { get; } = new();
 
     /// <summary>The rate limit rules that were set through the CLI and stored by the daemon.</summary>
     public RateLimitSchedule CliRules
@@ -78,7 +84,7 @@ public sealed class BandwidthLimiter
 
     /// <summary>Gives a torrent engine a share of the node's bandwidth limits until the result is disposed.</summary>
     public Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation) =>
-        JoinAsync(new TorrentBandwidthConsumer(engine), cancellation);
+        JoinAsync(new TorrentBandwidthConsumer(engine, Engines), cancellation);
 
     /// <summary>
     /// Gives a consumer a share of the rate limits and counts its traffic until the result is disposed of. Disposal
@@ -90,6 +96,7 @@ public sealed class BandwidthLimiter
         var member =
             new RateLimitedConsumer(consumer, _counted.GetValue(consumer, _ => new(_monthly, _store)));
         lock (_lock) _members.Add(member);
+        _clock.ReportActivity();
         if (consumer is IOutsiderConsumer gateway) _outsiders.Gateway = gateway;
         _changed.Set();
         try
@@ -119,6 +126,7 @@ public sealed class BandwidthLimiter
         using var locked = await _applyLock.EnterAsync(cancellation);
         var members = GetMembers();
         foreach (var member in members) await member.MeasureAsync(_clock, cancellation);
+        if (members.Sum(m => m.UpRate + m.DownRate) >= MinTransferRate) _clock.ReportActivity();
         _outsiders.Count();
         var others = members.Skip(1).Where(m => !m.IsForOutsiders).ToList();
         await _outsiders.ApplyAsync(
@@ -145,12 +153,15 @@ public sealed class BandwidthLimiter
     /// </summary>
     internal Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
     {
+        var untilChange = GetCurrentDecision().NextChange - _clock.Time.GetUtcNow() ?? TimeSpan.MaxValue;
+        // Every kind of transfer ends the idle state, and so this wait.
+        if (_clock.IsIdle && untilChange > _clock.GetPollDelay(maxWait))
+            return _changed.WaitAsync(_clock.WaitForPollAsync(TimeSpan.FromSeconds(1), cancellation));
         var wait = maxWait;
         if (GetMembers().Length > 1 || _outsiders.IsActive
             || _monthly.GetUsage() is { MaxRate: > 0, IsCapReached: false })
             wait = TimeSpan.FromSeconds(1);
-        if (GetCurrentDecision().NextChange is { } change && change - _clock.Time.GetUtcNow() < wait)
-            wait = change - _clock.Time.GetUtcNow();
+        if (untilChange < wait) wait = untilChange;
         if (wait < TimeSpan.FromMilliseconds(10)) wait = TimeSpan.FromMilliseconds(10);
         return _changed.WaitAsync(Task.Delay(wait, _clock.Time, cancellation));
     }

@@ -26,11 +26,12 @@ public interface IOutsiderConsumer : IBandwidthConsumer
 }
 
 /// <summary>Lets the <see cref="BandwidthLimiter"/> measure and limit a torrent engine's traffic.</summary>
-internal sealed class TorrentBandwidthConsumer(ITorrentEngine engine) : IBandwidthConsumer
+internal sealed class TorrentBandwidthConsumer(ITorrentEngine engine, EngineTraffic traffic) : IBandwidthConsumer
 {
     public async Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation)
     {
         var counters = await engine.GetCountersAsync(cancellation);
+        traffic.Update(engine, counters);
         return (counters["net.sent_bytes"], counters["net.recv_bytes"]);
     }
 

@@ -32,7 +32,7 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
 
     /// <exception cref="DaemonSetupException">The port is unavailable.</exception>
     public TorrentEngineHost(
-        DaemonOptions options, ITorrentEngineFactory factory, TimeProvider time,
+        DaemonOptions options, ITorrentEngineFactory factory, Clock clock,
         ILogger<TorrentEngineHost>? log = null)
     {
         _log = log ?? NullLogger<TorrentEngineHost>.Instance;
@@ -45,7 +45,8 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
             {
                 AnnounceOnDemand = true,
                 DialsTcp = true,
-                Memory = new TorrentMemoryLimits { Time = time },
+                Memory = new TorrentMemoryLimits { Time = clock.Time, AlignDelay = clock.GetPollDelay },
+                OnUploading = clock.ReportActivity,
                 ExternalPort = options.AnnouncedTorrentPort,
                 SavedState = options.IsLoopbackOnly ? default
                     : BoundedFileReader.TryRead(_dhtStatePath, MaxDhtStateBytes) ?? [],

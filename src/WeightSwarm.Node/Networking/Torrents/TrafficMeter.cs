@@ -1,4 +1,5 @@
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 
@@ -7,8 +8,12 @@ namespace WeightSwarm.Node.Networking.Torrents;
 /// <summary>Upload and download rates of model data, and the rate of relayed data, in bytes per second.</summary>
 public readonly record struct TrafficRates(long Up, long Down, long Relayed);
 
-/// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
-public sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, RelayStatistics relay, Clock clock)
+/// <summary>All traffic with other machines since the daemon started, and two of its parts.</summary>
+public readonly record struct NodeTraffic(WireBytes All, WireBytes Dht, WireBytes Gossip);
+
+/// <summary>Measures current transfer rates and this node's total traffic. Thread-safe.</summary>
+public sealed class TrafficMeter(
+    TorrentEngineHost host, BandwidthLimiter bandwidth, NodeStore store, RelayStatistics relay, Clock clock)
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
 
@@ -32,6 +37,14 @@ public sealed class TrafficMeter(TorrentEngineHost host, NodeStore store, RelayS
             if (_window.Add(await ReadAsync(cancellation)) is { } rates) return rates;
             await Task.Delay(_firstWindow, clock.Time, cancellation);
         }
+    }
+
+    /// <summary>Returns all traffic since the daemon started, whether or not the limits cover it.</summary>
+    public async Task<NodeTraffic> GetSinceStartAsync(CancellationToken cancellation)
+    {
+        await bandwidth.CountTrafficAsync(cancellation);
+        var (engines, sockets) = (bandwidth.Engines.GetTotals(), MeteredSocket.GetTotals());
+        return new NodeTraffic(engines.All.Add(sockets.All), engines.Dht, sockets.Gossip);
     }
 
     /// <summary>Returns the total upload, including bytes not yet saved.</summary>

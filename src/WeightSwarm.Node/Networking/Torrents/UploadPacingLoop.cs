@@ -30,6 +30,8 @@ public sealed class UploadPacingLoop(Clock clock) : PeriodicLoop(clock)
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
+        // Reading the sockets takes a system call for every descriptor. An upload ends the idle state.
+        if (Clock.IsIdle) return Task.CompletedTask;
         var (previous, active) = (_pacers, _pacers.Values.Where(pacer => pacer.IsActive).ToList());
         var (now, delivered) = (Clock.Now.MonotonicMs, 0L);
         _pacers = [];

@@ -14,9 +14,9 @@ internal sealed class RelayLoop(
     Clock clock) : PeriodicLoop(clock)
 {
     // Finding the node's own relay scans all members.
-    private const int TicksPerRelayCheck = 15;
+    private const long RelayCheckIntervalMs = 15_000;
 
-    private long _ticks;
+    private long _relayCheckedMs = clock.Now.MonotonicMs;
 
     // Read when the service is created, which is before the node first describes itself.
     private bool _published = policy.OffersRelay;
@@ -31,8 +31,9 @@ internal sealed class RelayLoop(
         await relay.ReviewAsync(offers && isBehindNat == false, policy.Rate, stopping);
         if (offers != _published) description.Refresh();
         _published = offers;
-        if (isBehindNat == true && ++_ticks % TicksPerRelayCheck == 0
-            && await swarm.GetViewAsync(stopping) is { } view && RelaySelector.Select(view, view.Self) is [var own, ..])
+        if (isBehindNat != true || Clock.Now.MonotonicMs - _relayCheckedMs < RelayCheckIntervalMs) return;
+        _relayCheckedMs = Clock.Now.MonotonicMs;
+        if (await swarm.GetViewAsync(stopping) is { } view && RelaySelector.Select(view, view.Self) is [var own, ..])
             connector.ConnectInBackground(own);
     }
 }

@@ -10,11 +10,11 @@ internal static class DonationInUseCheck
 {
     private const string FileName = ".weightswarm-probe";
 
-    // A daemon probes its donated folders every second.
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
+    // A daemon probes its donated folders every second, or every four while it is idle.
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(8), _interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Whether a daemon uses the folder: creates a test file, and waits up to 5 s for it to be deleted.
+    /// Whether a daemon uses the folder: creates a test file, and waits up to 8 s for it to be deleted.
     /// </summary>
     /// <exception cref="IOException">The folder is not writable.</exception>
     public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)

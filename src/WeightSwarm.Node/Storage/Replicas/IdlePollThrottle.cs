@@ -17,16 +17,18 @@ internal sealed class IdlePollThrottle
 
     public void OnActivity() => _isActive = true;
 
+    /// <summary>Hides the free space above the reserve, which other programs change all the time.</summary>
+    public static ImmutableArray<DonationStatus> WithoutFreeSpace(ImmutableArray<DonationStatus> donations) =>
+    [
+        .. donations.Select(status => status.VolumeFreeBytes < status.Donation.ReserveBytes
+            ? status : status with { VolumeFreeBytes = 0, AvailableBytes = 0, MetadataAvailableBytes = 0 }),
+    ];
+
     public bool ShouldSkip(int models, Func<ImmutableArray<DonationStatus>> readDonations)
     {
         var period = Math.Min(models / ModelsPerPoll, MaxPeriod);
         if (period <= 1) return false;
-        // Other programs change a volume's free space all the time. It matters at once only below the reserve.
-        ImmutableArray<DonationStatus> donations =
-        [
-            .. readDonations().Select(status => status.VolumeFreeBytes < status.Donation.ReserveBytes
-                ? status : status with { VolumeFreeBytes = 0, AvailableBytes = 0, MetadataAvailableBytes = 0 }),
-        ];
+        var donations = WithoutFreeSpace(readDonations());
         if (!_isActive && donations.SequenceEqual(_donations) && ++_skipped < period) return true;
         (_donations, _isActive, _skipped) = (donations, false, 0);
         return false;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>
 /// The periodic work of <see cref="LocalReplicaEventLoop"/>. Once a second it checks the disks, updates web seeds and
 /// v1 torrents, reports fetch progress, deduplicates files and frees space. <see cref="IdlePollThrottle"/> skips polls
-/// on a large, idle node.
+/// on a large node, until <see cref="IdleStateLoop"/> slows all polls.
 /// </summary>
 internal sealed class ReplicaStatePoller(
     SwarmHandle swarm, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
@@ -30,16 +30,20 @@ internal sealed class ReplicaStatePoller(
     private Task _clearing = Task.CompletedTask;
     private long _plannedAtMs = clock.Now.MonotonicMs, _plans;
 
-    public void OnActivity() => _throttle.OnActivity();
+    public void OnActivity()
+    {
+        _throttle.OnActivity();
+        clock.ReportActivity();
+    }
 
     public async Task RunAsync(CancellationToken stopping)
     {
         foreach (var request in ledger.Cache.TakeRequests(ledger.GetStatus)) swarm.Post(request);
-        if (_throttle.ShouldSkip(table.Models.Count, ledger.GetStatus)) return;
+        if (!clock.IsIdle && _throttle.ShouldSkip(table.Models.Count, ledger.GetStatus)) return;
         await ReconcileAsync(stopping);
         await cleaner.UpdateAsync(stopping);
         await capacity.SettleReservationsAsync(stopping);
-        if (await synchroniser.PollAsync(clock.Now.MonotonicMs, stopping)) _throttle.OnActivity();
+        if (await synchroniser.PollAsync(clock.Now.MonotonicMs, stopping)) OnActivity();
         // Freeing space may take long.
         await synchroniser.SyncAsync(stopping);
         deduplicator.Update(stopping);

@@ -47,9 +47,9 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
             TestTorrent.Create(2, "two", 1 << 18, ("w.bin", Bytes)));
         await using var seeder = await StartSeederAsync(one, two);
         var options = new DaemonOptions { StateFolder = _folder, Listen = IPAddress.Loopback, TorrentPort = 0 };
-        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory(), TimeProvider.System);
-        using var store = NodeStore.Open(_folder, TimeProvider.System);
         var clock = new Clock(TimeProvider.System);
+        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory(), clock);
+        using var store = NodeStore.Open(_folder, TimeProvider.System);
         var settings = new LiveSettings(
             NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
@@ -73,9 +73,9 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
     public async Task Consumer_ThatJoinsRepeatedly_IsCountedOnceUntilItLeaves()
     {
         var options = new DaemonOptions { StateFolder = _folder, Listen = IPAddress.Loopback, TorrentPort = 0 };
-        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory(), TimeProvider.System);
-        using var store = NodeStore.Open(_folder, TimeProvider.System);
         var clock = new Clock(TimeProvider.System);
+        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory(), clock);
+        using var store = NodeStore.Open(_folder, TimeProvider.System);
         var settings = new LiveSettings(
             NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);

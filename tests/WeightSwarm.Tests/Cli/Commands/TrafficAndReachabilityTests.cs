@@ -25,6 +25,24 @@ public sealed class TrafficAndReachabilityTests
     }
 
     [Fact]
+    public async Task Status_ShowsAllTraffic()
+    {
+        var status = CreateStatus(new RelayInfo());
+        status.Traffic.SinceStart = new TrafficTotals
+        {
+            SentBytes = 9_000_000,
+            ReceivedBytes = 8_000_000,
+            DhtSentBytes = 1_000,
+            DhtReceivedBytes = 2_000,
+            GossipSentBytes = 3_000,
+            GossipReceivedBytes = 4_000,
+        };
+        Assert.Contains(
+            "All traffic: 9 MB sent, 8 MB received since startup (DHT 3 kB, messages and checks 7 kB)\n",
+            (await FakeDaemon.Run(status, "status")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task UnusedRelay_AppearsOnlyInJson()
     {
         var status = CreateStatus(new RelayInfo());

@@ -127,7 +127,8 @@ public sealed class ControlServiceTests : IDisposable
     private Dictionary<string, Func<object?, Task>> Bind()
     {
         var collector = new CallCollector();
-        new ControlService([new Handler(_rpcs)], _store, _startup).Build().BindService(collector);
+        new ControlService([new Handler(_rpcs)], _store, _startup, new Clock(TimeProvider.System)).Build()
+            .BindService(collector);
         return collector.Calls;
     }
 

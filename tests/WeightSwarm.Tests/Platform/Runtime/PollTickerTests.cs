@@ -54,6 +54,53 @@ public sealed class PollTickerTests
         await other;
     }
 
+    [Fact]
+    public async Task IdleNode_PollsOnEvery15thSecond_WhichIsNoLag()
+    {
+        FallIdle();
+        var (lag, other) = (_ticker.MeasureLagMsAsync(_second, default), _ticker.WaitAsync(3 * _second, default));
+
+        _time.Advance(15 * _second);
+
+        await other;
+        Assert.Equal(0, await lag);
+        Assert.Equal([15 * _second], _time.Delays);
+        Assert.Equal(15 * _second, _ticker.GetDelay(_second));
+    }
+
+    [Fact]
+    public async Task IdleNode_StillMeasuresLag()
+    {
+        FallIdle();
+        var lag = _ticker.MeasureLagMsAsync(_second, default);
+
+        _time.Advance(18 * _second);
+
+        Assert.Equal(3_000, await lag);
+    }
+
+    [Fact]
+    public async Task Activity_RunsOnlyThePostponedPolls_AndKeepsTheNodeAwake()
+    {
+        FallIdle();
+        var (lag, later) = (_ticker.MeasureLagMsAsync(_second, default), _ticker.WaitAsync(3 * _second, default));
+        _time.Advance(2.5 * _second);
+
+        _ticker.ReportActivity();
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+
+        Assert.Equal(0, await lag);
+        Assert.False(later.IsCompleted);
+        _time.Advance(14 * _second);
+        Assert.False(_ticker.TryBecomeIdle());
+    }
+
+    private void FallIdle()
+    {
+        _time.Advance(15 * _second);
+        Assert.True(_ticker.TryBecomeIdle());
+    }
+
     private sealed class CountingTime : FakeTimeProvider
     {
         public List<TimeSpan> Delays { get; } = [];

@@ -33,7 +33,8 @@ internal sealed partial class UserFileMonitor(
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
         var locals = store.Models.List().Where(model => model.InPlace).ToList();
-        UpdateWatchers(locals);
+        // Finding the folders reads every link. Any change to a file ends the idle state.
+        if (!Clock.IsIdle || Volatile.Read(ref _moved) != 0) UpdateWatchers(locals);
         foreach (var local in locals)
         {
             if (handled.Matches(local.Key, InPlaceModelFiles.FindChanges(local.Key.Folder, local.Files))) continue;

@@ -16,34 +16,41 @@ internal sealed class DhtAnnounceLoop(
 {
     private const string NodesCounter = "dht.dht_nodes";
 
-    // Small enough that a newly added rare model does not wait long.
-    private const int BatchSize = 50;
+    // Listing visits every model. A new one ends the idle state, so an idle node only needs to notice a lost DHT.
+    private const long ListIntervalMs = 3_000, IdleListIntervalMs = 300_000;
 
-    private DhtAnnounceRound _round = new();
-    private long _startedMs = clock.Now.MonotonicMs;
+    private readonly DhtAnnounceRound _round = new();
+    private long _startedMs = clock.Now.MonotonicMs, _listedMs;
+    private bool _knowsDhtNodes;
 
-    protected override long IntervalMs => 5_000;
+    protected override long IntervalMs => 1_000;
 
     protected override bool IsEnabled => !options.IsLoopbackOnly;
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        while (true)
+        await UpdateRoundIfDueAsync(stopping);
+        while (_round.TakeNext() is { } torrent)
         {
-            // Nobody receives an announcement while no DHT nodes are known.
-            var models = await CountDhtNodesAsync(stopping) > 0 ? await ListModelsAsync(stopping) : [];
-            var torrents = models.Sum(m => 1 + m.V1Keys.Count);
-            reach.SetAnnounced(torrents, DhtAnnounceRound.GetLengthMs(torrents));
-            var next = _round.NextBatch(models, BatchSize);
-            foreach (var torrent in next)
-            {
-                await host.Engine.AnnounceAsync(torrent, stopping);
-                await Task.Delay(TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(torrents)), Clock.Time, stopping);
-            }
-            if (next.Count > 0) continue;
-            if (Clock.Now.MonotonicMs - _startedMs < DhtAnnounceRound.GetLengthMs(torrents)) return;
-            (_round, _startedMs) = (new DhtAnnounceRound(), Clock.Now.MonotonicMs);
+            await host.Engine.AnnounceAsync(torrent, stopping);
+            var gap = TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(_round.TorrentCount));
+            await Task.Delay(gap, Clock.Time, stopping);
+            await UpdateRoundIfDueAsync(stopping);
         }
+        if (Clock.Now.MonotonicMs - _startedMs < DhtAnnounceRound.GetLengthMs(_round.TorrentCount)) return;
+        _round.Restart();
+        (_startedMs, _listedMs) = (Clock.Now.MonotonicMs, 0);
+    }
+
+    private async Task UpdateRoundIfDueAsync(CancellationToken stopping)
+    {
+        var intervalMs = Clock.IsIdle && _knowsDhtNodes ? IdleListIntervalMs : ListIntervalMs;
+        if (Clock.Now.MonotonicMs - _listedMs < intervalMs) return;
+        _listedMs = Clock.Now.MonotonicMs;
+        // Nobody receives an announcement while no DHT nodes are known.
+        _knowsDhtNodes = await CountDhtNodesAsync(stopping) > 0;
+        _round.Update(_knowsDhtNodes ? await ListModelsAsync(stopping) : []);
+        reach.SetAnnounced(_round.TorrentCount, DhtAnnounceRound.GetLengthMs(_round.TorrentCount));
     }
 
     private async Task<IReadOnlyList<DhtAnnouncedModel>> ListModelsAsync(CancellationToken stopping)

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 internal sealed record DhtAnnouncedModel(string Key, IReadOnlyList<string> V1Keys, int Holders);
 
 /// <summary>
-/// The order and rate of one round of DHT announcements. DHT nodes expire an announcement after 32 to 45 minutes, so a
+/// The order and rate of a round of DHT announcements. DHT nodes expire an announcement after 32 to 45 minutes, so a
 /// round must finish by then. Each announcement contacts dozens of nodes, which home routers must track for a while, so
 /// announcements are spread out where possible.
 /// </summary>
@@ -17,16 +17,38 @@ internal sealed class DhtAnnounceRound
 
     private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
 
+    // For each torrent, the number of the update that first listed it; 0 once it has been announced.
+    private Dictionary<string, long> _arrivals = [];
+    private Queue<string> _pending = [];
+    private long _updates;
+
+    /// <summary>The number of torrents in the last update.</summary>
+    public int TorrentCount => _arrivals.Count;
+
     /// <summary>
-    /// Returns the next torrents that this round has not announced yet. Hybrid torrents come before v1 torrents, and
-    /// models with the fewest holders first. The list of models may grow between calls.
+    /// Queues the torrents that this round has not announced yet. New arrivals come first, then hybrid torrents before
+    /// v1 torrents, and then models with the fewest holders.
     /// </summary>
-    public IReadOnlyList<string> NextBatch(IEnumerable<DhtAnnouncedModel> models, int maxCount)
+    public void Update(IEnumerable<DhtAnnouncedModel> models)
     {
+        _updates++;
         var ordered = models.OrderBy(m => m.Holders).ThenBy(m => m.Key, StringComparer.Ordinal).ToList();
-        var torrents = ordered.Select(m => m.Key).Concat(ordered.SelectMany(m => m.V1Keys));
-        return [.. torrents.Where(t => !_announced.Contains(t)).Take(maxCount).Where(_announced.Add)];
+        var torrents = ordered.Select(m => m.Key).Concat(ordered.SelectMany(m => m.V1Keys)).Distinct().ToList();
+        _arrivals = torrents.ToDictionary(key => key, key => _arrivals.GetValueOrDefault(key, _updates));
+        _pending = new Queue<string>(torrents.Except(_announced).OrderByDescending(key => _arrivals[key]));
     }
+
+    /// <summary>Returns the next torrent to announce; null if the round is complete.</summary>
+    public string? TakeNext()
+    {
+        if (!_pending.TryDequeue(out var key)) return null;
+        _announced.Add(key);
+        _arrivals[key] = 0;
+        return key;
+    }
+
+    /// <summary>Makes the next <see cref="Update"/> queue every torrent again.</summary>
+    public void Restart() => _announced.Clear();
 
     /// <summary>Returns the delay between announcing one torrent in the DHT and the next, in milliseconds.</summary>
     public static long GetGapMs(int torrents) => Math.Clamp(TargetRoundMs / Math.Max(torrents, 1), MinGapMs, MaxGapMs);

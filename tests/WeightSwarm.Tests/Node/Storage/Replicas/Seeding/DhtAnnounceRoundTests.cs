@@ -6,16 +6,33 @@ public sealed class DhtAnnounceRoundTests
 {
     private const int Minute = 60_000;
 
+    private readonly DhtAnnounceRound _round = new();
+
     [Fact]
-    public void NextBatch_ReturnsRareModelsFirstAndV1TorrentsLast_EachOnce()
+    public void Round_HasRareModelsFirstAndV1TorrentsLast_EachOnce()
     {
-        var round = new DhtAnnounceRound();
         List<DhtAnnouncedModel> models = [new("c", ["c-1", "c-old"], 7), new("b", [], 7), new("rare", ["rare-1"], 1)];
-        Assert.Equal(["rare", "b"], round.NextBatch(models, 2));
-        models.Add(new DhtAnnouncedModel("new", ["new-1"], 0));
-        Assert.Equal(["new", "c", "new-1", "rare-1", "c-1", "c-old"], round.NextBatch(models, 50));
-        Assert.Empty(round.NextBatch(models, 50));
-        Assert.Equal(8, new DhtAnnounceRound().NextBatch(models, 50).Count);
+        Assert.Equal(["rare", "b"], Take(models, 2));
+        Assert.Equal(["c", "rare-1", "c-1", "c-old"], Take(models, 50));
+        Assert.Empty(Take(models, 50));
+        models.Add(new DhtAnnouncedModel("new", ["new-1"], 9));
+        Assert.Equal(["new", "new-1"], Take(models, 50));
+        _round.Restart();
+        Assert.Equal(["rare", "b", "c", "new", "rare-1", "c-1", "c-old", "new-1"], Take(models, 50));
+    }
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(1000, true)]
+    public void NewModel_OvertakesAThousandOthers(int announced, bool startsNextRound)
+    {
+        var models = Enumerable.Range(0, 1000).Select(number => new DhtAnnouncedModel($"{number}", [], 1)).ToList();
+        Take(models, announced);
+        if (startsNextRound) _round.Restart();
+
+        models.Add(new DhtAnnouncedModel("new", ["new-1"], 1));
+
+        Assert.Equal(["new", "new-1"], Take(models, 2));
     }
 
     [Theory]
@@ -35,5 +52,11 @@ public sealed class DhtAnnounceRoundTests
         Assert.Equal(1000, DhtAnnounceRound.GetGapMs(10));
         Assert.Equal(375, DhtAnnounceRound.GetGapMs(4000));
         Assert.Equal(100, DhtAnnounceRound.GetGapMs(1_000_000));
+    }
+
+    private List<string> Take(List<DhtAnnouncedModel> models, int count)
+    {
+        _round.Update(models);
+        return [.. Enumerable.Range(0, count).Select(_ => _round.TakeNext()).OfType<string>()];
     }
 }
