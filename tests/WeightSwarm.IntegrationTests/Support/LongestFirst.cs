@@ -32,7 +32,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] _slowClasses =
     [
-        typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(OriginRequestFaultTests),
+        typeof(IdleNetworkTests), typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(OriginRequestFaultTests),
         typeof(FriendsBehindNatTests), typeof(TimedHashTests), typeof(ScenarioTests),
         typeof(TrackerlessDownloadTests), typeof(ThirtyYearsTests), typeof(WrongClockTests),
         typeof(FaultyDiskTests), typeof(DeduplicationTests), typeof(HubMisbehaviourTests),

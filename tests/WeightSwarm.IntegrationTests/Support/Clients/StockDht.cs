@@ -33,6 +33,10 @@ internal sealed class StockDht(string[] addresses, ExternalProgram program) : IA
     public Task WaitForAnnounceAsync(string infoHash, int machine) =>
         program.WaitForLineAsync($"announced {infoHash} {PrivateInternet.V4(machine)}");
 
+    /// <summary>Counts the announcements of an info-hash, given as 40 hex digits, that a machine has sent.</summary>
+    public int CountAnnounces(string infoHash, int machine) =>
+        program.Output.AsSpan().Count($"announced {infoHash} {PrivateInternet.V4(machine)}");
+
     /// <summary>
     /// Writes the nodes to Transmission's settings folder as saved ones, which it pings at most 3 s apart. It ignores
     /// the nodes in a .torrent, and searches only once it knows nine nodes, of which four have replied. From a
