@@ -18,6 +18,11 @@ start_machine() {
     --bind-ro="$1:/opt/weightswarm"
 }
 
+# provide_deb [--no-build]: prints the path of the package that tests/run has built, or builds one.
+provide_deb() {
+  if [ -n "${PACKAGE_UNDER_TEST:-}" ]; then echo "$PACKAGE_UNDER_TEST"; else "$root/deploy/build" "$@" deb; fi
+}
+
 # start_debian PACKAGE...: boots a bare Debian $debian_release (12 unless set) with the .deb files in /opt. Without a
 # network, apt can install them, and the packages in the array $debian_downloads. The system itself is downloaded once,
 # into /var/cache/weightswarm-tests.
