@@ -11,7 +11,7 @@ public sealed class ChurnTests
     private static readonly ChurnSettings _small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
 
     [Fact]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public void SixtyDaysOfChurn_LosesNothing_WithTheLeastTraffic()
     {
         var ours = Measure(_small, "ours");

@@ -11,7 +11,7 @@ public sealed class ProofTests
     public void HonestProofsNeverFail_AndMutatedProofsNeverPass() => AssertProofsHold(1_000);
 
     [Fact]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public void HonestProofsNeverFail_AndMutatedProofsNeverPass_InManyTrials() => AssertProofsHold(10_000);
 
     private static void AssertProofsHold(int trials)

@@ -63,7 +63,7 @@ public sealed class SimulatorTests
     [InlineData("garbage", 2, 2)]
     [InlineData("small-disks", 6, 25)]
     [InlineData("small-disks-slow", 6, 25)]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public void Scenario_WithMoreSeeds_Passes(string name, ulong firstSeed, ulong lastSeed) =>
         AssertPasses(name, firstSeed, lastSeed);
 

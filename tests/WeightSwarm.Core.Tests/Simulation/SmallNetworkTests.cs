@@ -35,7 +35,7 @@ public sealed class SmallNetworkTests : IDisposable
     [Theory]
     [InlineData(3, 2)]
     [InlineData(5, 4)]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public void FewFriends_WithMoreSeeds_Passes(int nodes, ulong seed) => FewFriends_ShortStory_Passes(nodes, seed);
 
     [Theory]

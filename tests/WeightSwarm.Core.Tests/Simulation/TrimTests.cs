@@ -17,7 +17,7 @@ public sealed class TrimTests
 
     [Theory]
     [MemberData(nameof(Cells))]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public void ReleaseRule_InManyTrials_NeverGoesBelowTheFloor(int drainPercent, int maxSurplus) =>
         AssertFloorHolds(drainPercent, maxSurplus, trials: 4_000);
 

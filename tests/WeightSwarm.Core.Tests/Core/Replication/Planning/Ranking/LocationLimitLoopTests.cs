@@ -55,7 +55,7 @@ public sealed class LocationLimitLoopTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("takes", "long")]
+    [Trait("takes", "soak")]
     public void Limits_HoldWithMoreSeeds()
     {
         _seeds = 10;
