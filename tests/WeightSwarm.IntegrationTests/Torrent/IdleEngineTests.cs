@@ -26,18 +26,11 @@ public sealed class IdleEngineTests : IDisposable
         await using var holder = await StartAsync("holder");
         await holder.Engine.SetPiecePrioritiesAsync(_torrent.Key, new byte[_torrent.Pieces], default);
         await holder.Engine.ConnectPeerAsync(_torrent.Key, seeder.Address, default);
+        // A torrent that is loaded on demand is complete before any plugin can see its state change.
+        await using var reloaded = await StartAsync("seeder", startsIdle: true);
+        await reloaded.Engine.ConnectPeerAsync(_torrent.Key, seeder.Address, default);
 
-        // On loopback, libtorrent dials again after a second.
-        var (attempts, unchanged) = (0L, Stopwatch.StartNew());
-        await Eventually.True(
-            async () =>
-            {
-                var count = (await holder.Engine.GetCountersAsync(default))["peer.connection_attempts"];
-                if (count != attempts) unchanged.Restart();
-                attempts = count;
-                return attempts > 0 && unchanged.Elapsed > TimeSpan.FromSeconds(5);
-            },
-            _timeout, () => $"still dialling after {attempts} attempts");
+        await Task.WhenAll(WaitUntilDiallingStopsAsync(holder), WaitUntilDiallingStopsAsync(reloaded));
         Assert.False(_hasUploaded);
 
         var wanted = Enumerable.Repeat((byte)4, _torrent.Pieces).ToArray();
@@ -64,7 +57,22 @@ public sealed class IdleEngineTests : IDisposable
         Assert.InRange(traffic.GetTotals().All.Received, 0, _torrent.Bytes / 50);
     }
 
-    private async Task<EngineProbe> StartAsync(string name)
+    private static async Task WaitUntilDiallingStopsAsync(EngineProbe holder)
+    {
+        // On loopback, libtorrent dials again after a second.
+        var (attempts, unchanged) = (0L, Stopwatch.StartNew());
+        await Eventually.True(
+            async () =>
+            {
+                var count = (await holder.Engine.GetCountersAsync(default))["peer.connection_attempts"];
+                if (count != attempts) unchanged.Restart();
+                attempts = count;
+                return attempts > 0 && unchanged.Elapsed > TimeSpan.FromSeconds(5);
+            },
+            _timeout, () => $"still dialling after {attempts} attempts");
+    }
+
+    private async Task<EngineProbe> StartAsync(string name, bool startsIdle = false)
     {
         var probe = new EngineProbe(await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
@@ -73,7 +81,17 @@ public sealed class IdleEngineTests : IDisposable
             OnUploading = () => _hasUploaded = true,
         }));
         var folder = Directory.CreateDirectory(_work.At(name)).FullName;
-        await probe.AddAndCheckAsync(new TorrentSpec { Metainfo = _torrent.Metainfo, SaveFolder = folder });
+        if (startsIdle)
+            await probe.AddAsync(new TorrentSpec
+            {
+                Stored = new OnDiskMetainfo(
+                    _torrent.Key, _torrent.InfoHashV1, _torrent.PieceLength, _torrent.FilePieces,
+                    () => _torrent.Metainfo),
+                StartsIdle = true,
+                VerifiedPieces = [.. Enumerable.Repeat(true, _torrent.Pieces)],
+                SaveFolder = folder,
+            });
+        else await probe.AddAndCheckAsync(new TorrentSpec { Metainfo = _torrent.Metainfo, SaveFolder = folder });
         return probe;
     }
 }
