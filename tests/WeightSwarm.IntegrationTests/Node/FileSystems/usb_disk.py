@@ -219,6 +219,8 @@ def mount(mountpoint):
 
 
 def main(folder, mountpoint):
+    # Nothing is cached, so opening one file takes dozens of requests. None may wait for a turn on a busy processor.
+    LIBC.nice(-20)
     device = mount(mountpoint)
     # A request is withdrawn when its caller is killed, possibly after select() has reported it.
     os.set_blocking(device, False)
