@@ -10,6 +10,8 @@ stage_simulations() { start_simulations 'takes=long'; }
 stage_daemons() {
   local other filter=takes=long
   for other in MixedVersionTests RealClients SimulatorComparison; do filter+="&FullyQualifiedName!~.$other."; done
+  # One remedy concerns models that version 0.2 added.
+  build_releases native 7ae0314e
   run Daemons "$integration" "$filter"
 }
 
