@@ -1,3 +1,5 @@
+using WeightSwarm.Platform.Runtime;
+
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
@@ -29,6 +31,12 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
     {
         if (machine.ProgramFolder is CopiedFolder or PackagedFolder) return;
         var files = ProgramFileList.Read(machine.ProgramFolder);
+        if (!files.Contains(ProgramFileList.Libtorrent))
+            throw new CliException(
+                ExitCode.Failure, ErrorCode.Setup,
+                $"{machine.ProgramFolder} lacks {ProgramFileList.Libtorrent}, and any peer may be able to crash the " +
+                "system's libtorrent. Unpack the whole archive, or run this in the source folder: " +
+                "./deploy/build && sudo out/weightswarm/weightswarm service install");
         var target = machine.ResolvePath(CopiedFolder);
         var (staging, old) = (target + ".new", target + ".old");
         Remove(staging);

@@ -7,28 +7,25 @@ namespace WeightSwarm.Cli.Service;
 /// </summary>
 internal static class ProgramFileList
 {
-    private const string Dependencies = "weightswarm.deps.json", Libtorrent = "libtorrent-rasterbar.so.2.0";
+    /// <summary>The bundled libtorrent, which only a development build lacks.</summary>
+    public const string Libtorrent = "libtorrent-rasterbar.so.2.0";
 
-    private static readonly string[] _required =
-        ["weightswarm", "libweightswarm_torrent.so", "libe_sqlite3.so", Libtorrent];
+    private const string Dependencies = "weightswarm.deps.json";
+
+    private static readonly string[] _required = ["weightswarm", "libweightswarm_torrent.so", "libe_sqlite3.so"];
 
     // tests/archive compares an installation with the archive.
     private static readonly string[] _optional =
     [
-        "libstdc++.so.6", "libgcc_s.so.1", "libssl.so.3", "libcrypto.so.3",
+        Libtorrent, "libstdc++.so.6", "libgcc_s.so.1", "libssl.so.3", "libcrypto.so.3",
         "copyright", "dotnet-notices.txt", "library-notices.txt", "libtorrent-copyright.txt", "alerts.yml",
         Dependencies, "weightswarm.runtimeconfig.json",
     ];
 
     /// <summary>Returns the names of the program's files in a folder.</summary>
-    /// <exception cref="CliException">A file that an installation needs is missing.</exception>
+    /// <exception cref="CliException">A file that every build needs is missing.</exception>
     public static IReadOnlyList<string> Read(string folder)
     {
-        if (Exists(Dependencies) && !Exists(Libtorrent))
-            throw new CliException(
-                ExitCode.Failure, ErrorCode.Setup,
-                $"{folder} is a development build, with the system's libtorrent, which any peer may be able to " +
-                "crash. In the source folder, run: ./deploy/build && sudo out/weightswarm/weightswarm service install");
         if (_required.FirstOrDefault(name => !Exists(name)) is { } missing)
             throw new CliException(
                 ExitCode.Failure, ErrorCode.Setup,
