@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Cli.Remedies;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.IntegrationTests.Torrent;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
@@ -14,17 +15,18 @@ public sealed class ContainerEnvironmentTests
     [Trait("takes", "long")]
     public async Task InviteAndDonateVariables_SetUpTheNode_AndRecreatingItLosesNothing()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
+        var fixedPort = new DaemonStart { GossipPort = ExternalProgram.FindFreePort() };
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2, start: fixedPort);
         var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.AddAsync(0, original, Model);
-        var (invite, port) = (await swarm.InviteAsync(), swarm[0].GossipPort);
+        var invite = await swarm.InviteAsync();
         await swarm[0].StopAsync();
         await using var container = new SimulatedContainer();
         container.Variables["WEIGHTSWARM_INVITE"] = invite;
         container.Variables["WEIGHTSWARM_DONATE"] = $"{container.Data}=50MB";
 
         await container.StartAsync();
-        await swarm[0].RestartAsync(new DaemonStart { GossipPort = port });
+        await swarm[0].RestartAsync(fixedPort);
         await swarm.WaitUntilHeldAsync(container.Node, Model);
 
         await swarm[0].KillAsync();

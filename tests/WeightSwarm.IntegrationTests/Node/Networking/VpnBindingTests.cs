@@ -44,9 +44,8 @@ public sealed class VpnBindingTests
 
     [NamespaceFact]
     [Trait("takes", "long")]
-    public Task InterfaceDownButKeepingItsAddress_SendsNothing() => InterruptAsync(
-        "10.8.0.2", "ip link set vpn down",
-        sites => sites.Internet.RunAsync(_home, "ip link set vpn up; ip route add 0.0.0.0/1 via 10.8.0.1"));
+    public Task InterfaceDownButKeepingItsAddress_SendsNothing() =>
+        InterruptAsync("10.8.0.2", "ip link set vpn down", ResumeVpnAsync);
 
     [NamespaceFact]
     [Trait("takes", "long")]
@@ -66,7 +65,7 @@ public sealed class VpnBindingTests
         await sites.UntilAsync(() => IsPausedAsync(home), "a pause");
         Assert.Equal(0, await Swarm.CountSlicesAsync(home));
         await home.AskAsync("limits", "clear");
-        await sites.Internet.RunAsync(_home, "ip link set vpn up; ip route add 0.0.0.0/1 via 10.8.0.1");
+        await ResumeVpnAsync(sites);
 
         await sites.WaitForCopiesAsync(server, 2);
         await AssertNoLeakAsync(sites);
@@ -127,6 +126,14 @@ public sealed class VpnBindingTests
             for scope in all vpn; do echo 0 >/proc/sys/net/ipv4/conf/$scope/rp_filter; done
             ip addr add {address}/24 dev vpn; ip link set vpn up; ip route add {route} via 10.8.0.1
             """);
+    }
+
+    // Nothing may arrive before the route is back, because the kernel's own replies follow the routing table.
+    private static async Task ResumeVpnAsync(NatSites sites)
+    {
+        await sites.Internet.RunAsync(Exit, "ip link set home down");
+        await sites.Internet.RunAsync(_home, "ip link set vpn up; ip route add 0.0.0.0/1 via 10.8.0.1");
+        await sites.Internet.RunAsync(Exit, "ip link set home up");
     }
 
     private static async Task<bool> IsPausedAsync(DaemonProcess node) =>
