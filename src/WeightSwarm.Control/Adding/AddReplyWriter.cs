@@ -89,6 +89,8 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var proposals = await swarm.ListProposalsAsync(cancellation);
         var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
+        var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(entry.ModelId)?.Holders ?? [])
+            .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty));
         var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
         var reply = new AddResult
         {
@@ -97,7 +99,7 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
             Preserved = isPreserved,
             Held = isPreserved ? isHolder : result.AlreadyHeld,
             Proposed = result.Proposed,
-            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, entry.ModelId).Count + (isHolder ? 1 : 0)),
+            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, entry.ModelId).Count + (isOnline ? 1 : 0)),
             Facts = result.Inspection is { } inspection
                 ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(entry, result.Paths),
             Notes = { result.Notes },

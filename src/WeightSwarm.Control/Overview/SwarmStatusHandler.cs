@@ -46,8 +46,8 @@ public sealed class SwarmStatusHandler(
         if (snapshot.GetReachability(clock.Now) is not { } reach) return;
         AddCounts(reply, reach.View, snapshot.Held);
         reply.SlicesFetching = (uint)snapshot.Fetching.Values.Sum(slices => slices.Count);
-        reply.ModelsOnlyHere = (uint)reach.View.FindLastCopies(snapshot.Held).Count();
-        reply.ModelsLastCopies = (uint)reach.View.FindLastCopies(snapshot.Held, others: 1).Count();
+        reply.ModelsOnlyHere = (uint)reach.View.CountLastOnlineCopies(snapshot.Held);
+        reply.ModelsLastCopies = (uint)reach.View.CountLastOnlineCopies(snapshot.Held, others: 1);
         reply.Reach?.UnreachableHolders.AddRange(reach.ListHoldersWithoutPath().Select(node => node.ToString()));
         reply.UnreachableNames.AddRange(reach.ListHoldersWithoutPath().Select(snapshot.GetName));
         reply.Reach?.RelayAvailable = reach.IsRelayAvailable;

@@ -94,15 +94,16 @@ internal static class ModelReplyMapper
         return model.Holders.Select(holder =>
         {
             var node = view.Nodes.GetValueOrDefault(holder.Node);
+            var unmountedMs = holder.Unavailable.IsEmpty ? 0 : Math.Max(1, now.UnixMs - holder.UnavailableSinceMs);
             return new HolderInfo
             {
                 NodeId = holder.Node.ToString(),
                 NodeName = view.GetName(holder.Node),
                 Slices = (uint)holder.Verified.Count,
-                Online = holder.Node == view.Self || node is { AbsentSinceMs: null },
+                Online = unmountedMs == 0 && (holder.Node == view.Self || node is { AbsentSinceMs: null }),
                 Counted = counted.Contains(holder.Node),
                 InPlace = holder.InPlace,
-                AbsentS = (ulong)((node?.GetAbsentMs(now) ?? 0) / 1000),
+                AbsentS = (ulong)(Math.Max(unmountedMs, node?.GetAbsentMs(now) ?? 0) / 1000),
             };
         });
     }

@@ -17,7 +17,7 @@ public static class StopSharingMessages
         { HasOtherCopies: false } =>
             "This node cannot tell whether other nodes have it. If this is the last copy, the model will be lost.",
         { OtherCopies: 0 } =>
-            $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
+            $"No other node has an online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
             "another copy appears, the network loses the model.",
         _ => "At last report, each part of the model was on at least " +
             $"{Plural.Format(preview.OtherCopies, "other node")}.",

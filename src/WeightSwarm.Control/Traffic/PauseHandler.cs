@@ -54,7 +54,7 @@ public sealed class PauseHandler(
         await monitor.ApplyAsync(cancellation);
         var reply = new PauseReply { Reasons = { ListReasons() } };
         if (gate.IsPaused && await swarm.GetSnapshotAsync(cancellation) is { View: { } view } snapshot)
-            reply.ModelsOnlyHere = (uint)view.FindLastCopies(snapshot.Held).Count();
+            reply.ModelsOnlyHere = (uint)view.CountLastOnlineCopies(snapshot.Held);
         return reply;
     }
 }

@@ -120,7 +120,7 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         await tab.ExpectAsync("Pin it");
 
         await tab.PressAsync("Remove…");
-        await tab.ExpectAsync("the last online copy");
+        await tab.ExpectAsync("No other node has an online copy");
         await tab.CheckLayoutAsync("remove");
         await tab.PressAsync("Remove");
         await tab.ExpectAsync("cannot finish handing over");

@@ -26,7 +26,7 @@ public sealed class RemovalTests
         var result = await daemon.RunAsync(
             new CliRun { IsTerminal = answer is not null, Answers = answer }, ["unshare", "m", "--now", .. more]);
         Assert.Equal(deletes ? 0 : 1, result.Code);
-        Assert.Contains("last online copy of 2 parts", result.Error, StringComparison.Ordinal);
+        Assert.Contains("No other node has an online copy of 2 parts", result.Error, StringComparison.Ordinal);
         var deletions = daemon.Control.Requests.Cast<UnshareRequest>().Where(request => !request.Preview);
         Assert.Equal(deletes ? [new UnshareRequest { Model = id, Now = true }] : [], deletions);
     }

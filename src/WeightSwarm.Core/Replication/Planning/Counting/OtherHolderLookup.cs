@@ -70,6 +70,16 @@ public static class OtherHolderLookup
             && view.GetSlicesWithFewerCopies(model, others + 1).Slices.Any(own.Contains))
         .Select(model => model.Entry);
 
+    /// <summary>Like <see cref="FindLastCopies"/>, but without the slices whose volume is unavailable here.</summary>
+    public static int CountLastOnlineCopies(
+        this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0)
+    {
+        var online = held.ToImmutableSortedDictionary(own => own.Key, own =>
+            view.Find(own.Key)?.Holders.FirstOrDefault(h => h.Node == view.Self) is { Unavailable.IsEmpty: false } self
+                ? SliceSet.Create(own.Value.Slices.Except(self.Unavailable.Slices)) : own.Value);
+        return view.FindLastCopies(online, others).Count();
+    }
+
     private static SliceSet SelectSlices(SwarmView view, ModelView model, Func<int, bool> matches) =>
         SliceSet.Create(ColocatedSliceRange.Split(model, view).Where(run => matches(run.First))
             .SelectMany(run => Enumerable.Range(run.First, run.Count)));

@@ -131,6 +131,17 @@ public sealed class SliceReplicaCounterTests
     }
 
     [Fact]
+    public void OwnCopyOnAnUnavailableVolume_IsALastCopy_ButNotOnline()
+    {
+        var view = OneModel().Node(1).HoldsAway(1, 1, 0).SeenBy(1);
+        var held = view.Models.ToDictionary(model => model.Entry.ModelId, model => model.Holders[0].Verified);
+
+        Assert.Single(view.FindLastCopies(held));
+        Assert.Equal(0, view.CountLastOnlineCopies(held));
+        Assert.Equal(1, OneModel().Node(1).Holds(1, 0).SeenBy(1).CountLastOnlineCopies(held));
+    }
+
+    [Fact]
     public void Count_OneCopyInADomainIsUnavailable_CountsTheOther()
     {
         var swarm = OneModel(1, FailureDomainRule.Subnet)
