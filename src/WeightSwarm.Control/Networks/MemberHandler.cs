@@ -14,7 +14,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Networks;
 
-/// <summary>Handles <c>network members</c>, and the commands that block and approve members.</summary>
+/// <summary>Handles <c>network members</c>, and the commands that block, approve and separate members.</summary>
 public sealed class MemberHandler(
     SwarmHandle swarm, NodeStore store, NetworkMembershipService network, SigningKeySelector keys,
     CatalogueService catalogue) : IControlHandler
@@ -26,6 +26,7 @@ public sealed class MemberHandler(
         new("BlockHere", BlockHereAsync),
         new("BlockMembers", BlockAsync),
         new("ApproveMembers", ApproveAsync),
+        new("SeparateMembers", SeparateAsync),
     ];
 
     /// <summary>Lists the members, and whether their replicas count.</summary>
@@ -81,6 +82,24 @@ public sealed class MemberHandler(
         if (nodes.Where(node => snapshot.Roster.IsApproved(node) == request.Undo).ToList() is [_, ..] unchanged)
             reply.Notes.Add((request.Undo ? "Still approved, as a curator or by another key: "
                 : "An approval has no effect on a blocked node: ") + FormatIds(unchanged));
+        return reply;
+    }
+
+    internal async Task<MembersReply> SeparateAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var nodes = Resolve(request, isBlock: true);
+        var lanPeers = await swarm.QueryNetworkAsync(core => core.ListLanPeers(), cancellation);
+        var before = await swarm.RequireSnapshotAsync(cancellation);
+        var separated = nodes.Intersect(before.View?.FindMember(before.Self)?.Housemates ?? []).Except(lanPeers)
+            .ToList();
+        swarm.Post(new CoreInput.SeparationRequested(separated));
+        await swarm.FlushAsync(cancellation);
+        var reply = new MembersReply { Members = { Map(before).Members } };
+        reply.Notes.AddRange(nodes.Select(node => before.Describe(node) + (
+            separated.Contains(node) ? " will count as another location than this node, until they share a home again"
+            : lanPeers.Contains(node) ? " is still on this node's LAN, so nothing changed. Try again after the move"
+            : " is not tied to this node by an earlier home, so nothing changed. Their addresses and labels decide")));
         return reply;
     }
 
@@ -144,6 +163,14 @@ public sealed class MemberHandler(
         {
             ListIds(snapshot).Select(id => Map(snapshot, id, snapshot.Locations.GetValueOrDefault(id)))
                 .OrderBy(member => member.Subnets.FirstOrDefault(), StringComparer.Ordinal),
+        },
+        Notes =
+        {
+            (snapshot.View?.Nodes.Values ?? []).SelectMany(node => node.Housemates
+                .Where(mate => node.Id.CompareTo(mate) < 0)
+                .Select(mate => $"{snapshot.Describe(node.Id)} and {snapshot.Describe(mate)} have shared a home, so " +
+                    "they count as one location. If one has moved permanently, `weightswarm doctor` on it shows " +
+                    "how to separate them")),
         },
     };
 

@@ -18,6 +18,9 @@ public sealed record ConnectedPeerInfo(NodeId Peer, IPEndPoint Remote, bool Acti
 
     internal SessionId Session { get; init; }
 
+    /// <inheritdoc cref="CoreInput.SessionOpened.Lan"/>
+    internal LanContact? Lan { get; init; }
+
     /// <inheritdoc cref="GossipSession.MayBeProxied"/>
     internal bool MayBeProxied { get; init; }
 }

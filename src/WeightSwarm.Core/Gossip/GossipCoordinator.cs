@@ -71,6 +71,7 @@ internal sealed class GossipCoordinator
             {
                 IsOutbound = s.Outbound,
                 IsRelayed = s.IsRelayed,
+                Lan = s.Lan,
                 Session = s.Id,
                 MayBeProxied = s.MayBeProxied,
             });

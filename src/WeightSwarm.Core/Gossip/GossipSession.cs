@@ -22,6 +22,9 @@ internal sealed class GossipSession(
 
     /// <summary>Whether the stream runs through a relay. Such a stream carries requests, never broadcasts.</summary>
     public bool IsRelayed { get; init; }
+
+    /// <inheritdoc cref="CoreInput.SessionOpened.Lan"/>
+    public LanContact? Lan { get; init; }
     /// <summary>
     /// Whether the peer dialled a public address, but arrived from a private one or from that same one. Either a proxy
     /// hides its address, or it is behind the same router.

@@ -41,6 +41,7 @@ internal sealed class GossipSessionTable
         var session = new GossipSession(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _neighbours, now)
         {
             IsRelayed = opened.IsRelayed,
+            Lan = opened.Lan,
         };
         _inOrder.Add(session.Id, session);
         _byId.GetOrAddRef(session.Id) = session;

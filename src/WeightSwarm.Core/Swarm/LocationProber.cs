@@ -32,6 +32,7 @@ internal sealed class LocationProber(SwarmComponents parts)
         if (!_running.Remove(ended.Session, out var probe)) return null;
         Wake();
         if (!ended.Succeeded) return null;
+        if (ended.Lan is { } lan) parts.Housemates.Meet(probe.Peer, lan.Place);
         var key = (probe.Peer, probe.Address.Address.ToString());
         _retries[key] = (_retries.GetValueOrDefault(key).DueMs, 0);
         return new Sighting(probe.Peer, probe.Address.Address, now.MonotonicMs);
@@ -44,7 +45,8 @@ internal sealed class LocationProber(SwarmComponents parts)
         var (members, timings) = (parts.Views.Members, parts.Records.Timings);
         _retries.RemoveWhere((_, retry) => retry.DueMs + timings.OnlineMs < now.MonotonicMs);
         foreach (var node in members.Nodes.Keys.Where(NeedsProbe).OrderBy(members.Admission.GetFirstSeenMs))
-            foreach (var address in MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0))
+            foreach (var address in MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0)
+                .Concat(parts.Housemates.Probes.GetValueOrDefault(node) ?? []))
             {
                 if (_running.Count == MaxProbes || WasSeen(node, !IpAddressPrefix.IsPublic(address.Address))) continue;
                 var key = (node, address.Address.ToString());
@@ -68,7 +70,7 @@ internal sealed class LocationProber(SwarmComponents parts)
 
     // A connected peer is probed again before its sighting expires.
     private bool NeedsProbe(NodeId node) => node != parts.Self && parts.View.GetAbsentSinceMs(node) is null
-        && (parts.Gossip.HasSessionWith(node)
+        && (parts.Gossip.HasSessionWith(node) || parts.Housemates.Probes.ContainsKey(node)
             || parts.Views.Members.Locations.GetValueOrDefault(node)
                 is { Observed.IsEmpty: true } or { Evidence: LocationEvidence.Witnessed });
 }

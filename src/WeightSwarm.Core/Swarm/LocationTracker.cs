@@ -36,6 +36,9 @@ internal sealed class LocationTracker(SwarmComponents parts)
         Math.Min(_refreshMs, _prober.DueMs),
         Math.Min(LocateDueMs, _mustPublish ? _publishMs : long.MaxValue));
 
+    /// <summary>Whether callers from the internet have arrived from their own addresses.</summary>
+    public bool SeesCallers => _calledMs is not null;
+
     private bool IsActive => parts.Records.Charter is { Policy.Domains: FailureDomainRule.Subnet };
 
     private MemberTable Members => parts.Views.Members;
@@ -126,6 +129,7 @@ internal sealed class LocationTracker(SwarmComponents parts)
             if (_calledMs is null) (_mustPublish, _located) = (true, null);
             _calledMs = now.MonotonicMs;
         }
+        parts.Housemates.MeetLanPeers();
     }
 
     private void Add(Sighting sighting)
@@ -159,6 +163,7 @@ internal sealed class LocationTracker(SwarmComponents parts)
         var isSettled = Members.Locations.All(
             at => at.Key == parts.Self || at.Value is { Evidence: LocationEvidence.Observed, Observed: [_, ..] });
         _located = (Members.LocationVersion, isSettled ? null : parts.Liveness.Version);
+        parts.Housemates.Update();
         _prober.Wake();
         var published = _reports.GetValueOrDefault(parts.Self).Report?.Sightings ?? [];
         _mustPublish |= SelectPublished().ExceptBy(published.Select(s => (s.Node, s.Subnet)), s => (s.Node, s.Subnet))

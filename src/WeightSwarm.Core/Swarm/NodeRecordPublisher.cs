@@ -25,7 +25,8 @@ internal sealed class NodeRecordPublisher(
     private long _publishedMs = long.MinValue;
     // When the records published so far would have gone out at one per gap, plus one gap.
     private long _pacedUntilMs = long.MinValue;
-    private bool _mustRefute;
+    private ImmutableArray<Housemate> _housemates = [];
+    private bool _mustRefute, _hasUrgentHousemate;
     private long _latestStartMs = long.MaxValue;
 
     /// <summary>
@@ -35,6 +36,9 @@ internal sealed class NodeRecordPublisher(
     public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
 
     public void SetDescription(AdvertisedNodeInfo self) => (_self, _body) = (self, null);
+
+    public void SetHousemates(ImmutableArray<Housemate> housemates, bool isUrgent) =>
+        (_housemates, _hasUrgentHousemate, _body) = (housemates, _hasUrgentHousemate || isUrgent, null);
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
         (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
@@ -58,7 +62,7 @@ internal sealed class NodeRecordPublisher(
         var body = GetBody(_self);
         if (now.MonotonicMs < GetNextDueMs()) return;
         _pacedUntilMs = Math.Max(_pacedUntilMs, now.MonotonicMs) + records.Timings.HoldingGapMs;
-        _mustRefute = false;
+        _mustRefute = _hasUrgentHousemate = false;
         (_published, _publishedMs) = (body, now.MonotonicMs);
         _publishedId = publisher.Publish(RecordKind.Node, [], body, records.Timings.LeaseTtlMs).Id;
     }
@@ -66,8 +70,8 @@ internal sealed class NodeRecordPublisher(
     /// <summary>
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
-    /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name
-    /// and a drain.
+    /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name,
+    /// a drain, and a housemate that changes a count.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -77,7 +81,7 @@ internal sealed class NodeRecordPublisher(
         if (!_mustRefute && body.Equals(_published)) return long.MaxValue;
         var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
-            || body.Name != _published.Name || body.Draining != _published.Draining;
+            || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate;
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
             ? Math.Min(dueMs, _pacedUntilMs - EarlyRecords * gapMs) : dueMs;
@@ -126,6 +130,7 @@ internal sealed class NodeRecordPublisher(
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(DeclineRuleCodec.EncodeWithinLimits(self.Declines));
         node.Endpoints.AddRange(endpoints.Select(self));
+        node.Housemates.AddRange(Housemate.WriteAll(_housemates));
         return node;
     }
 }

@@ -46,6 +46,7 @@ internal sealed class SwarmComponents
         FetchGate = new StartupFetchGate(Records, Gossip, Health);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
         Lapsed = new LapsedRecordKeeper(this);
+        Housemates = new HousemateTracker(this);
         Locations = new LocationTracker(this);
         Records.Proposals.GetGroup = Views.Members.GetProposerGroup;
         Publisher = new OwnRecordPublisher(signer, Records, Updater, Gossip, Clocks, Time);
@@ -93,6 +94,7 @@ internal sealed class SwarmComponents
     public LapsedRecordKeeper Lapsed { get; }
 
     public LocationTracker Locations { get; }
+    public HousemateTracker Housemates { get; }
 
     public LivenessState Liveness { get; }
     /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>

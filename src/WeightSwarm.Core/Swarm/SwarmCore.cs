@@ -90,6 +90,7 @@ public sealed class SwarmCore
                 break;
             case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.BlocksChanged blocks: _parts.Views.UpdateRoster(blocks.Nodes); break;
+            case CoreInput.SeparationRequested separation: _parts.Housemates.Separate(separation.Nodes); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
             case CoreInput.UsableOriginsChanged origins: replication.Origins = origins.Models; break;
             case CoreInput.OriginChecked seen:
@@ -188,6 +189,7 @@ public sealed class SwarmCore
     private void ApplyDescription(AdvertisedNodeInfo self, Instant now)
     {
         _parts.Node.SetDescription(self);
+        _parts.Housemates.LanPort = self.LanEndpoints.FirstOrDefault().GossipPort;
         var port = self.GetGossipPort(IPAddress.Any);
         if (port != _parts.Gossip.Handshake.GossipPort) _parts.Gossip.Reachability.OnPortChanged(now);
         _parts.Gossip.Handshake.GossipPort = port;
@@ -214,6 +216,7 @@ public sealed class SwarmCore
             _parts.Views.Members.Admission.RestoreFirstSeen(node, now.MonotonicMs - Math.Max(0, now.UnixMs - since));
         if (run.LocatingSinceMs is { } startMs)
             _parts.Locations.SetStart(now.MonotonicMs - Math.Max(0, now.UnixMs - startMs));
+        _parts.Housemates.Restore(run.Housemates);
         _parts.Gossip.Addresses.Remember(run.Anchors, run.Reached, now);
         _parts.Gossip.Admission.Restore(run.Bans, run.Scores, now);
     }
@@ -342,6 +345,8 @@ public sealed class SwarmCore
 
     /// <summary>Peers with an open stream.</summary>
     public IEnumerable<ConnectedPeerInfo> Peers => _parts.Gossip.Peers;
+    /// <summary>Lists the peers that are connected over this node's own LAN.</summary>
+    public IReadOnlyList<NodeId> ListLanPeers() => [.. _parts.Housemates.LanPeers.Select(peer => peer.Peer)];
     /// <summary>Whether a dial of the address, or its handshake, is in progress.</summary>
     public bool IsDialling(IPEndPoint address) => _parts.Gossip.Addresses.Find(address) is { Dialling: true };
     /// <summary>Number of open streams, including those still in the handshake.</summary>

@@ -24,6 +24,12 @@ public sealed record LocalNetworkInterface(string Name, int Index, IReadOnlyList
     /// <summary>Whether a default route uses the interface.</summary>
     public bool HasGateway { get; init; }
 
+    /// <summary>The routers that the interface's routes use.</summary>
+    public IReadOnlyList<IPAddress> Gateways { get; init; } = [];
+
+    /// <summary>Whether the link is Ethernet or Wi-Fi, and not a tunnel or a VPN's tap device.</summary>
+    public bool IsEthernet { get; init; }
+
     /// <summary>Lists the interfaces that are up; empty if they cannot be read at the moment.</summary>
     public static IReadOnlyList<LocalNetworkInterface> ReadAll()
     {
@@ -57,6 +63,17 @@ public sealed record LocalNetworkInterface(string Name, int Index, IReadOnlyList
         }
     }
 
+    /// <summary>Returns the MAC address of the interface's IPv4 router; 0 if the kernel does not know it.</summary>
+    public ulong ReadRouterHardwareAddress()
+    {
+        foreach (var line in BoundedFileReader.ReadKernelFile("/proc/self/net/arp").Split('\n'))
+            if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var ip, _, _, var mac, _, var device]
+                && device == Name && Gateways.Any(gateway => gateway.ToString() == ip)
+                && PhysicalAddress.TryParse(mac, out var address))
+                return address.GetAddressBytes().Aggregate(0UL, (value, next) => value << 8 | next);
+        return 0;
+    }
+
     /// <summary>Returns how often the link has gone up or down; 0 if the kernel does not report it.</summary>
     internal long ReadLinkChanges() => long.TryParse(
         BoundedFileReader.ReadKernelFile($"/sys/class/net/{Name}/carrier_changes"), CultureInfo.InvariantCulture,
@@ -65,12 +82,17 @@ public sealed record LocalNetworkInterface(string Name, int Index, IReadOnlyList
     private static LocalNetworkInterface Read(NetworkInterface source)
     {
         var properties = source.GetIPProperties();
+        var gateways = properties.GatewayAddresses.Select(g => g.Address).Where(g => !g.Equals(IPAddress.Any)).ToList();
         return new LocalNetworkInterface(
             source.Name, properties.GetIPv4Properties().Index,
             [.. properties.UnicastAddresses.Select(a => new InterfaceAddress(a.Address, a.PrefixLength))])
         {
             IsLoopback = source.NetworkInterfaceType == NetworkInterfaceType.Loopback,
-            HasGateway = properties.GatewayAddresses.Any(gateway => !gateway.Address.Equals(IPAddress.Any)),
+            HasGateway = gateways.Count > 0,
+            Gateways = gateways.FindAll(gateway => !gateway.Equals(IPAddress.IPv6Any)),
+            IsEthernet =
+                source.NetworkInterfaceType is NetworkInterfaceType.Ethernet or NetworkInterfaceType.Wireless80211
+                && !File.Exists($"/sys/class/net/{source.Name}/tun_flags"),
         };
     }
 }

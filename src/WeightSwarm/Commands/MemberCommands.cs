@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>The subcommands of <c>network</c> and <c>peers</c> that list, block and approve members.</summary>
+/// <summary>The subcommands of <c>network</c> and <c>peers</c> that list and manage members.</summary>
 internal static class MemberCommands
 {
     private delegate AsyncUnaryCall<MembersReply> Change(DaemonConnection daemon, ChangeMembersRequest request);
@@ -23,6 +23,10 @@ internal static class MemberCommands
             commandLine, "approve", "Vouch for a node whose owner you know (founder and curators only)",
             "Withdraw your approval of a node",
             (daemon, request) => daemon.Client.ApproveMembersAsync(request, daemon.Unary())),
+        Bind(
+            commandLine,
+            new Command("separate", "Count nodes that no longer share a home with this one as another location"),
+            (daemon, request) => daemon.Client.SeparateMembersAsync(request, daemon.Unary()), undo: false),
     ];
 
     public static IEnumerable<Command> CreateForPeers(CommandLine commandLine) => CreatePair(
@@ -30,23 +34,24 @@ internal static class MemberCommands
         "Remove this node's block", (daemon, request) => daemon.Client.BlockHereAsync(request, daemon.Unary()));
 
     private static Command[] CreatePair(
-        CommandLine commandLine, string verb, string description, string undoDescription, Change change)
-    {
-        return [Bind(new Command(verb, description), undo: false), Bind(new($"un{verb}", undoDescription), undo: true)];
+        CommandLine commandLine, string verb, string description, string undoDescription, Change change) =>
+    [
+        Bind(commandLine, new Command(verb, description), change, undo: false),
+        Bind(commandLine, new Command($"un{verb}", undoDescription), change, undo: true),
+    ];
 
-        Command Bind(Command command, bool undo)
+    private static Command Bind(CommandLine commandLine, Command command, Change change, bool undo)
+    {
+        var nodes = new Argument<string[]>("NODE")
         {
-            var nodes = new Argument<string[]>("NODE")
-            {
-                Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'",
-                Arity = ArgumentArity.OneOrMore,
-            };
-            command.Add(nodes);
-            return commandLine.BindCall(
-                command,
-                (daemon, parsed) => change(daemon, new() { Nodes = { parsed.GetRequiredValue(nodes) }, Undo = undo }),
-                (text, reply) => WriteText(text, reply, []));
-        }
+            Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        command.Add(nodes);
+        return commandLine.BindCall(
+            command,
+            (daemon, parsed) => change(daemon, new() { Nodes = { parsed.GetRequiredValue(nodes) }, Undo = undo }),
+            (text, reply) => WriteText(text, reply, []));
     }
 
     private static async Task<ExitCode> ListAsync(CliSession session)

@@ -55,8 +55,8 @@ internal static class NetworkLeaveCommand
             + "All files stay on this node.";
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {
-            yield return $"Warning: this node has the last online copy of {Plural.Format((ulong)count, "model")}. " +
-                "Once it leaves, the other nodes cannot restore:";
+            yield return $"Warning: no other node has an online copy of {Plural.Format((ulong)count, "model")}. " +
+                "Once this node leaves, the others cannot restore:";
             foreach (var model in last.Take(maxListed)) yield return $"  {model}";
             if (count > maxListed) yield return $"  and {count - maxListed} more (use --wide to list all)";
         }

@@ -62,6 +62,7 @@ internal sealed class MemberLocator(
                 || members.Roster.IsApproved(node) || members.Admission.GetFirstSeenMs(node) < believeBeforeMs);
             locations[node] = location with { CanMonitor = TryAddMonitor(node, body, location) };
         }
+        new HomeResolver(members, locations).Run();
         return locations;
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Cluster.Membership;
 
@@ -27,6 +28,12 @@ public sealed record MemberLocation(LocationEvidence Evidence, ImmutableArray<st
     /// <inheritdoc cref="Views.NodeView.IsUnlocated"/>
     internal bool IsUnlocated { get; init; }
 
+    /// <inheritdoc cref="Views.NodeView.Housemates"/>
+    internal ImmutableArray<NodeId> Housemates { get; init; } = [];
+
+    /// <inheritdoc cref="Views.NodeView.CountsLast"/>
+    internal bool CountsLast { get; init; }
+
     /// <summary>Whether the member is believed here, although a member that should have seen it has not.</summary>
     internal bool IsMissed { get; init; }
 
@@ -35,6 +42,7 @@ public sealed record MemberLocation(LocationEvidence Evidence, ImmutableArray<st
 
     internal bool IsSameAs(MemberLocation? other) => Evidence == other?.Evidence && CanMonitor == other.CanMonitor
         && IsUnlocated == other.IsUnlocated && IsMissed == other.IsMissed
+        && CountsLast == other.CountsLast && Housemates.SequenceEqual(other.Housemates)
         && Subnets.SequenceEqual(other.Subnets) && Observed.SequenceEqual(other.Observed);
 
     /// <summary>
@@ -44,8 +52,10 @@ public sealed record MemberLocation(LocationEvidence Evidence, ImmutableArray<st
     /// </summary>
     internal static IEnumerable<IPEndPoint> GetDeclared(V1.Node node) => node.Endpoints
         .Where(e => IsPublic(e) || !node.Endpoints.Any(other => other.Ip.Length <= e.Ip.Length && IsPublic(other)))
-        .Select(e => new IPEndPoint(
-            new IPAddress(e.Ip.Span), (int)Math.Min(Math.Max(e.GossipPort, e.Ipv6GossipPort), IPEndPoint.MaxPort)));
+        .Select(ToGossipEndPoint);
+
+    internal static IPEndPoint ToGossipEndPoint(V1.Endpoint end) => new(
+        new IPAddress(end.Ip.Span), (int)Math.Min(Math.Max(end.GossipPort, end.Ipv6GossipPort), IPEndPoint.MaxPort));
 
     internal static ImmutableArray<string> FormatSubnets(IEnumerable<IPAddress> addresses) =>
         [.. addresses.Select(FormatSubnet).Distinct().Order(StringComparer.Ordinal)];

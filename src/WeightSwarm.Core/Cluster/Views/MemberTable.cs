@@ -33,7 +33,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     public IReadOnlyDictionary<NodeId, MemberLocation> Locations { get; private set; } =
         ImmutableSortedDictionary<NodeId, MemberLocation>.Empty;
 
-    /// <summary>Increases whenever the members, their addresses or the roster change.</summary>
+    /// <summary>Increases whenever the roster, the members, or their addresses, labels or homes change.</summary>
     public long LocationVersion { get; private set; }
 
     private bool CountsSubnets => Roster.Charter is { Policy.Domains: FailureDomainRule.Subnet };
@@ -146,7 +146,9 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         var known = _known.Find(author).Body;
         if (known?.Equals(node) == true) return false;
         CountBuckets(known, node);
-        if (known?.Endpoints.Equals(node.Endpoints) != true) LocationVersion++;
+        if (known is null || !known.Endpoints.Equals(node.Endpoints) || !known.Housemates.Equals(node.Housemates)
+            || known.Operator != node.Operator || known.Site != node.Site)
+            LocationVersion++;
         if (known is not null) _views = _views.Remove(author);
         _changed.Add(author);
         var reachable = IsReachable(author, node);
@@ -225,6 +227,8 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         if (CountsSubnets && (view.Id != self || location is not null))
             view = view with { Subnets = location?.Subnets ?? [] };
         if (CountsSubnets && location is not { IsUnlocated: false }) view = view with { IsUnlocated = true };
+        if (location is { CountsLast: true } or { Housemates.IsEmpty: false })
+            view = view with { Housemates = location.Housemates, CountsLast = location.CountsLast };
         if (probationEndMs is not null) view = view with { ProbationEndMs = probationEndMs };
         return standing == MemberStanding.Counted ? view : view with { Standing = standing, AcceptsNothingNew = true };
     }

@@ -112,6 +112,13 @@ public sealed record NodeView
     /// Whether no public address shows where the node is. It may then be in the same place as any other member.
     /// </summary>
     public bool IsUnlocated { get; init; }
+    /// <summary>The members that share a home with this one, although no subnet or label shows that now.</summary>
+    public ImmutableArray<NodeId> Housemates { get; init; } = [];
+    /// <summary>
+    /// Whether the node is tied to several locations, or to one only by its own word. Its replicas must not keep those
+    /// of the nodes there from being made or counted.
+    /// </summary>
+    public bool CountsLast { get; init; }
     /// <summary>Whether the node is handing its replicas over in order to leave.</summary>
     public bool Draining { get; init; }
     /// <summary>Whether the member's replicas count, and if not, why.</summary>

@@ -23,6 +23,9 @@ public abstract record CoreInput
         /// </summary>
         public bool PeerAcceptsProof { get; init; } = true;
 
+        /// <summary>Null unless the remote address is on this machine's LAN.</summary>
+        public LanContact? Lan { get; init; }
+
         /// <summary>
         /// Whether the stream runs through a relay. It then says nothing about either side's address or reachability,
         /// and <see cref="Remote"/> is 0.0.0.0.
@@ -55,7 +58,7 @@ public abstract record CoreInput
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
     /// <summary>The result of a <see cref="CoreOutput.DialBackRequest"/>: whether the peer is reachable.</summary>
-    public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
+    public sealed record DialBackEnded(SessionId Session, bool Succeeded, LanContact? Lan = null) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
     public sealed record BootstrapRequested(IReadOnlyList<IPEndPoint> Addresses) : CoreInput
@@ -223,6 +226,9 @@ public abstract record CoreInput
 
     /// <summary>The complete set of members that this node's owner has blocked.</summary>
     public sealed record BlocksChanged(ImmutableSortedSet<NodeId> Nodes) : CoreInput;
+
+    /// <summary>The owner states that these nodes no longer share a home with this one.</summary>
+    public sealed record SeparationRequested(IReadOnlyList<NodeId> Nodes) : CoreInput;
 
     /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;

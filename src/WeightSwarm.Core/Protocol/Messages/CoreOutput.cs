@@ -95,6 +95,9 @@ public abstract record CoreOutput
     /// <summary>Save the list of a model's slices that are cached for HTTP clients, in order of last use.</summary>
     public sealed record SaveCacheLruOrderRequest(CachedSliceLruOrder Marks) : CoreOutput;
 
+    /// <summary>Replace the saved <see cref="SavedPeerState.Housemates"/>.</summary>
+    public sealed record SaveHousematesRequest(ImmutableArray<Housemate> Housemates) : CoreOutput;
+
     /// <summary>Replace the saved Unix times since which this node's slices of a model have been surplus.</summary>
     public sealed record SaveSurplusTimersRequest(Hash256 Model, ImmutableSortedDictionary<int, long> SinceMs)
         : CoreOutput;

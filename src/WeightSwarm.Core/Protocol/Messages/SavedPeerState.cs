@@ -1,5 +1,6 @@
 using System.Net;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
@@ -10,6 +11,8 @@ public sealed record SavedPeerState
     public ImmutableArray<(NodeId Node, long SinceUnixMs)> Known { get; init; } = [];
     /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
     public long? LocatingSinceMs { get; init; }
+    /// <summary>The nodes with which this one shares or shared a home.</summary>
+    public ImmutableArray<Housemate> Housemates { get; init; } = [];
 
     /// <summary>The peers that have been this node's gossip neighbours for longest.</summary>
     public ImmutableArray<RememberedPeer> Anchors { get; init; } = [];

@@ -82,6 +82,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
         var (isNew, isDiscredited) = (node.IsOnProbation(now), _discredited.Contains(id));
         return new PeerReplica(id, GetDomains(node), counts, isNew || isDiscredited)
         {
+            CountsLast = node.CountsLast,
             ProbationEndMs = !isNew || isDiscredited || node.ProbationEndMs == long.MaxValue ? null
                 : node.ProbationEndMs,
         };

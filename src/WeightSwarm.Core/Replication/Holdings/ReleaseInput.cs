@@ -14,6 +14,9 @@ internal sealed record PeerReplica(
 {
     /// <summary>The monotonic time at which <see cref="OnProbation"/> ends by itself; null if it does not.</summary>
     public long? ProbationEndMs { get; init; }
+
+    /// <inheritdoc cref="NodeView.CountsLast"/>
+    public bool CountsLast { get; init; }
 }
 
 /// <summary>The inputs from which this node decides whether it may delete its replica of a model slice.</summary>

@@ -92,7 +92,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     {
         var taken = new SortedSet<string>(StringComparer.Ordinal);
         int count = 0, onProbation = 0;
-        foreach (var holder in holders.OrderBy(h => h.OnProbation))
+        foreach (var holder in holders.OrderBy(h => h.OnProbation).ThenBy(h => h.CountsLast))
         {
             if (holder.OnProbation && onProbation == target / 3) break;
             if (!FailureDomains.TryOccupy(taken, holder.Domains)) continue;

@@ -194,6 +194,8 @@ internal sealed class SwarmEventLoop(
         store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheLruOrderRequest>().Select(save => save.Marks)]);
         store.SurplusTimers.Save(
             [.. outputs.OfType<CoreOutput.SaveSurplusTimersRequest>().Select(save => (save.Model, save.SinceMs))]);
+        if (outputs.OfType<CoreOutput.SaveHousematesRequest>().LastOrDefault() is { } home)
+            store.Values.Housemates.Save(home.Housemates);
         // Claims are short-lived and are made again after a restart, so they are not stored.
         var accepted = outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Where(r => r.Kind != RecordKind.Claim).ToList();

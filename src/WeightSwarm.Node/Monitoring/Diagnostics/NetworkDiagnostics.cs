@@ -22,7 +22,8 @@ public sealed class NetworkDiagnostics(
         if (snapshot is null) return [NoNetwork];
         if (snapshot.Reach is not { } reach) return [CreateNotJoined(ports.Text)];
         reach = reach.WithView(WithCurrentDonations(reach.View, ledger));
-        return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text);
+        return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text)
+            .Concat(SharedHomeCheck.Check(reach, snapshot.LanPeers));
     }
 
     /// <summary>

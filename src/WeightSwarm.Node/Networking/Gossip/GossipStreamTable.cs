@@ -46,7 +46,7 @@ public sealed partial class GossipStreamTable(
         try
         {
             LogOpened(outbound ? "to" : "from", peer.ShortId, remote);
-            swarm.Post(opened);
+            swarm.Post(opened with { Lan = LanDetector.Find(remote.Address) });
             await stream.RunAsync(new GossipStreamCallbacks(
                 (frame, handled) => swarm.Post(new CoreInput.FrameArrived(id, frame), handled),
                 (violation, detail) => ReportViolation(stream, violation, detail)), _stopping.Token);
@@ -132,7 +132,8 @@ public sealed partial class GossipStreamTable(
         try
         {
             using var call = await dialer.DialAsync(dialBack.Address, dialBack.Peer, _stopping.Token);
-            swarm.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null));
+            var lan = call is null ? null : LanDetector.Find(dialBack.Address.Address);
+            swarm.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null, lan));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

@@ -48,7 +48,11 @@ public sealed class SwarmCoreLauncher(
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
         var records = store.Records.LoadAll().Select(record => record.Envelope);
         if (store.Values.LocatingSince.Get() is null) store.Values.LocatingSince.Save(clock.Now.UnixMs);
-        var peers = store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now);
+        var peers = store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now) with
+        {
+            LocatingSinceMs = store.Values.LocatingSince.Get(),
+            Housemates = [.. store.Values.Housemates.Get() ?? []],
+        };
         return swarm.StartCoreAsync(core,
         [
             new CoreInput.NodeDescriptionChanged(description.Build()),
@@ -56,7 +60,7 @@ public sealed class SwarmCoreLauncher(
             new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.BlocksChanged(store.Values.Blocked.Get() ?? []),
-            new CoreInput.SavedPeersLoaded(peers with { LocatingSinceMs = store.Values.LocatingSince.Get() }),
+            new CoreInput.SavedPeersLoaded(peers),
             new CoreInput.SavedAuditResultsLoaded(store.Audits.Load()),
             new CoreInput.RecordsRestored(
                 [.. membership.Charter.IsEmpty ? records : records.Prepend(membership.Charter)]),

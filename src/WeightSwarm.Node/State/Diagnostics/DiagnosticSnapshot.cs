@@ -15,6 +15,7 @@ public sealed class DiagnosticSnapshot(SwarmCore core, Instant now) : SwarmStatu
     public PeerReachability? Reach { get; } = core.GetReachability(now);
     internal IReadOnlyList<CatalogueProposal> Proposals { get; } = core.Proposals;
     internal IEnumerable<ReplicaKey> FailedAudits { get; } = core.Audits.Failed.Keys;
+    internal IReadOnlyList<NodeId> LanPeers { get; } = core.ListLanPeers();
     internal long PeersAheadMs { get; } = core.PeersAheadMs;
     internal long ClockBehindStoreMs { get; } = core.ClockBehindStoreMs;
     internal string? CloneReason { get; } = core.CloneReason;

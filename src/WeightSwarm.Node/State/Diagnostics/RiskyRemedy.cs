@@ -64,6 +64,12 @@ public static class RiskyRemedy
             "several, although they can be lost together";
     }
 
+    /// <summary>Suggests counting former housemates as another location.</summary>
+    internal static string Separate(IEnumerable<NodeId> nodes) =>
+        "If a machine has moved permanently or was only visiting, run `weightswarm network separate " +
+        $"{string.Join(' ', nodes.Select(node => node.ShortId))}`. If they still share a home, its copies would " +
+        "then count as several, although they can be lost together";
+
     private static string DescribeTarget(string subject, int copies) => copies == 1
         ? $"The network then keeps only 1 copy of {subject}, so one failed disk can lose a model"
         : $"The network then keeps only {copies} copies of {subject}";

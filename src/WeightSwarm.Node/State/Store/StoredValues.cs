@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -20,7 +21,7 @@ public sealed class StoredValues(Database database)
 {
     internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
         SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes",
-        NameKey = "node_name", SiteKey = "kept_site";
+        NameKey = "node_name", SiteKey = "kept_site", HousematesKey = "housemates";
 
     /// <summary>The owner's pause request, even if it has expired.</summary>
     internal StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
@@ -58,6 +59,12 @@ public sealed class StoredValues(Database database)
         BlockedKey,
         text => [.. text.Split(' ').SelectMany(id => NodeId.TryParse(id, out var node) ? new[] { node } : [])],
         nodes => $"{string.Join(' ', nodes)}");
+
+    /// <summary>The nodes with which this one shares or shared a home, in whichever network.</summary>
+    internal StoredValue<IReadOnlyList<Housemate>?> Housemates => Text<IReadOnlyList<Housemate>>(
+        HousematesKey,
+        text => [.. text.Split('\n').Select(ParseHousemate).OfType<Housemate>()],
+        mates => $"{string.Join('\n', mates.Select(mate => $"{mate.Node} {mate.Round} {mate.Place}"))}");
 
     /// <summary>The published site that the daemon keeps current.</summary>
     public StoredValue<V1.KeptSite?> KeptSite => Text<V1.KeptSite>(
@@ -148,6 +155,11 @@ public sealed class StoredValues(Database database)
         where T : class => new(
         database, session => session.GetMetaText(key) is { } text ? parse(text) : null,
         (session, value) => session.SetMeta(key, value is null ? null : FormattableString.Invariant(format(value))));
+
+    private static Housemate? ParseHousemate(string line) =>
+        line.Split(' ') is [var id, var first, var second] && NodeId.TryParse(id, out var node)
+        && uint.TryParse(first, CultureInfo.InvariantCulture, out var round)
+        && ulong.TryParse(second, CultureInfo.InvariantCulture, out var place) ? new(node, round, place) : null;
 
     private static string[] GetMonthKeys(string prefix) =>
         [$"{prefix}_month", $"{prefix}_bytes", $"{prefix}_relayed", $"{prefix}_outsiders"];

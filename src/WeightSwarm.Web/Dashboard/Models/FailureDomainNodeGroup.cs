@@ -13,13 +13,18 @@ internal sealed record FailureDomainNodeGroup(string Name, ImmutableArray<NodeId
     public static IReadOnlyList<FailureDomainNodeGroup> GroupNodes(SwarmView view, IEnumerable<NodeId> nodes)
     {
         var groups = new List<(HashSet<string> Shared, List<NodeId> Nodes)>();
-        foreach (var node in nodes.Distinct().OrderBy(id => id != view.Self).ThenBy(id => id))
+        foreach (var node in nodes.Distinct().OrderBy(CountsLast).ThenBy(id => id != view.Self).ThenBy(id => id))
         {
             string[] shared = view.Policy.Domains == FailureDomainRule.Subnet
                 && view.Nodes.TryGetValue(node, out var known)
                 ? [.. FailureDomains.FromNode(known)] : [];
             // A node can link two groups that seemed separate until now.
             var same = groups.FindAll(group => group.Shared.Overlaps(shared));
+            if (CountsLast(node) && same is [var first, ..])
+            {
+                first.Nodes.Insert(node == view.Self ? 0 : first.Nodes.Count, node);
+                continue;
+            }
             groups.RemoveAll(same.Contains);
             groups.Add(([.. same.SelectMany(group => group.Shared), .. shared],
                 [.. same.SelectMany(group => group.Nodes), node]));
@@ -27,6 +32,8 @@ internal sealed record FailureDomainNodeGroup(string Name, ImmutableArray<NodeId
         return [.. groups.Select(group => new FailureDomainNodeGroup(GetName(view, group.Nodes), [.. group.Nodes]))
             .OrderBy(place => !place.Nodes.Contains(view.Self))
             .ThenBy(place => place.Name, StringComparer.Ordinal).ThenBy(place => place.Nodes[0])];
+
+        bool CountsLast(NodeId node) => view.FindMember(node) is { CountsLast: true };
     }
 
     private static string GetName(SwarmView view, List<NodeId> nodes)

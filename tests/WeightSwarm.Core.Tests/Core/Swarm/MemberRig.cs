@@ -66,12 +66,15 @@ internal sealed class MemberRig
         Join(member, $"{address}:6890");
     }
 
-    public void Connect(int member, string address, bool outbound = false, bool relayed = false, string dialled = "")
+    public void Connect(
+        int member, string address, bool outbound = false, bool relayed = false, string dialled = "",
+        LanContact? lan = null)
     {
         var session = new SessionId(++_session);
         Rig.Handle(new CoreInput.SessionOpened(session, Key(member).Id, outbound, new(IPAddress.Parse(address), 6890))
         {
             IsRelayed = relayed,
+            Lan = lan,
         });
         var hello = CoreRig.Hello();
         if (dialled.Length > 0)

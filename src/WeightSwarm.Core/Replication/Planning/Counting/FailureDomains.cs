@@ -23,6 +23,10 @@ public static class FailureDomains
         foreach (var subnet in node.Subnets.Select(WithoutFamily))
             if (!node.IsUnlocated || !MayBeVpn(subnet))
                 domains.Add($"subnet {subnet}");
+        // One domain for each pair, so that two homes do not merge through a laptop that has been in both.
+        foreach (var mate in node.Housemates)
+            domains.Add(node.Id.CompareTo(mate) < 0
+                ? $"home ({node.Id.ShortId}, {mate.ShortId})" : $"home ({mate.ShortId}, {node.Id.ShortId})");
         if (node.IsUnlocated) domains.Add(Unlocated);
         return domains.DrainToImmutable();
     }
@@ -48,7 +52,7 @@ public static class FailureDomains
         SwarmView view, IEnumerable<NodeView> nodes)
     {
         var taken = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var node in nodes)
+        foreach (var node in nodes.OrderBy(node => node.CountsLast))
             if (node.IsCounted && TryOccupy(taken, FromNode(node, view.Policy)))
                 yield return node;
     }

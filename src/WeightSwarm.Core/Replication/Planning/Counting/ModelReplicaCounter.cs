@@ -40,6 +40,9 @@ internal readonly record struct SliceReplicaTally(
     /// <summary>Number of replicas that would count if the unlocated nodes were known to be apart.</summary>
     public int Unlocated { get; init; }
 
+    /// <summary>Number of replicas that the planner still treats as online, although their volume is missing.</summary>
+    public int JustUnmounted { get; init; }
+
     /// <summary>Whether no copy is left to restore from, not even one that does not count.</summary>
     public bool IsLost { get; init; }
 
@@ -63,7 +66,7 @@ internal sealed class ModelReplicaCounter
     private readonly int[] _order;
     private readonly List<(FetchClaim Claim, int Node)> _valid = [];
     private readonly Predicate<(FetchClaim Claim, int Node)> _doesNotFit, _isOnProbation;
-    private int _physical, _holders, _sources, _located, _unlocated;
+    private int _physical, _holders, _sources, _located, _unlocated, _justUnmounted;
     private long _shortestAbsence;
 
     public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
@@ -130,6 +133,7 @@ internal sealed class ModelReplicaCounter
             ReplicaDeficitCalculator.GetUrgency(counts, before, physical), _holders, _sources, _shortestAbsence)
         {
             Placed = claimed,
+            JustUnmounted = _justUnmounted,
             Unlocated = withUnlocated.Durable - counted.Durable,
             IsLost = counted.Durable == 0 && _sources == 0 && !Statuses.Contains(ReplicaCountingDecision.Standing)
                 && !Statuses.Contains(ReplicaCountingDecision.Probation),
@@ -168,17 +172,18 @@ internal sealed class ModelReplicaCounter
             ? FetchClaimStatus.Overdue
         : FetchClaimStatus.Counted;
 
-    private (bool, bool, NodeOnlineStatus, bool, int) GetSortKey(int holder)
+    private (bool, bool, bool, NodeOnlineStatus, bool, int) GetSortKey(int holder)
     {
         var node = _nodeIndexes[holder];
-        return node < 0 ? (true, false, default, false, holder)
-            : (false, _nodes.OnProbation[node], _nodes.Presences[node], _nodes.Nodes[node].IsUnlocated, holder);
+        return node < 0 ? (true, false, false, default, false, holder)
+            : (false, _nodes.OnProbation[node], CountsLast(holder), _nodes.Presences[node],
+                _nodes.Nodes[node].IsUnlocated, holder);
     }
 
     private (ReplicaCounts Counted, ReplicaCounts WithUnlocated) CountHolders(int slice)
     {
         ReplicaCounts counted = new() { Target = _target }, withUnlocated = counted;
-        _physical = _holders = _sources = _located = _unlocated = 0;
+        _physical = _holders = _sources = _located = _unlocated = _justUnmounted = 0;
         _shortestAbsence = long.MaxValue;
         // Among equally present replicas in one failure domain, prefer one that is staying and available.
         for (int start = 0, end; start < _order.Length; start = end)
@@ -200,6 +205,7 @@ internal sealed class ModelReplicaCounter
             withUnlocated = withUnlocated.Add(one);
             if (status == ReplicaCountingDecision.Unlocated) return;
             counted = counted.Add(one);
+            if (IsAway(holder, slice)) _justUnmounted += one.Online;
             if (stays > 0 && !IsOnProbation(holder)) _limit.AddEstablished(one.Expected > 0);
         }
     }
@@ -217,11 +223,14 @@ internal sealed class ModelReplicaCounter
 
     private bool IsOnProbation(int holder) => _nodeIndexes[holder] >= 0 && _nodes.OnProbation[_nodeIndexes[holder]];
 
+    private bool CountsLast(int holder) => _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].CountsLast;
+
     private int FindGroupEnd(int start)
     {
         var end = start + 1;
         while (end < _order.Length && GetPresence(_order[end]) == GetPresence(_order[start]) &&
-            IsOnProbation(_order[end]) == IsOnProbation(_order[start]))
+            IsOnProbation(_order[end]) == IsOnProbation(_order[start]) &&
+            CountsLast(_order[end]) == CountsLast(_order[start]))
             end++;
         return end;
     }

@@ -190,7 +190,7 @@ internal sealed class PlannerNodeTable
     }
 
     /// <summary>Finds a failure domain that the node shares with an already counted replica; -1 if none.</summary>
-    public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
+    public int FindCountedConflict(int node, out int by) => FindConflict(node, isCounting: true, out by);
 
     /// <summary>
     /// Finds a failure domain that the node shares with another node that stores or fetches the current model slice; -1
@@ -198,7 +198,7 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public int FindOccupiedConflict(int node, out int by)
     {
-        var domain = FindConflict(node, _occupied, _occupiedBy, out by);
+        var domain = FindConflict(node, isCounting: false, out by);
         if (domain >= 0 || PlacesOnUnlocated || !Nodes[node].IsUnlocated || _occupied[Anywhere] != _mark) return domain;
         by = _occupiedBy[Anywhere];
         return Anywhere;
@@ -220,10 +220,13 @@ internal sealed class PlannerNodeTable
 
     /// <summary>Returns the node that keeps this node from storing the current slice in a domain, or -1.</summary>
     public int GetOccupant(int domain) =>
-        _occupied[domain] == _mark && Excludes(_occupiedBy[domain], Self) ? _occupiedBy[domain] : -1;
+        _occupied[domain] == _mark && PreventsFetch(_occupiedBy[domain], Self) ? _occupiedBy[domain] : -1;
 
     // A located replica proves a location that an unlocated one in the same domain does not.
     private bool Excludes(int occupant, int node) => !Nodes[occupant].IsUnlocated || Nodes[node].IsUnlocated;
+
+    private bool PreventsFetch(int occupant, int node) => Excludes(occupant, node)
+        && (!Nodes[occupant].CountsLast || Nodes[node].CountsLast || Nodes[node].IsUnlocated);
 
     private void Mark(int node, int[] marks, int[] by)
     {
@@ -234,13 +237,14 @@ internal sealed class PlannerNodeTable
         }
     }
 
-    private int FindConflict(int node, int[] marks, int[] markedBy, out int by)
+    private int FindConflict(int node, bool isCounting, out int by)
     {
+        var (marks, markedBy) = isCounting ? (_counted, _countedBy) : (_occupied, _occupiedBy);
         foreach (var domain in Domains[node])
         {
-            if (marks[domain] != _mark || !Excludes(markedBy[domain], node)) continue;
+            if (marks[domain] != _mark) continue;
             by = markedBy[domain];
-            return domain;
+            if (isCounting ? Excludes(by, node) : PreventsFetch(by, node)) return domain;
         }
         by = -1;
         return -1;

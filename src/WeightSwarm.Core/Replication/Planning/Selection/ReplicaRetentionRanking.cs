@@ -70,7 +70,7 @@ internal sealed class ReplicaRetentionRanking
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));
         // An owner's own files are never trimmed, so no other holder should wait for that.
-        return holders.OrderBy(h => h.Node.IsUnlocated).ThenByDescending(h => h.Slices)
+        return holders.OrderBy(h => h.Node.IsUnlocated).ThenBy(h => h.Node.CountsLast).ThenByDescending(h => h.Slices)
             .ThenByDescending(h => h.Holding.InPlace).ThenBy(h => h.Score).ThenBy(h => h.Node.Id);
     }
 

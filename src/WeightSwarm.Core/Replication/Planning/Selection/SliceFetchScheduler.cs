@@ -247,7 +247,7 @@ internal sealed class SliceFetchScheduler(
         var c = tally.Counts;
         var correlated = c.Correlated == 0 ? "" : $" ({c.Correlated} of them offline in a mass outage)";
         return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen recently{correlated}, " +
-            $"{c.Online} online, {c.Claims} being fetched: {tally.Need} more needed";
+            $"{c.Online - tally.JustUnmounted} online, {c.Claims} being fetched: {tally.Need} more needed";
     }
 
     private static ReplicationPlanStep CreateStep(
