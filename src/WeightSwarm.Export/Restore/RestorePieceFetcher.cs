@@ -110,6 +110,7 @@ public sealed class RestorePieceFetcher(
         // The download has closed its files by then. Closing the engine may wait seconds for DNS or for the router.
         using var closing = new DisposeAction(() => _ = CloseEngineAsync(engine, slot));
         using var membership = await bandwidth.JoinAsync(engine, cancellation);
+        await bandwidth.KeepPrivateAsync(engine, cancellation);
         using var origin = new WebSeedAttacher(origins, proxy, engine);
         var fetch = plan.CreateDownloader(engine);
         // A model under review is not announced, and the URL that its proposer chose is not contacted.

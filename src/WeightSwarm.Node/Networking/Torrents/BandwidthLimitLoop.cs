@@ -12,6 +12,13 @@ internal sealed partial class BandwidthLimitLoop(
     // Each run counts the traffic. There is also no notification when the clock is set or the machine wakes.
     protected override long IntervalMs => 5_000;
 
+    /// <summary>Applies the limits before any model is loaded, so that none of a private network leaks.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await bandwidth.ApplyAsync(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
     protected override Task WaitAsync(CancellationToken stopping) =>
         bandwidth.WaitAsync(TimeSpan.FromMilliseconds(IntervalMs), stopping);
 

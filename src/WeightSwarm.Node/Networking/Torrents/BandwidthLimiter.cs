@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 using WeightSwarm.Torrent;
@@ -23,6 +24,7 @@ public sealed class BandwidthLimiter
     private readonly Lock _lock = new();
     private readonly NodeStore _store;
     private readonly LiveSettings _settings;
+    private readonly SwarmHandle _swarm;
     private readonly Clock _clock;
     private readonly MonthlyTrafficCounter _monthly;
     private readonly OutsiderLimiter _outsiders;
@@ -33,13 +35,17 @@ public sealed class BandwidthLimiter
 
     /// <summary>Loads the stored and the configured limits.</summary>
     public BandwidthLimiter(
-        TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly, Clock clock)
+        TorrentEngineHost host, NodeStore store, LiveSettings settings, MonthlyTrafficCounter monthly,
+        SwarmHandle swarm, Clock clock)
     {
-        (_store, _settings, _monthly, _clock) = (store, settings, monthly, clock);
+        (_store, _settings, _monthly, _swarm, _clock) = (store, settings, monthly, swarm, clock);
         _members = [new RateLimitedConsumer(new TorrentBandwidthConsumer(host.Engine, Engines), new(monthly, store))];
         _outsiders = new OutsiderLimiter(host.Engine, monthly, clock);
         settings.Changed += _changed.Set;
+        swarm.PrivacyChanged += _changed.Set;
     }
+
+    private bool RefusesOutsiders => _swarm.IsPrivate && _settings.Latest.Get<bool>(SettingTable.RefuseOutsiders);
 
     /// <summary>The network traffic of all engines that have shared the limits, as of the last count.</summary>
     internal EngineTraffic Engines { get; } = new();
@@ -111,6 +117,14 @@ public sealed class BandwidthLimiter
         return new DisposeAction(() => Leave(member));
     }
 
+    /// <summary>Keeps a restore's engine from passing a private network's pieces on to outsiders.</summary>
+    public async Task KeepPrivateAsync(ITorrentEngine engine, CancellationToken cancellation)
+    {
+        if (!RefusesOutsiders) return;
+        await engine.SetMembersAsync(MemberAddressLoop.ListRanges(_swarm.Current), cancellation);
+        await engine.LimitOutsidersAsync(null, cancellation);
+    }
+
     /// <summary>Brings the monthly total up to date and returns it.</summary>
     public async Task<MonthlyUsage> CountTrafficAsync(CancellationToken cancellation)
     {
@@ -130,7 +144,8 @@ public sealed class BandwidthLimiter
         _outsiders.Count();
         var others = members.Skip(1).Where(m => !m.IsForOutsiders).ToList();
         await _outsiders.ApplyAsync(
-            new MemberRates(members[0].DownRate, others.Sum(m => m.UpRate), others.Sum(m => m.DownRate)), cancellation);
+            new MemberRates(members[0].DownRate, others.Sum(m => m.UpRate), others.Sum(m => m.DownRate)),
+            RefusesOutsiders, cancellation);
         _monthly.SaveIfDue();
         var usage = _monthly.GetUsage();
         // At the cap, the pause stops all transfers except the owner's restores, which must not crawl.

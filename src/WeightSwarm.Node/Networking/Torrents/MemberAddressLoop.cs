@@ -28,13 +28,23 @@ internal sealed class MemberAddressLoop(TorrentEngineHost host, SwarmHandle swar
     public static IPAddress ToOutsiderAddress(IPAddress loopback) =>
         new([127, 255, .. loopback.GetAddressBytes()[2..]]);
 
+    public static HashSet<AddressRange> ListRanges(SwarmStatus? status) =>
+        [.. _loopback, .. status is null ? [] : ListAddresses(status).Select(ToRange)];
+
+    /// <summary>Runs before any model is loaded, because a new engine takes everyone for a member.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await RunOnceAsync(cancellationToken);
+        await base.StartAsync(cancellationToken);
+    }
+
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         var (before, status) = (_seen, swarm.Current);
         _seen = status;
         if (status is not null && before is not null && status.Nodes == before.Nodes && status.Roster == before.Roster
             && status.Peers.Select(peer => peer.Remote).SequenceEqual(before.Peers.Select(peer => peer.Remote))) return;
-        HashSet<AddressRange> members = [.. _loopback, .. status is null ? [] : ListAddresses(status).Select(ToRange)];
+        var members = ListRanges(status);
         if (members.SetEquals(_members)) return;
         await host.Engine.SetMembersAsync(members, stopping);
         _members = members;

@@ -49,8 +49,8 @@ internal sealed class OutsiderLimiter(ITorrentEngine engine, MonthlyTrafficCount
         }
     }
 
-    /// <summary>Updates the outsiders' limits. Calls must not overlap.</summary>
-    public async Task ApplyAsync(MemberRates members, CancellationToken cancellation)
+    /// <summary>Updates the outsiders' limits, or refuses them altogether. Calls must not overlap.</summary>
+    public async Task ApplyAsync(MemberRates members, bool refuses, CancellationToken cancellation)
     {
         var sample = TakeSample();
         if (sample.Ms - _last.Ms >= MinStepMs) FindSpareRates(sample, members);
@@ -58,7 +58,7 @@ internal sealed class OutsiderLimiter(ITorrentEngine engine, MonthlyTrafficCount
         var up = RateLimitAllocator.Lowest(_spare.Up, usage.MaxOutsiderRate);
         _upShares = RateLimitAllocator.Compute(up, [_upRates.Engine, _upRates.Gateway], _upShares);
         Gateway?.Restrict(new RateLimits(_upShares[1], RateLimitAllocator.Lowest(_spare.Down, usage.MaxOutsiderRate)));
-        int? limit = usage.IsOutsiderShareUsed ? null : _upRates.Gateway > 0 ? _upShares[0] : up;
+        int? limit = refuses || usage.IsOutsiderShareUsed ? null : _upRates.Gateway > 0 ? _upShares[0] : up;
         if (limit != _engineLimit) await engine.LimitOutsidersAsync(limit, cancellation);
         _engineLimit = limit;
     }

@@ -67,6 +67,16 @@ public static class SettingTable
         Flag = "--gateway-port",
     };
 
+    /// <summary>Whether a node in a private network refuses BitTorrent peers that are not members.</summary>
+    public static Setting RefuseOutsiders { get; } = new(
+        "network.refuse-outsiders", SettingValueType.Boolean, "true",
+        "In a private network, send weights only to the addresses of its nodes; turn it off to use a torrent client " +
+        "elsewhere")
+    {
+        Variable = "WEIGHTSWARM_REFUSE_OUTSIDERS",
+        IsLive = true,
+    };
+
     /// <summary>Whether models may be downloaded from URLs on this machine or at private addresses.</summary>
     public static Setting LocalOrigins { get; } = new(
         "network.local-origins", SettingValueType.Boolean, "false",
@@ -366,7 +376,7 @@ public static class SettingTable
     public static ImmutableArray<Setting> All { get; } =
     [
         Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
-        HttpPort, LanPort, GatewayPort, LocalOrigins, WatchOrigins, DhtNodes,
+        HttpPort, LanPort, GatewayPort, RefuseOutsiders, LocalOrigins, WatchOrigins, DhtNodes,
         DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile, DashboardHub,
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,

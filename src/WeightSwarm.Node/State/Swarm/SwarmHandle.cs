@@ -40,7 +40,19 @@ public sealed class SwarmHandle(DaemonOptions? options = null)
     public long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The state after the last persisted input; null while the node has no network.</summary>
-    public SwarmStatus? Current { get => Volatile.Read(ref field); internal set => Volatile.Write(ref field, value); }
+    public SwarmStatus? Current
+    {
+        get => Volatile.Read(ref field);
+        internal set
+        {
+            var wasPrivate = IsPrivate;
+            Volatile.Write(ref field, value);
+            if (IsPrivate != wasPrivate) PrivacyChanged?.Invoke();
+        }
+    }
+
+    /// <summary>Raised on the state machine's thread when <see cref="IsPrivate"/> has changed.</summary>
+    internal event Action? PrivacyChanged;
 
     /// <summary>The network's id; null if the node has none.</summary>
     public NetworkId? Network => Current?.Network;

@@ -53,7 +53,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         var settings = new LiveSettings(
             NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
-        var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
+        var bandwidth = new BandwidthLimiter(host, store, settings, monthly, new(), clock);
         await bandwidth.SetAsync(new RateLimitSchedule([new RateLimitRule([], null, Limit)]), default);
         await using var guest = await CreateEngineAsync();
         using var membership = await bandwidth.JoinAsync(guest, default);
@@ -79,7 +79,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         var settings = new LiveSettings(
             NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
-        var bandwidth = new BandwidthLimiter(host, store, settings, monthly, clock);
+        var bandwidth = new BandwidthLimiter(host, store, settings, monthly, new(), clock);
         var consumer = new CountingConsumer();
 
         for (var round = 1; round <= 3; round++)
