@@ -38,6 +38,7 @@ public sealed class DonatedSpaceHandler(
                 "--take-over reuses another node's donated folder and keeps all its models, so it " +
                 "requires a size above 0 and cannot be used with --deadline, which is for donating less");
 
+        if (bytes > 0 && !request.TakeOver) await importer.CheckNotUsedByCloneAsync(request.Path, cancellation);
         List<string> warnings = [];
         var result = request.TakeOver ? await importer.RunAsync(bytes, request.Path, warnings, cancellation)
             : await operations.ChangeDonationAsync(bytes, request.Path, ComputeDeadline(store, request.DeadlineS))

@@ -61,7 +61,7 @@ internal sealed class NodeRecovery(CliSession session)
 
     private async Task RestoreStateAsync(NodeRestorer restorer, BackupFile backup, StateFolder state)
     {
-        var donations = new SurvivingDisks(session, backup, _output.Warnings.Add).Choose();
+        var donations = await new SurvivingDisks(session, backup, _output.Warnings.Add).ChooseAsync();
         if (backup.Node is not { } node)
         {
             using (BecomeDaemonUser()) restorer.ExpectNetworkFromDisks();

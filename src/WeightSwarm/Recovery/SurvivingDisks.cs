@@ -28,7 +28,7 @@ internal sealed class SurvivingDisks(CliSession session, BackupFile backup, Acti
     /// Returns the folders to use again, with their quotas in bytes. Warns of each other folder that the backup names
     /// or that has this node's marker, with the command that donates it.
     /// </summary>
-    public List<(SurvivingDonation Folder, long Quota)> Choose()
+    public async Task<List<(SurvivingDonation Folder, long Quota)>> ChooseAsync()
     {
         var defaultPath = DonationStructure.GetDefaultPath(session.DaemonFolder);
         var all = FindAll(session.Machine, [.. _known.Keys.Where(path => path.Length > 0), defaultPath]);
@@ -48,12 +48,16 @@ internal sealed class SurvivingDisks(CliSession session, BackupFile backup, Acti
         }
 
         List<(SurvivingDonation, long)> chosen = [];
-        foreach (var found in own)
+        var inUse = await Task.WhenAll(own.Select(found => found.IsInUseAsync(session.Cancellation)));
+        foreach (var (found, isInUse) in own.Zip(inUse))
         {
             // The marker is newer than the backup.
             var quota = found.Marker.QuotaBytes > 0 ? found.Marker.QuotaBytes : _known.GetValueOrDefault(found.Path);
             var command = FormatDonate(quota, found.Path);
-            if (found.Marker.IsRetiring)
+            if (isInUse)
+                warn($"{found.Path} is in use by the original node, which is still running, so it was left alone. " +
+                    $"To replace that node, stop it first, and then run `{command}`");
+            else if (found.Marker.IsRetiring)
                 warn($"{found.Path} was being emptied, so it is not used, although it may hold last copies. To use " +
                     $"it: `{command}`");
             else if (backup.Node is null || quota == 0) warn($"to use the surviving disk again, run `{command}`");

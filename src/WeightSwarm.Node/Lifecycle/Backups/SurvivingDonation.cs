@@ -14,6 +14,22 @@ public sealed record SurvivingDonation(string Path, DonationMarkerFile Marker)
     public static List<SurvivingDonation> FindOn(IEnumerable<string> mountPoints) => FindAt(
         mountPoints.SelectMany(point => (Try(point, () => DiskFiles.ListFolders(point)) ?? []).Prepend(point)));
 
+    /// <summary>
+    /// Whether a running daemon uses the folder, which takes eight seconds to rule out. False if the folder cannot be
+    /// written to, so that a failing disk can still be recovered.
+    /// </summary>
+    public async Task<bool> IsInUseAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await DonationInUseCheck.IsAnsweredAsync(Path, TimeProvider.System, cancellation);
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            return false;
+        }
+    }
+
     private static SurvivingDonation? Read(string path) =>
         DonationMarkerFile.TryRead(path) is { Node: not null } marker ? new(DiskFiles.Resolve(path), marker) : null;
 

@@ -1,4 +1,6 @@
+using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Linux;
@@ -9,7 +11,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>Takes over a donated folder, with its models, from a node that no longer exists. Deletes nothing.</summary>
 public sealed class OrphanedDonationImporter(
     DonationLedger ledger, RecoveryMetadataImporter importer, GossipStreamTable streams, IReadOnlyReplicaTable table,
-    Clock clock)
+    NodeKey key, Clock clock)
 {
     /// <summary>
     /// Takes over a donated folder that belonged to another node. The path is absolute, or empty for the default
@@ -39,6 +41,23 @@ public sealed class OrphanedDonationImporter(
                     $"so its parts in {folder.Path} are kept but not served. To use them: `weightswarm restore " +
                     $"{id.ToString()[..16]} DIR --from {ShellQuoting.Quote(folder.Path)}`");
         return ledger.TakeOver(quotaBytes, folder);
+    }
+
+    /// <summary>
+    /// Checks a folder that this node does not know, although it has this node's marker. Such a folder needs no
+    /// <c>--take-over</c>, but after a restore, the original node may still be using it.
+    /// </summary>
+    /// <exception cref="CommandException">A running daemon uses the folder.</exception>
+    public async Task CheckNotUsedByCloneAsync(string path, CancellationToken cancellation)
+    {
+        if (!Path.IsPathRooted(path) || path.Contains('\0')) return;
+        foreach (var found in SurvivingDonation.FindAt([path, Path.Combine(path, ServiceSandbox.Subfolder)]))
+            if (found.Marker.Node == $"{key.Id}" && ledger.GetStatus(found.Marker.Donation) is null
+                && await found.IsInUseAsync(cancellation))
+                throw new CommandException(
+                    CommandExitCode.Refused, ErrorCode.InUse,
+                    $"{found.Path} is in use by another daemon with this node's key; stop that daemon, and run this " +
+                    "command again");
     }
 
     private async Task CheckUnusedAsync(ExistingDonation folder, CancellationToken cancellation)

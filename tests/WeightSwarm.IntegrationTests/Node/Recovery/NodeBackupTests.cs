@@ -168,6 +168,24 @@ public sealed class NodeBackupTests
     }
 
     [Fact]
+    public async Task Drill_LeavesADiskInUseAlone_UntilItsNodeHasStopped()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "50MB");
+        await swarm[0].AskAsync("keys", "backup", swarm.At("backup"));
+
+        var restored = (await CommandLineUnderTest.RunAsync(
+            ["--state", swarm.At("spare"), "--json", "keys", "restore", swarm.At("backup")])).Succeeded().Json;
+
+        Assert.Empty(restored.GetProperty("donations").EnumerateArray());
+        Assert.Contains("is in use", $"{restored.GetProperty("warnings")}", StringComparison.Ordinal);
+        await using var spare = await DaemonProcess.StartAsync(swarm.At("spare"));
+        (await spare.RunAsync("donate", "50MB", swarm.GetDonation(0))).Failed(5, "in-use", swarm.GetDonation(0));
+        await swarm[0].KillAsync();
+        await spare.AskAsync("donate", "50MB", swarm.GetDonation(0));
+    }
+
+    [Fact]
     public async Task FollowRule_Continues_AndChargesWhatItAddedAfterTheBackup()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
