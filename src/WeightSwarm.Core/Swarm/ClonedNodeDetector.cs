@@ -12,15 +12,15 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, StateMachineClock clock)
 {
+    private const int SilentGaps = 4;
+
     // Unknown records of this key dated up to this Unix time may be from an earlier run or an earlier clock.
     private long _ownUntilMs = clock.Now.UnixMs;
     private long? _seenMs;
+    private bool _wasCloned;
 
-    /// <summary>
-    /// Whether two different records signed with this node's key share a sequence number, which suggests that another
-    /// node is using the key.
-    /// </summary>
-    public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
+    /// <summary>The monotonic time at which <see cref="Update"/> is next due.</summary>
+    public long NextDueMs => MayBeCloned ? clock.Now.MonotonicMs : _wasCloned ? UntilMs : long.MaxValue;
 
     /// <summary>
     /// Minimum interval between this node's messages that refute a report that it is down. Two nodes that share a key
@@ -30,8 +30,25 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
 
     private TimingProfile Timings => records.Timings;
 
-    /// <summary>Whether another node used this node's key in the last <see cref="TimingProfile.LeaseTtlMs"/>.</summary>
-    public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Timings.LeaseTtlMs;
+    // Two different records signed with this node's key share a sequence number.
+    private bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
+
+    private long UntilMs =>
+        _seenMs + Math.Min(SilentGaps * Timings.ReconcileFarMs, Timings.LeaseTtlMs) ?? long.MinValue;
+
+    /// <summary>Whether another node has used this node's key recently: within an hour, with real timings.</summary>
+    public bool IsCloned(Instant now) => now.MonotonicMs < UntilMs;
+
+    /// <summary>
+    /// Returns when to publish an unchanged node record again, so that each of two nodes can tell when the other has
+    /// stopped. They take turns, because a record that is replaced at once may never be seen. Times are monotonic.
+    /// </summary>
+    public long GetHeartbeatDueMs(long publishedMs)
+    {
+        if (!IsCloned(clock.Now)) return long.MaxValue;
+        var latestMs = publishedMs + 2 * RefuteGapMs;
+        return _seenMs > publishedMs ? Math.Min(latestMs, _seenMs.Value + RefuteGapMs) : latestMs;
+    }
 
     /// <summary>Returns a message explaining that another node is using this node's key, or null if none is.</summary>
     public string? DescribeClone(Instant now) => IsCloned(now)
@@ -39,9 +56,13 @@ internal sealed class ClonedNodeDetector(NodeId self, GossipRecordSet records, S
             "neither accepts new parts"
         : null;
 
-    public void Update(Instant now)
+    /// <summary>Returns true once when the other node has stopped.</summary>
+    public bool Update(Instant now)
     {
         if (MayBeCloned) _seenMs = now.MonotonicMs;
+        var hasStopped = _wasCloned && !IsCloned(now);
+        _wasCloned = IsCloned(now);
+        return hasStopped;
     }
 
     /// <summary>

@@ -33,6 +33,9 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         // This run did not create the record: advance the sequence past it and republish. Do not republish against a
         // known clone, since the two would overwrite each other endlessly.
         parts.Publisher.JumpAbove(record);
+        // A restored backup without the disks retracts this node's replicas. Only the node that has them answers.
+        if (record.Kind == RecordKind.Holding && RecordBodyCodec.ReadHolding(record).Verified.IsEmpty)
+            parts.Replication.RepublishIfHeld(RecordBodyCodec.GetModel(record));
         var knewOfClone = parts.Clones.IsCloned(now);
         parts.Clones.OnUnknownOwnRecord(record, now);
         return !knewOfClone;

@@ -78,7 +78,7 @@ internal sealed class NodeRecordPublisher(
         if (_self is null) return long.MaxValue;
         if (_published is null) return long.MinValue;
         var body = GetBody(_self);
-        if (!_mustRefute && body.Equals(_published)) return long.MaxValue;
+        if (!_mustRefute && body.Equals(_published)) return clones.GetHeartbeatDueMs(_publishedMs);
         var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
             || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate;

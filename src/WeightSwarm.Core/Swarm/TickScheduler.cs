@@ -95,9 +95,9 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
 
     private long GetNonGossipDueMs(Instant now, long watchMs)
     {
-        if (parts.Clones.MayBeCloned) return now.MonotonicMs;
         var (timings, isQuiet) = (parts.Records.Timings, parts.Health.IsQuiet(now));
         var due = Math.Min(Math.Min(parts.Records.NextExpiryMs, parts.Lapsed.NextDueMs), watchMs);
+        due = Math.Min(due, parts.Clones.NextDueMs);
         if (isQuiet) due = Math.Min(due, parts.Health.QuietUntilMs);
         due = Math.Min(due, parts.Health.GetNextDueMs(now));
         if (parts.Records.Charter is null) return due;

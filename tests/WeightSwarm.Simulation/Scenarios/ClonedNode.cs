@@ -35,9 +35,10 @@ internal sealed class ClonedNode : RealScenario
         AssertNeitherFetches(world, original, clone, figures);
 
         world.Stop(clone.Number, hostToo: true);
-        world.RunFor(Policy.Timings.LeaseTtlMs + 2 * Day);
+        world.RunFor(Hour + 15 * Minute);
         if (original.Core.CloneReason is { } reason)
-            throw new ScenarioFailedException($"the clone stopped long ago but is still reported: {reason}");
+            throw new ScenarioFailedException($"the clone stopped an hour ago but is still reported: {reason}");
+        world.RunFor(Policy.Timings.LeaseTtlMs + 2 * Day);
         figures["fewest copies at the end"] = world.GetMinCopies();
         if (world.GetMinCopies() < Copies) throw new ScenarioFailedException(world.DescribeCopies());
     }
@@ -72,7 +73,7 @@ internal sealed class ClonedNode : RealScenario
         world.FetchStarted = null;
         figures["records of the two in a day"] = recordIds.Count;
         if (recordIds.Count > MaxRecords)
-            throw new ScenarioFailedException("the two nodes keep overriding each other's records");
+            throw new ScenarioFailedException($"the two nodes keep overriding each other: {recordIds.Count} records");
         figures["copies of new slices"] = world.GetMinCopies();
         if (world.GetMinCopies() < Copies) throw new ScenarioFailedException(world.DescribeCopies());
     }

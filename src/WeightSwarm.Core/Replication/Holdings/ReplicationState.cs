@@ -333,6 +333,11 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         _idleUntilMs = long.MinValue;
     }
 
+    public void RepublishIfHeld(Hash256 model)
+    {
+        if (HeldSlices.ContainsKey(model)) GetOrAddHeld(model).Dirty = true;
+    }
+
     /// <summary>When this run published its oldest holding record that is still current (monotonic).</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();

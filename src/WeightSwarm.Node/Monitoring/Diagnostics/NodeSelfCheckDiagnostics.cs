@@ -33,7 +33,8 @@ internal sealed class NodeSelfCheckDiagnostics : IDiagnosticSource
             yield return new Diagnostic(
                 DiagnosticKinds.KeyShared, "",
                 "Another node is running with this node's key; neither takes new copies until one of them stops",
-                "Stop one of the two nodes that share this key, and give it its own state folder");
+                "Stop one of the two nodes that share this key, and give it its own state folder. The other " +
+                "resumes by itself within an hour");
         if (snapshot.DegradedReason is not null)
             yield return new Diagnostic(
                 DiagnosticKinds.MachineBusy, "", "This machine is busy, or its network is slow: copying is paused",

@@ -1,4 +1,5 @@
 using System.Net;
+using Google.Protobuf;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -205,6 +206,27 @@ public sealed class RecordLeaseRenewerTests
         _bench.Ticks(45 * Second);
         AssertLists(Current(RecordKind.Renewal), GetRenewable());
         Assert.Equal(3, GetRenewable().Count);
+    }
+
+    [Theory]
+    [InlineData(new int[0], 1)]
+    [InlineData(new[] { 1 }, 31)]
+    public void HoldingOfAKnownClone_IsReplaced_AtOnceIfItIsEmpty(int[] slices, int seconds)
+    {
+        _bench.Ticks(2 * Second);
+        var own = RecordBodyCodec.ReadHolding(Current(RecordKind.Holding, Model(2)));
+        var body = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.Create(slices).ToBitmap()) };
+        for (var round = 0; round < 2; round++)
+        {
+            _bench.Ticks(Second);
+            var now = _bench.Now.UnixMs;
+            _bench.Frame(_bench.OpenEstablished(20 + round), CoreRig.Push(TestRecords.CreateSigned(
+                TestRecords.Alice, RecordKind.Holding, Model(2).ToArray(), body, 30_000, (ulong)now + 1, now)));
+        }
+
+        _bench.Ticks(seconds * Second);
+
+        Assert.Equal(own, RecordBodyCodec.ReadHolding(Current(RecordKind.Holding, Model(2))));
     }
 
     [Fact]
