@@ -61,6 +61,7 @@ public static class NodeServices
         .AddSingleton<CatalogueService>()
         .AddSingleton<ModelAliasRecorder>()
         .AddSingleton<GitCommitProofBuilder>()
+        .AddSingleton<RuleSigner>()
         .AddSingleton<CuratorPermissionService>()
         .AddSingleton<ProposalReviews>()
         .AddSingleton<ModelProposalService>()
@@ -144,6 +145,7 @@ public static class NodeServices
             .AddHosted<GitCommitProofPrefetcher>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataImportLoop>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)
+            .AddHosted<PendingRuleLoop>(StartupOrder.Upkeep)
             .AddHosted<CatalogueRecordRenewer>(StartupOrder.Upkeep);
         if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>(StartupOrder.Upkeep);
         return services

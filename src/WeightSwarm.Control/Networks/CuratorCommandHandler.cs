@@ -11,8 +11,8 @@ namespace WeightSwarm.Control.Networks;
 
 /// <summary>Handles <c>network curator</c>, which decides who may add models.</summary>
 internal sealed class CuratorCommandHandler(
-    SwarmHandle swarm, Clock clock, NetworkMembershipService network, CuratorPermissionService curators)
-    : IControlHandler
+    SwarmHandle swarm, Clock clock, NetworkMembershipService network, CuratorPermissionService curators,
+    RuleSigner rules) : IControlHandler
 {
     private static readonly CuratorBudgetUsage _emptyAccount = new(0, 0, 0);
 
@@ -35,10 +35,10 @@ internal sealed class CuratorCommandHandler(
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
             throw CommandException.Usage(
                 ErrorCode.BadLimit, "--budget must be at most 1 EiB, and --for at most 100 years");
-        await curators.AddAsync(
+        var takeover = await curators.AddAsync(
             request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
             cancellation);
-        return await BuildCuratorsReplyAsync(default, cancellation);
+        return await BuildCuratorsReplyAsync(takeover, cancellation);
     }
 
     public async Task<CuratorsReply> RemoveCuratorAsync(RemoveCuratorRequest request, CancellationToken cancellation)
@@ -49,16 +49,27 @@ internal sealed class CuratorCommandHandler(
     }
 
     private async Task<CuratorsReply> BuildCuratorsReplyAsync(
-        CuratorRemovalResult removal, CancellationToken cancellation) =>
-        new()
+        CuratorTakeoverResult takeover, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        return new()
         {
-            TakenOver = (uint)removal.TakenOver,
-            Dropped = (uint)removal.Dropped,
-            Curators = { ListCurators(await swarm.RequireSnapshotAsync(cancellation), network.IsFounder, clock.Now) },
+            TakenOver = (uint)takeover.TakenOver,
+            Dropped = (uint)takeover.Dropped,
+            Curators = { ListCurators(snapshot, network.IsFounder, clock.Now) },
+            Notes = { rules.DeferredCurators.Select(curator => DescribeDeferred(snapshot, curator)) },
         };
+    }
+
+    private string DescribeDeferred(SwarmSnapshot snapshot, NodeId curator) =>
+        $"{snapshot.Describe(curator)} may have added models that this node has not seen. To keep them, " +
+        (rules.Preview(swarm.RequireCharter()).FindCurator(curator) is null
+            ? "its term has ended, but its key stays in the rules until this node has caught up. If the key was " +
+                $"stolen, run `weightswarm network curator remove {curator.ShortId} --since TIME`"
+            : "its new scope and budget take effect once this node has caught up");
 
     /// <summary>Lists the founder, then the other curators in the order of the network rules.</summary>
-    private static IEnumerable<CuratorInfo> ListCurators(SwarmSnapshot snapshot, bool isFounder, Instant now)
+    private IEnumerable<CuratorInfo> ListCurators(SwarmSnapshot snapshot, bool isFounder, Instant now)
     {
         var founder = new NodeId(snapshot.Network.Hash);
         var own = snapshot.Curation.Accounts.GetValueOrDefault(founder, _emptyAccount);
@@ -70,7 +81,7 @@ internal sealed class CuratorCommandHandler(
             Entries = (uint)own.Entries,
             Bytes = (ulong)own.Bytes,
         };
-        foreach (var curator in snapshot.Charter?.Curators ?? [])
+        foreach (var curator in snapshot.Charter is { } charter ? rules.Preview(charter).Curators : [])
         {
             var account = snapshot.Curation.Accounts.GetValueOrDefault(curator.Key, _emptyAccount);
             yield return new CuratorInfo

@@ -17,7 +17,7 @@ namespace WeightSwarm.Control.Networks;
 /// <summary>Handles <c>network members</c>, and the commands that block, approve and separate members.</summary>
 public sealed class MemberHandler(
     SwarmHandle swarm, NodeStore store, NetworkMembershipService network, SigningKeySelector keys,
-    CatalogueService catalogue) : IControlHandler
+    RuleSigner rules) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -53,14 +53,14 @@ public sealed class MemberHandler(
                 CommandExitCode.Refused, ErrorCode.NoFounder,
                 "only the founder can change the blocks of the whole network. For this node alone, run " +
                 $"`weightswarm peers {(request.Undo ? "unblock" : "block")} {string.Join(' ', nodes)}`");
-        if (!request.Undo && swarm.RequireCharter().Curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
+        var curators = rules.Preview(swarm.RequireCharter()).Curators;
+        if (!request.Undo && curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.IsCurator,
                 $"{swarm.Current!.Describe(curator.Key)} is a curator, and could still change the catalogue: " +
                 $"first run `weightswarm network curator remove {curator.Key.ShortId}`");
         using var key = keys.LoadFounder();
-        await catalogue.ChangeMembersAsync(
-            key, list => list with { Blocked = Apply(list.Blocked, nodes, request.Undo) }, cancellation);
+        await rules.ChangeMembersAsync(key, nodes, isBlock: true, isListed: !request.Undo, cancellation);
         return await ReportBlockAsync(nodes, request.Undo, cancellation);
     }
 
@@ -72,8 +72,7 @@ public sealed class MemberHandler(
         using var key = keys.FindForModel(charter.FindCurator(network.Self)?.Scope ?? "") ?? throw new CommandException(
             CommandExitCode.Refused, ErrorCode.NoCurator,
             "only the founder and curators can approve nodes; `weightswarm network curator list` shows them");
-        await catalogue.ChangeMembersAsync(
-            key, list => list with { Approved = Apply(list.Approved, nodes, request.Undo) }, cancellation);
+        await rules.ChangeMembersAsync(key, nodes, isBlock: false, isListed: !request.Undo, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var reply = Map(snapshot);
         reply.Notes.AddRange(nodes

@@ -27,14 +27,14 @@ public sealed class NetworkCommandHandler(
 
     internal async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
     {
-        var before = await rules.SetPolicyAsync(
-            policy => Apply(request.Copies, request.Domains, policy) with
-            {
-                RebalancesWhenFull = request.HasMakeRoom ? request.MakeRoom : policy.RebalancesWhenFull,
-                RescuesSingleCopies = request.HasRescue ? request.Rescue : policy.RescuesSingleCopies,
-                RequiresApproval = request.HasApproval ? request.Approval : policy.RequiresApproval,
-            },
-            cancellation);
+        var valid = Apply(request.Copies, request.Domains, ReplicationPolicy.Default);
+        var change = new RuleChange();
+        if (request.Copies > 0) change.Copies = request.Copies;
+        if (request.Domains.Length > 0) change.CountsEveryNode = valid.Domains == FailureDomainRule.Node;
+        if (request.HasMakeRoom) change.MakeRoom = request.MakeRoom;
+        if (request.HasRescue) change.Rescue = request.Rescue;
+        if (request.HasApproval) change.Approval = request.Approval;
+        var before = await rules.SetPolicyAsync(change, cancellation);
         var reply = await ShowNetworkAsync(cancellation);
         if (reply.Network.Copies < before.Copies) reply.Notes.Add(DescribeSurplusDeletion(before.Timings.SurplusMs));
         if (request.Rescue && !reply.Network.MakeRoom)

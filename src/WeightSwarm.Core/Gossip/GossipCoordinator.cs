@@ -226,6 +226,10 @@ internal sealed class GossipCoordinator
         _sessions.All,
         s => s.ReconcileState.FirstCompletedMs is { } atMs && atMs >= notBeforeMs && atMs <= monotonicMs);
 
+    /// <summary>Whether a peer is connected, and the first reconciliation with it ended by a monotonic time.</summary>
+    public bool HasReconciledWith(NodeId peer, long monotonicMs) =>
+        _sessions.FindByPeer(peer)?.ReconcileState.FirstCompletedMs <= monotonicMs;
+
     /// <summary>Restarts reconciliation after the node's subscriptions to buckets change.</summary>
     public void OnScopeChanged(Instant now)
     {

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
 using WeightSwarm.Core.Protocol.Records;
@@ -44,10 +45,15 @@ internal sealed class StartupFetchGate(
 
     public void Update(Instant now)
     {
-        if (!IsWaitingForPeers(now)) return;
-        var settledMs = now.MonotonicMs - SettleGrafts * records.Timings.GraftMs;
-        if (_lastBacklogMs <= settledMs && gossip.HasReconciledBy(settledMs, notBeforeMs: health.AwakeSinceMs)
-            && !gossip.HasEarlyReconciliation)
-            _reconciledMs = now.MonotonicMs;
+        if (IsWaitingForPeers(now) && IsSynchronised(now)) _reconciledMs = now.MonotonicMs;
     }
+
+    /// <summary>Whether this node has reconciled with a connected peer, and the missing records have arrived.</summary>
+    public bool IsSynchronised(Instant now) => _lastBacklogMs <= GetSettledMs(now) && !gossip.HasEarlyReconciliation
+        && gossip.HasReconciledBy(GetSettledMs(now), notBeforeMs: health.AwakeSinceMs);
+
+    public bool IsSynchronisedWith(NodeId peer, Instant now) =>
+        IsSynchronised(now) && gossip.HasReconciledWith(peer, GetSettledMs(now));
+
+    private long GetSettledMs(Instant now) => now.MonotonicMs - SettleGrafts * records.Timings.GraftMs;
 }

@@ -151,7 +151,8 @@ public sealed class SwarmCore
     {
         _parts.Lapsed.Update(now);
         _parts.Gossip.Tick(now);
-        _parts.Clones.Update(now);
+        // The other node's records may have replaced this node's.
+        if (_parts.Clones.Update(now)) _parts.Republish();
         MonitorPeers(now);
         if (Charter is null) return;
         _parts.Buckets.Update(now);
@@ -412,10 +413,23 @@ public sealed class SwarmCore
                 _parts.Gossip.HasReconciledBy(settledMs);
         }
     }
+    /// <inheritdoc cref="StartupFetchGate.IsSynchronised"/>
+    public bool IsSynchronised => _parts.FetchGate.IsSynchronised(Now);
+
     /// <summary>
-    /// A warning that another node is using this node's key, or null. It lasts for
-    /// <see cref="TimingProfile.LeaseTtlMs"/> after that node was last seen.
+    /// Whether this node has all the records of a member that it can expect: it is synchronised with that member, or
+    /// with another peer while the member has long been online or has left the network.
     /// </summary>
+    public bool HasRecordsOf(NodeId member)
+    {
+        if (_parts.FetchGate.IsSynchronisedWith(member, Now)) return true;
+        if (!IsSynchronised || !IsCaughtUp || _parts.Gossip.HasSessionWith(member)) return false;
+        if (!Nodes.ContainsKey(member)) return true;
+        var onlineMs = Now.MonotonicMs - Math.Max(AwakeSinceMs, _parts.Liveness.GetUpSinceMs(member));
+        return GetAbsentSinceMs(member) is null && onlineMs >= _parts.Records.Timings.OnlineMs;
+    }
+
+    /// <summary>A warning that another node is using this node's key, or null.</summary>
     public string? CloneReason => _parts.Clones.DescribeClone(Now);
 
     /// <summary>The results of this node's audits of other nodes' replicas.</summary>

@@ -12,7 +12,8 @@ internal static class CuratorCommand
     public static Command Create(CommandLine commandLine)
     {
         var list = new Command("list", "List who may add models and how much each has added");
-        commandLine.BindCall(list, (daemon, _) => daemon.Client.ListCuratorsAsync(new(), daemon.Unary()), WriteText);
+        commandLine.Bind(list, async (_, session) =>
+            Print(session, await session.CallAsync(daemon => daemon.Client.ListCuratorsAsync(new(), daemon.Unary()))));
         return new Command("curator", "Manage who may add to the catalogue besides the founder")
         {
             CreateAdd(commandLine), CreateRemove(commandLine), list,
@@ -56,8 +57,8 @@ internal static class CuratorCommand
                 BudgetBytes = parsed.GetValue(budget),
                 TermS = parsed.GetValue(term),
             };
-            return await session.PrintReplyAsync(
-                daemon => daemon.Client.AddCuratorAsync(request, daemon.Unary()), WriteText);
+            return Print(
+                session, await session.CallAsync(daemon => daemon.Client.AddCuratorAsync(request, daemon.Unary())));
         });
     }
 
@@ -115,6 +116,13 @@ internal static class CuratorCommand
         session.PrintMessage(
             $"{Plural.Format(reply.TakenOver, "model")} now curated by the founder, {reply.Dropped} dropped from the " +
             "catalogue; no copies were deleted");
+        return Print(session, reply);
+    }
+
+    // Scripts read the table from standard output, so the notes go elsewhere.
+    private static ExitCode Print(CliSession session, CuratorsReply reply)
+    {
+        foreach (var note in reply.Notes) session.PrintMessage(note);
         return session.Print(reply, text => WriteText(text, reply));
     }
 

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Policies;
+
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
@@ -6,6 +8,24 @@ namespace WeightSwarm.Core.Content.Models;
 /// </summary>
 public static class CuratorRevocationPolicy
 {
+    /// <summary>
+    /// Selects those of one curator's entries that would not count in full under new rules, oldest first. Even a larger
+    /// budget can displace an entry, by admitting an older one.
+    /// </summary>
+    public static IReadOnlyList<AuthoredCatalogueEntry> SelectAffected(
+        IReadOnlyList<(AuthoredCatalogueEntry Entry, long IssuedMs)> entries, Charter after)
+    {
+        var allowed = entries.ToLookup(
+            one => after.IsCurator(one.Entry.Author, one.Entry.Entry.Model, one.IssuedMs), one => one.Entry);
+        var budgets = CuratorStorageBudgetChecker.Compute(after, allowed[true]);
+        var limited = allowed[true].Where(one => !budgets.IsWithinBudget(one) || HasNameOutsideScope(one));
+        return [.. allowed[false].Concat(limited).OrderBy(one => one.Dates.AddedMs)];
+
+        bool HasNameOutsideScope(AuthoredCatalogueEntry one) =>
+            one.Entry.Aliases.Names.Concat(one.Entry.Aliases.Commits.Select(commit => commit.Model))
+                .Any(name => !name.StartsWith(after.FindCurator(one.Author)!.Scope, StringComparison.Ordinal));
+    }
+
     /// <summary>
     /// Returns a revoked curator's entry as the network's founder should re-sign it, or null to drop it.
     /// </summary>

@@ -56,12 +56,15 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
     /// <summary>
     /// Signs network rules or a catalogue entry to replace <paramref name="current"/>, even if the clock is behind that
     /// record's date. The new record is dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).
+    /// With a <paramref name="step"/>, the sequence number grows by only that much, so that the record loses to any
+    /// later version that the signer has not seen.
     /// </summary>
     public Record CreatePermanent(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now,
-        long notBeforeMs = 0) =>
+        long notBeforeMs = 0, uint? step = null) =>
         RecordEnvelopeCodec.Write(
-            signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
+            signer, network, kind, subject, body,
+            (current?.Seq ?? 0) + step ?? Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.GetMaxTtlMs(kind));
 
     /// <summary>

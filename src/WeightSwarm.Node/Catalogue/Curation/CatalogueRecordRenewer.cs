@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 internal sealed partial class CatalogueRecordRenewer(
     NetworkMembershipService network, CatalogueService catalogue, CuratorPermissionService curators, SwarmHandle swarm,
-    Clock clock, ILogger<CatalogueRecordRenewer> log) : PeriodicLoop(clock)
+    RuleSigner rules, Clock clock, ILogger<CatalogueRecordRenewer> log) : PeriodicLoop(clock)
 {
     protected override long IntervalMs => swarm.PollTimings.PlanMs;
 
@@ -27,12 +27,14 @@ internal sealed partial class CatalogueRecordRenewer(
             var nowMs = snapshot.Now.UnixMs;
             if (charter.FindCurator(snapshot.Self) is { } own && !own.IsExpiredAt(nowMs)) await RenewAsync(own);
             if (!network.IsFounder) return;
+            rules.OnCaughtUp();
             await RenewAsync(curator: null);
             // An older daemon signed the rules, or the key has moved to this node.
             if (charter.FounderNode is not { } node || node != snapshot.Self && !snapshot.Nodes.ContainsKey(node))
                 await catalogue.SetFounderNodeAsync(stopping);
             // A key that stays in the network rules could backdate entries into its term forever.
-            foreach (var curator in charter.Curators.Where(c => c.IsExpiredAt(nowMs - swarm.Timings.ClockSkewMs)))
+            var endedMs = nowMs - swarm.Timings.ClockSkewMs;
+            foreach (var curator in rules.Preview(charter).Curators.Where(c => c.IsExpiredAt(endedMs)))
             {
                 var result = await curators.RemoveAsync(curator, stopping);
                 LogTermEnded(curator.Key, result.TakenOver);

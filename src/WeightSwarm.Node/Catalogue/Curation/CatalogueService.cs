@@ -85,13 +85,21 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         return updated;
     }
 
-    /// <summary>Changes, signs and publishes the network rules. <paramref name="change"/> must not block.</summary>
-    internal Task ChangeCharterAsync(
-        CatalogueSigningKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
-        founder, RecordKind.Charter, [],
-        core => RecordBodyCodec.MapCharter(
-            change(core.Charter ?? throw SwarmHandle.NoNetwork()) with { FounderNode = core.Self }),
-        cancellation);
+    /// <summary>
+    /// Signs new network rules, and returns false instead if <paramref name="before"/> is no longer current. Only for
+    /// <see cref="RuleSigner"/>, which keeps the models that the new rules would drop.
+    /// </summary>
+    internal async Task<bool> TryReplaceCharterAsync(
+        CatalogueSigningKey founder, Charter before, Charter after, CancellationToken cancellation)
+    {
+        var isCurrent = false;
+        await ReplaceAsync(founder, RecordKind.Charter, [], core =>
+        {
+            isCurrent = ReferenceEquals(core.Charter, before);
+            return isCurrent ? RecordBodyCodec.MapCharter(after with { FounderNode = core.Self }) : null;
+        }, cancellation);
+        return isCurrent;
+    }
 
     /// <summary>
     /// Names this node in the network rules as the founder's. It is signed like a renewal, so that a node that was
@@ -110,12 +118,16 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
             cancellation);
     }
 
-    /// <summary>Changes a key's list of members. <paramref name="change"/> is called repeatedly.</summary>
+    /// <summary>
+    /// Changes a key's list of members, and signs the pages of <paramref name="nodes"/>. <paramref name="change"/> is
+    /// called repeatedly.
+    /// </summary>
     /// <exception cref="CommandException">The list would be too long. Nothing has changed.</exception>
-    public async Task ChangeMembersAsync(
-        CatalogueSigningKey key, Func<MemberList, MemberList> change, CancellationToken cancellation)
+    internal async Task ChangeMembersAsync(
+        CatalogueSigningKey key, IEnumerable<NodeId> nodes, Func<MemberList, MemberList> change,
+        CancellationToken cancellation)
     {
-        var pages = Enumerable.Range(0, MemberList.Pages).Select(page => (byte)page).ToList();
+        var pages = nodes.Select(MemberList.GetPage).Distinct().ToList();
         foreach (var page in pages)
             await ReplaceAsync(key, RecordKind.MemberList, [page], core =>
             {
@@ -126,7 +138,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
                         CommandExitCode.Refused, ErrorCode.TooManyMembers,
                         $"this key's list of {before.Approved.Count + before.Blocked.Count} nodes is full: " +
                         "unblock or unapprove some that have left; `weightswarm network members` lists them");
-                return after.Write(page).Equals(before.Write(page)) ? null : after.Write(page);
+                return after.Write(page);
             }, cancellation);
     }
 
@@ -176,8 +188,8 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
             var (body, current, view) = await swarm.QueryNetworkAsync(
                 core => (compose(core), core.FindRecord(RecordKey.Create(key.Author.Id, kind, subject)), core.View),
                 cancellation);
-            return body is null ? null
-                : key.Author.CreatePermanent(kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view));
+            return body is null ? null : key.Author.CreatePermanent(
+                kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view), key.Step);
         },
         cancellation);
 
@@ -221,8 +233,25 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.NotYours,
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
+        if (!isFounder) await WithdrawTakenOverAsync(key, cancellation);
         await WriteAsync(key, entry with { Active = false }, cancellation);
         return (entry, isFounder ? 0 : authors.Count - 1);
+    }
+
+    /// <summary>
+    /// Withdraws a curator's entries that the founder took over when it lowered the budget. Their models stay listed.
+    /// Once space in the budget is freed, those entries would count again, and could displace newer ones.
+    /// </summary>
+    private async Task WithdrawTakenOverAsync(CatalogueSigningKey key, CancellationToken cancellation)
+    {
+        var (records, budgets) = await swarm.GetAuthoredAsync(key.Author.Id, cancellation);
+        foreach (var over in records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodyCodec.ReadCuratedEntry)
+            .Where(own => !budgets.IsWithinBudget(own)))
+            await WriteAsync(
+                key, over.Entry.ModelId,
+                core => core.GetEntries(over.Entry.ModelId).Any(e => e.Author.Hash == core.Network.Hash)
+                    ? RecordBodyCodec.MapEntry(over.Entry with { Active = false }, over.Dates) : null,
+                cancellation);
     }
 
     /// <summary>Throws if a new model would exceed the curator's budget, the total size of models it may add.</summary>

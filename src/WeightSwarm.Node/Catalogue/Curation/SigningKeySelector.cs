@@ -14,6 +14,9 @@ public sealed record CatalogueSigningKey(RecordSigner Author, Curator? Curator) 
 {
     internal NodeKey? Founder { get; init; }
 
+    /// <summary>The step for <see cref="RecordSigner.CreatePermanent"/>; null to number records by the clock.</summary>
+    internal uint? Step { get; init; }
+
     /// <summary>Erases the founder's key from memory, if loaded. The daemon disposes the node's own key.</summary>
     public void Dispose() => Founder?.Dispose();
 }

@@ -53,6 +53,7 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
 
         using var store = NodeStore.Open(stateFolder, time);
         store.Membership.MarkRestored();
+        store.Values.CaughtUpAfterRestore.Save(0);
         foreach (var (folder, quota) in donations)
             store.Donations.Save(CreateDonation(folder.Marker.Donation, folder.Path, quota));
         if (node.Donations.TryGetValue("", out var defaultQuota)) RecreateDefaultFolder(store, defaultQuota);
@@ -64,6 +65,7 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
     {
         using var store = NodeStore.Open(stateFolder, time);
         if (store.Membership.Get() is null) store.Membership.MarkRestored();
+        store.Values.CaughtUpAfterRestore.Save(0);
     }
 
     /// <summary>Installs the founder's keys, and then the node's.</summary>

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -20,7 +21,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 public sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
     ReplicaWorkQueue replicas, IEnumerable<INetworkChangeListener> listeners, IReadOnlyReplicaTable table,
-    HostNameResolver names, Clock clock)
+    HostNameResolver names, RuleSigner rules, Clock clock)
 {
     internal bool IsFounder => network.IsFounder;
 
@@ -49,6 +50,7 @@ public sealed class NetworkMembershipManager(
         var records = UnsignedRecord.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
         founder.Save(state.GetFounderKeyPath(id));
         await SwitchAsync(new NetworkMembershipChange(id) { Records = records }, offer: null, cancellation);
+        rules.Created = id;
     }
 
     /// <summary>

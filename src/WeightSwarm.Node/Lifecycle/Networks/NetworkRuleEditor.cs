@@ -11,19 +11,17 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>Changes the network's policy and the replica targets of individual models.</summary>
 public sealed class NetworkRuleEditor(
-    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
+    NetworkMembershipService network, SigningKeySelector keys, CatalogueService catalogue, RuleSigner rules,
+    SwarmHandle swarm)
 {
     /// <summary>Applies a change to the network rules and signs them. Returns the previous rules.</summary>
     /// <exception cref="CommandException">This node does not have the founder's key.</exception>
-    public async Task<ReplicationPolicy> SetPolicyAsync(
-        Func<ReplicationPolicy, ReplicationPolicy> change, CancellationToken cancellation)
+    public async Task<ReplicationPolicy> SetPolicyAsync(V1.RuleChange change, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var before = swarm.RequireCharter().Policy;
         using var founder = keys.LoadFounder();
-        var after = change(before);
-        if (after != before)
-            await catalogue.ChangeCharterAsync(founder, charter => charter with { Policy = after }, cancellation);
+        await rules.ChangeAsync(founder, [change], cancellation);
         return before;
     }
 

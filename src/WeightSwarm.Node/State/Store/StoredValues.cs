@@ -122,6 +122,16 @@ public sealed class StoredValues(Database database)
             ("$name", labels.Operator), ("$site", labels.Site), ("$asn", (long)labels.Asn),
             ("$country", labels.Country)));
 
+    /// <summary>
+    /// When this node first caught up with a peer after <c>keys restore</c>, in Unix milliseconds: 0 if it has yet to,
+    /// and null if it was never restored.
+    /// </summary>
+    internal StoredValue<long?> CaughtUpAfterRestore => Number("caught_up_after_restore_ms");
+
+    internal StoredValue<V1.PendingRules?> PendingRules(NetworkId network) => Text<V1.PendingRules>(
+        $"pending_rules:{network}", text => V1.PendingRules.Parser.ParseFrom(Convert.FromBase64String(text)),
+        rules => $"{Convert.ToBase64String(rules.ToByteArray())}");
+
     /// <summary>The digest of the proposed entry that was last reviewed under a model's id or name.</summary>
     internal StoredValue<string?> ReviewedProposal(string key) => Text<string>($"reviewed:{key}", t => t, t => $"{t}");
 

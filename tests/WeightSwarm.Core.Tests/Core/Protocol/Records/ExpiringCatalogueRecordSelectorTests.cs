@@ -95,6 +95,25 @@ public sealed class ExpiringCatalogueRecordSelectorTests
     public void Revocation_DropsAnEntryOverTheBudget() => Assert.Null(CuratorRevocationPolicy.Decide(
         RecordBodyCodec.ReadCuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
 
+    [Theory]
+    [InlineData("", 0, "")]
+    [InlineData("lab/", 0, "org/large")]
+    [InlineData("", 9, "org/large")]
+    [InlineData("", 10, "lab/small")]
+    [InlineData("lab/", 10, "org/large")]
+    public void NewLimits_AffectOnlyTheEntriesThatWouldStopCounting(string scope, long budget, string expected)
+    {
+        var curator = new Curator([1], ExpiresMs: 0, scope, budget);
+        (AuthoredCatalogueEntry, long) Create(string name, byte order, long bytes) => (new(
+            curator.Key, EntryValue(name) with { ModelId = Hash256.Compute([order]), Bytes = bytes },
+            new(order, order, order)), order);
+
+        var affected = CuratorRevocationPolicy.SelectAffected(
+            [Create("org/large", 1, 10), Create("lab/small", 2, 1)], new("x", [curator], ReplicationPolicy.Default));
+
+        Assert.Equal(expected, string.Join(' ', affected.Select(one => one.Entry.Model)));
+    }
+
     private static long At(int day) => Now.UnixMs + day * Day;
 
     private Record Write(string name, int id, int day, bool active = true)

@@ -1,0 +1,211 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
+using RuleChange = WeightSwarm.V1.RuleChange;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>
+/// Makes every change to the network rules and member lists, so that none drops a model or undoes a rule that this node
+/// has not seen. A founder that may be behind signs records that lose to any later version, and keeps its changes
+/// pending to apply them to that version too. See docs/internals/networks.md.
+/// </summary>
+public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, SwarmHandle swarm, Clock clock)
+{
+    // The sequence steps. A better informed signer takes a larger one, and so wins against a later restore.
+    private const uint RestoredAlone = 1, Alone = 10, RestoredWithPeer = 100, ByClock = uint.MaxValue;
+
+    private const long CatchUpTimeoutMs = 10_000, CatchUpPollMs = 200;
+
+    // Steps and renewals raise a sequence number by less than this.
+    private const ulong SeqMargin = 1_000;
+
+    private readonly AsyncLock _lock = new();
+    private readonly CuratorTakeover _takeover = new(catalogue, swarm);
+    private readonly Lock _pendingLock = new();
+    private Pending? _pending;
+
+    private sealed record Pending(NetworkId Network, IReadOnlyList<RuleChange> Changes);
+
+    /// <summary>The network that this process created, and whose every rule it has therefore seen.</summary>
+    internal NetworkId? Created { get; set; }
+
+    internal bool HasPending => LoadPending().Count > 0;
+
+    /// <summary>The curators whose removal or stricter limits wait until this node has all their entries.</summary>
+    public IEnumerable<NodeId> DeferredCurators => ListDeferred().Select(RuleChanges.GetCurator);
+
+    /// <summary>Returns the rules as they will be once the deferred changes of curators are complete.</summary>
+    public Charter Preview(Charter charter) => ListDeferred().Aggregate(charter, RuleChanges.ApplyInFull);
+
+    /// <summary>Adds nodes to a key's list of blocked or approved members, or removes them.</summary>
+    /// <exception cref="CommandException">The list would be too long. Nothing has changed.</exception>
+    public Task ChangeMembersAsync(
+        CatalogueSigningKey key, IReadOnlyList<NodeId> nodes, bool isBlock, bool isListed,
+        CancellationToken cancellation)
+    {
+        var changes = nodes.Select(node => RuleChanges.ForMember(node, isBlock, isListed)).ToList();
+        return key.Curator is null
+            ? ChangeAsync(key, changes, cancellation) : SignMembersAsync(key, changes, step: 0, cancellation);
+    }
+
+    /// <summary>Applies the pending changes, and then the <paramref name="added"/> ones, to the rules.</summary>
+    internal async Task<CuratorTakeoverResult> ChangeAsync(
+        CatalogueSigningKey founder, IReadOnlyList<RuleChange> added, CancellationToken cancellation)
+    {
+        if (added.Count > 0) await WaitToCatchUpAsync(added, cancellation);
+        using var locked = await _lock.EnterAsync(cancellation);
+        while (true)
+        {
+            // Read together, so that the step describes this version of the rules.
+            var stored = LoadPending();
+            var (charter, changes, isSynchronised) = await swarm.QueryNetworkAsync(
+                core => (core.Charter!, Review(core, founder.Author.Id, stored, added), core.IsSynchronised),
+                cancellation);
+            var step = ChooseStep(isSynchronised);
+            var key = founder with { Step = step == ByClock ? null : step };
+            var ofCharter = changes.FindAll(change => change.Member.IsEmpty);
+            var after = ofCharter.Aggregate(charter, RuleChanges.Apply);
+            var result = await TakeOverAsync(key, charter, after, changes, cancellation);
+            await SignMembersAsync(key, changes.FindAll(change => !change.Member.IsEmpty), step, cancellation);
+            if (after.Policy != charter.Policy || !after.Curators.SequenceEqual(charter.Curators)
+                || ofCharter.Exists(change => change.Step < step))
+            {
+                if (!await catalogue.TryReplaceCharterAsync(key, charter, after, cancellation)) continue;
+                foreach (var change in ofCharter) change.Step = step;
+            }
+            if (step == ByClock) changes.RemoveAll(change => change.Curator is not { IsDeferred: true });
+            if (!changes.SequenceEqual(stored)) SavePending(new NetworkId(founder.Author.Id.Hash), changes);
+            return result;
+        }
+    }
+
+    /// <summary>Starts the period after which a restored node expects no more unseen rules.</summary>
+    internal void OnCaughtUp()
+    {
+        if (store.Values.CaughtUpAfterRestore.Get() == 0) store.Values.CaughtUpAfterRestore.Save(clock.Now.UnixMs);
+    }
+
+    /// <summary>Waits briefly for the records of the peers that are connected.</summary>
+    private async Task WaitToCatchUpAsync(IReadOnlyList<RuleChange> added, CancellationToken cancellation)
+    {
+        var charter = swarm.RequireCharter();
+        var curators = added.Where(change => change.Curator is { } one && RuleChanges.NeedsAllEntries(charter, one))
+            .Select(change => RuleChanges.GetCurator(change.Curator)).ToList();
+        var untilMs = clock.Now.MonotonicMs + CatchUpTimeoutMs;
+        while (clock.Now.MonotonicMs < untilMs)
+        {
+            // The core's time does not advance while it is idle.
+            swarm.Post(new CoreInput.Tick());
+            if (!await swarm.QueryNetworkAsync(IsBehind, cancellation)) return;
+            await Task.Delay(TimeSpan.FromMilliseconds(CatchUpPollMs), clock.Time, cancellation);
+        }
+
+        bool IsBehind(SwarmCore core) => core.Peers.Any() && core.Network != Created && !core.IsSynchronised
+            || core.Peers.Any(peer => curators.Contains(peer.Peer) && !core.HasRecordsOf(peer.Peer));
+    }
+
+    /// <summary>Returns copies of the changes that still apply, oldest first, and marks those that must wait.</summary>
+    private List<RuleChange> Review(
+        SwarmCore core, NodeId founder, IReadOnlyList<RuleChange> stored, IReadOnlyList<RuleChange> added)
+    {
+        if (core.Charter is not { } charter || core.Network.Hash != founder.Hash) throw SwarmHandle.NoNetwork();
+        var changes = stored
+            .Where(change => change.Curator is { IsDeferred: true } || GetSeq(change) <= change.UntilSeq)
+            .Select(change => change.Clone()).ToList();
+        foreach (var change in added)
+        {
+            if (change.Curator is { } curator) changes.RemoveAll(earlier => earlier.Curator?.Key == curator.Key);
+            changes.Add(new(change) { UntilSeq = Math.Max((ulong)clock.Now.UnixMs, GetSeq(change)) + SeqMargin });
+        }
+        foreach (var change in changes.Select(change => change.Curator).OfType<V1.CuratorChange>())
+        {
+            var curator = RuleChanges.GetCurator(change);
+            change.IsDeferred = RuleChanges.NeedsAllEntries(charter, change)
+                && curator != core.Self && !core.HasRecordsOf(curator);
+        }
+        return changes;
+
+        ulong GetSeq(RuleChange change) => core.FindRecord(RuleChanges.GetRecordKey(change, founder))?.Seq ?? 0;
+    }
+
+    private uint ChooseStep(bool isSynchronised)
+    {
+        if (swarm.Network == Created) return ByClock;
+        // The first peers that a restored node meets may have been away, and have missed the same rules.
+        if (store.Values.CaughtUpAfterRestore.Get() is { } sinceMs
+            && (sinceMs == 0 || clock.Now.UnixMs - sinceMs < swarm.Timings.LostMs))
+            return isSynchronised ? RestoredWithPeer : RestoredAlone;
+        return isSynchronised ? ByClock : Alone;
+    }
+
+    /// <summary>
+    /// Takes over the entries of each curator whose rights change, and adds a removed curator's approvals to
+    /// <paramref name="changes"/>. Returns the result for the newest change.
+    /// </summary>
+    private async Task<CuratorTakeoverResult> TakeOverAsync(
+        CatalogueSigningKey founder, Charter before, Charter after, List<RuleChange> changes,
+        CancellationToken cancellation)
+    {
+        CuratorTakeoverResult result = default;
+        foreach (var change in changes.FindAll(change => change.Curator is not null))
+        {
+            result = default;
+            var id = RuleChanges.GetCurator(change.Curator);
+            var isNew = change.Step == 0;
+            if (before.FindCurator(id) is not { } old || old == after.FindCurator(id) && !isNew) continue;
+            var final = RuleChanges.ApplyInFull(after, change.Curator);
+            result = await _takeover.RunAsync(founder, old, final, change.Curator.SinceMs, cancellation);
+            // Approvals have no dates, so none of a stolen key's are kept.
+            if (final.FindCurator(id) is not null || change.Curator.SinceMs > 0) continue;
+            var (own, approved) = await swarm.QueryNetworkAsync(
+                core => (core.GetMemberList(founder.Author.Id), core.GetMemberList(id).Approved), cancellation);
+            if (before.Policy.RequiresApproval) approved = approved.Add(id);
+            changes.InsertRange(changes.IndexOf(change), own.Inherit(approved).Approved.Except(own.Approved).Select(
+                node => new RuleChange(RuleChanges.ForMember(node, isBlock: false, isListed: true))
+                {
+                    UntilSeq = change.UntilSeq,
+                }));
+        }
+        return result;
+    }
+
+    private async Task SignMembersAsync(
+        CatalogueSigningKey key, List<RuleChange> changes, uint step, CancellationToken cancellation)
+    {
+        if (changes.Count == 0) return;
+        var before = await swarm.QueryNetworkAsync(core => core.GetMemberList(key.Author.Id), cancellation);
+        var after = changes.Aggregate(before, RuleChanges.ApplyToMembers);
+        var moved = before.Approved.SymmetricExcept(after.Approved)
+            .Union(before.Blocked.SymmetricExcept(after.Blocked));
+        var due = changes.FindAll(change => change.Step < step || moved.Contains(RuleChanges.GetMember(change)));
+        await catalogue.ChangeMembersAsync(
+            key, due.Select(RuleChanges.GetMember), list => changes.Aggregate(list, RuleChanges.ApplyToMembers),
+            cancellation);
+        foreach (var change in due) change.Step = step;
+    }
+
+    private IEnumerable<V1.CuratorChange> ListDeferred() =>
+        LoadPending().Select(change => change.Curator).Where(curator => curator is { IsDeferred: true });
+
+    private IReadOnlyList<RuleChange> LoadPending()
+    {
+        if (swarm.Network is not { } network) return [];
+        lock (_pendingLock)
+        {
+            if (_pending?.Network != network)
+                _pending = new(network, store.Values.PendingRules(network).Get()?.Changes ?? []);
+            return _pending.Changes;
+        }
+    }
+
+    private void SavePending(NetworkId network, List<RuleChange> changes)
+    {
+        store.Values.PendingRules(network).Save(changes.Count == 0 ? null : new() { Changes = { changes } });
+        lock (_pendingLock) _pending = new(network, changes);
+    }
+}
