@@ -48,7 +48,8 @@ internal sealed class SurvivingDisks(CliSession session, BackupFile backup, Acti
         }
 
         List<(SurvivingDonation, long)> chosen = [];
-        var inUse = await Task.WhenAll(own.Select(found => found.IsInUseAsync(session.Cancellation)));
+        var inUse = await Task.WhenAll(
+            own.Select(found => found.IsInUseAsync(session.Terminal.Clock, session.Cancellation)));
         foreach (var (found, isInUse) in own.Zip(inUse))
         {
             // The marker is newer than the backup.

@@ -18,11 +18,11 @@ public sealed record SurvivingDonation(string Path, DonationMarkerFile Marker)
     /// Whether a running daemon uses the folder, which takes eight seconds to rule out. False if the folder cannot be
     /// written to, so that a failing disk can still be recovered.
     /// </summary>
-    public async Task<bool> IsInUseAsync(CancellationToken cancellation)
+    public async Task<bool> IsInUseAsync(TimeProvider time, CancellationToken cancellation)
     {
         try
         {
-            return await DonationInUseCheck.IsAnsweredAsync(Path, TimeProvider.System, cancellation);
+            return await DonationInUseCheck.IsAnsweredAsync(Path, time, cancellation);
         }
         catch (Exception e) when (Disk.IsError(e))
         {

@@ -53,7 +53,7 @@ public sealed class OrphanedDonationImporter(
         if (!Path.IsPathRooted(path) || path.Contains('\0')) return;
         foreach (var found in SurvivingDonation.FindAt([path, Path.Combine(path, ServiceSandbox.Subfolder)]))
             if (found.Marker.Node == $"{key.Id}" && ledger.GetStatus(found.Marker.Donation) is null
-                && await found.IsInUseAsync(cancellation))
+                && await found.IsInUseAsync(clock.Time, cancellation))
                 throw new CommandException(
                     CommandExitCode.Refused, ErrorCode.InUse,
                     $"{found.Path} is in use by another daemon with this node's key; stop that daemon, and run this " +
