@@ -13,7 +13,7 @@ internal sealed record DhtAnnouncedModel(string Key, IReadOnlyList<string> V1Key
 /// </summary>
 internal sealed class DhtAnnounceRound
 {
-    private const long MinRoundMs = 15 * 60_000, TargetRoundMs = 25 * 60_000, MaxGapMs = 1000, MinGapMs = 100;
+    private const long TargetRoundMs = 25 * 60_000, MaxGapMs = 1000, MinGapMs = 100;
 
     private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
 
@@ -54,5 +54,5 @@ internal sealed class DhtAnnounceRound
     public static long GetGapMs(int torrents) => Math.Clamp(TargetRoundMs / Math.Max(torrents, 1), MinGapMs, MaxGapMs);
 
     /// <summary>Returns the time from the start of one round to the start of the next, in milliseconds.</summary>
-    public static long GetLengthMs(int torrents) => Math.Max(MinRoundMs, torrents * GetGapMs(torrents));
+    public static long GetLengthMs(int torrents) => Math.Max(TargetRoundMs, torrents * GetGapMs(torrents));
 }

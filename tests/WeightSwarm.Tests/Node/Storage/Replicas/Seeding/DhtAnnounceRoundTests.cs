@@ -36,8 +36,8 @@ public sealed class DhtAnnounceRoundTests
     }
 
     [Theory]
-    [InlineData(1, 15)]
-    [InlineData(900, 15)]
+    [InlineData(1, 25)]
+    [InlineData(900, 25)]
     [InlineData(1500, 25)]
     [InlineData(4000, 25)]
     [InlineData(15_000, 25)]
