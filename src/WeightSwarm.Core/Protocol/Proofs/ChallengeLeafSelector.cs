@@ -4,9 +4,9 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Selects the Merkle leaves (16 KiB blocks) of a proof-of-possession challenge from its nonce, so that the challenger
-/// cannot choose them and the prover cannot predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model
-/// | model slice | i), scaled to the number of leaves. Duplicates are redrawn.
+/// Selects the Merkle leaves (16 KiB blocks) of a proof-of-possession challenge from its nonce, so that the prover
+/// cannot predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model | model slice | i), scaled to the
+/// number of leaves. Duplicates are redrawn.
 /// </summary>
 public static class ChallengeLeafSelector
 {

@@ -11,6 +11,24 @@ public sealed class PossessionProofTests
     private readonly AuditedModel _model = new();
 
     [Fact]
+    public void PieceCoverage_ChallengesEveryPiece()
+    {
+        var (layout, id, nonces) = (_model.ByManifest, _model.Entry.ModelId, UInt128.Zero);
+        for (var slice = 0; slice < _model.Entry.Slices; slice++)
+        {
+            var (coverage, asked) = (new PieceCoverage(layout, id, slice), new SortedSet<int>());
+            while (coverage.FindNext(() => new Nonce(++nonces)) is { } challenge)
+            {
+                var leaves = ChallengeLeafSelector.Select(layout, challenge.Nonce, id, slice, challenge.Leaves);
+                asked.UnionWith(leaves.Select(layout.GetPieceIndex));
+                coverage.OnProved(challenge);
+            }
+            var (first, count) = _model.Entry.GetPieceRange(slice);
+            Assert.Equal(Enumerable.Range(first, count), asked);
+        }
+    }
+
+    [Fact]
     public void Layout_FromManifestOrTorrent_HasTheSameLeaves()
     {
         Assert.Equal(_model.Entry.Slices, _model.ByManifest.Slices);
