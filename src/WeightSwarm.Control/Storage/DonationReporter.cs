@@ -4,6 +4,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -12,8 +13,8 @@ namespace WeightSwarm.Control.Storage;
 
 /// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
 public sealed class DonationReporter(
-    SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store)
-    : IControlHandler, IStatusSource
+    SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store,
+    IReplicaOperations operations) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
@@ -38,6 +39,9 @@ public sealed class DonationReporter(
         reply.Advice.AddRange(BlockedDrainExplainer.Build(view, releases, reply.Donations, clock.Now));
         reply.Releases.AddRange(ReleaseReplyMapper.ListUnlisted(table));
         reply.Trash.AddRange(ListTrash());
+        // The preview outlasts a cancelled deadline by one poll.
+        if (store.Values.Drain.Get()?.DeadlineMs is not null || reply.Donations.Any(each => each.DeadlineMs > 0))
+            reply.Warnings.AddRange(operations.DeadlinePreview);
         return reply;
     }
 
@@ -55,7 +59,10 @@ public sealed class DonationReporter(
             Donations = { donations.Donations },
             Releases = { donations.Releases },
             Trash = { donations.Trash },
-            Advice = { BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), clock.Now) },
+            Advice =
+            {
+                donations.Warnings, BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), clock.Now),
+            },
         };
     }
 

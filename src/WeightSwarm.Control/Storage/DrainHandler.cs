@@ -2,6 +2,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -11,7 +12,7 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>drain</c>, which moves all of this node's replicas to other nodes.</summary>
 internal sealed class DrainHandler(
     NodeDescriptionPublisher description, ReplicaWorkQueue replicas, DonationReporter reporter, NodeStore store,
-    Clock clock) : IControlHandler
+    IReplicaOperations operations, Clock clock) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Drain", DrainAsync)];
 
@@ -20,8 +21,12 @@ internal sealed class DrainHandler(
         if (store.Membership.Get() is null) throw SwarmHandle.NoNetwork();
         var known = store.Values.Drain.Get();
         if (request.Action == DrainAction.Start)
-            description.SetDrain(new NodeDrainRequest(
-                known?.SinceMs ?? clock.Now.UnixMs, DonatedSpaceHandler.ComputeDeadline(store, request.DeadlineS)));
+        {
+            var drain = new NodeDrainRequest(
+                known?.SinceMs ?? clock.Now.UnixMs, DonatedSpaceHandler.ComputeDeadline(store, request.DeadlineS));
+            if (drain.DeadlineMs is null) description.SetDrain(drain);
+            else await operations.SetDrainDeadlineAsync(() => description.SetDrain(drain)).WaitAsync(cancellation);
+        }
         else if (request.Action == DrainAction.Cancel && known is not null) description.SetDrain(null);
         // A second cancel restores the slices that were still moving to the trash during the first.
         var restored = request.Action == DrainAction.Cancel

@@ -28,7 +28,7 @@ internal static class StorageServices
         .AddSingleton<Func<IScrubReader>>(() => new UncachedDiskReader())
         .AddSingleton<AuditMessageExchange>()
         .AddSingleton<PeerChallenger>()
-        .AddSingleton<ICopyChallenger>(provider => provider.GetRequiredService<PeerChallenger>())
+        .AddSingleton<ICopyChallenger, CopyChallenger>()
         .AddSingleton<SliceProver>()
         .AddSingleton<MerkleLeafMapCache>()
         .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
@@ -103,7 +103,10 @@ internal static class StorageServices
         var store = s.GetRequiredService<NodeStore>();
         var ledger = new DonationLedger(
             store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
-            s.GetRequiredService<IVolumeInspector>(), s.GetRequiredService<TimeProvider>());
+            s.GetRequiredService<IVolumeInspector>(), s.GetRequiredService<TimeProvider>())
+        {
+            FindRecorded = s.GetRequiredService<ReplicaTable>().FindRecorded,
+        };
         ledger.FollowStateFolder();
         ModelSymlinkFolders.FollowStateFolder(s.GetRequiredService<StateFolder>(), store.Models);
         if (store.WasRebuilt) ledger.RecoverDefault();

@@ -46,23 +46,6 @@ public static class SparseFiles
         return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < stat.Bytes ? hole : null;
     }
 
-    /// <summary>
-    /// Whether most of the data near the start of a byte range also belongs to a snapshot or a reflinked file. False if
-    /// the file system does not say, as with ZFS and network shares.
-    /// </summary>
-    public static bool IsShared(SafeFileHandle file, long start, long end)
-    {
-        // FS_IOC_FIEMAP and FIEMAP_EXTENT_SHARED. Sizes and indexes are in 64-bit little-endian words.
-        const uint MapExtents = 0xC020660B, Shared = 0x2000;
-        const int Header = 4, Extent = 7, MaxExtents = 32;
-        var map = new long[Header + MaxExtents * Extent];
-        (map[0], map[1], map[3]) = (start, end - start, MaxExtents);
-        if (Ioctl(file, MapExtents, map) != 0) return false;
-        return map[Header..].Chunk(Extent).Take((int)(map[2] >> 32)).Sum(extent =>
-            (Math.Min(end, extent[0] + extent[2]) - Math.Max(start, extent[0]))
-            * ((extent[5] & Shared) != 0 ? 1 : -1)) > 0;
-    }
-
     /// <summary>Tests for sparse file support using a temporary file.</summary>
     /// <param name="folder">Absolute; must exist.</param>
     /// <exception cref="IOException">The folder is not writable, or there is no space for the file.</exception>
@@ -83,7 +66,4 @@ public static class SparseFiles
             File.Delete(path);
         }
     }
-
-    [DllImport("libc", EntryPoint = "ioctl")]
-    private static extern int Ioctl(SafeHandle file, nuint request, [In, Out] long[] argument);
 }

@@ -57,7 +57,14 @@ public abstract record CoreOutput
     /// <summary>Challenge a node to prove it stores a model slice. The outcome is always reported back.</summary>
     public sealed record PossessionChallengeRequest(
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
-        : CoreOutput;
+        : CoreOutput
+    {
+        /// <summary>Whether the proof counts only if the node has recently proved every piece of the slice.</summary>
+        public bool NeedsEveryPiece { get; init; }
+    }
+
+    /// <summary>Start having a node prove every piece of a slice, which takes minutes. Nothing is reported.</summary>
+    public sealed record StartFullProofRequest(ReplicaKey Copy) : CoreOutput;
 
     /// <summary>
     /// Challenge a node to prove that it stores 1 to <see cref="ChallengeLeafSelector.MaxLeaves"/> Merkle

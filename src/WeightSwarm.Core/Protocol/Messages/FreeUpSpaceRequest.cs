@@ -34,4 +34,8 @@ public enum ReleaseReason
 /// <param name="From">The slices stored in the donated folder, by model id.</param>
 public sealed record FreeUpSpaceRequest(
     string Donation, ReleaseReason Reason, long Bytes, long? DeadlineUnixMs,
-    ImmutableSortedDictionary<Hash256, SliceSet> From);
+    ImmutableSortedDictionary<Hash256, SliceSet> From)
+{
+    /// <summary>Whether one proved copy on another node is enough, in place of the model's target.</summary>
+    public bool AcceptsOneCopy { get; init; }
+}

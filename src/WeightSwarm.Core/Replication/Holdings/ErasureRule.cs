@@ -14,8 +14,9 @@ public enum ErasureReason
     LocalDuplicate,
     /// <summary>The owner ordered it with a command, a deadline or a setting.</summary>
     OwnersOrder,
-    /// <summary>The volume has been short of free space for a week.</summary>
-    LowSpace,
+    /// <summary>The data was only cached for a reader, and another node keeps a copy.</summary>
+    Evicted,
+
     /// <summary>The data is not a copy, such as the leftovers of a cancelled fetch.</summary>
     Unverified,
 }
@@ -35,17 +36,17 @@ public readonly record struct ErasureFacts
     /// <summary>Whether the model is withdrawn, which may be undone, and its trash has not expired yet.</summary>
     public bool MayBeListedAgain { get; init; }
 
-    /// <summary>Whether a node that intends to keep its copy has proved it within the validity of a proof.</summary>
+    /// <summary>Whether a node that intends to keep its copy has just proved a sample of it.</summary>
+    public bool IsSampledElsewhere { get; init; }
+
+    /// <summary>Whether two such nodes have, or one that has also proved every piece.</summary>
     public bool IsProvedElsewhere { get; init; }
 
-    /// <summary>Whether the duplicate that was read is still present and unchanged.</summary>
+    /// <summary>Whether the duplicate that was read is still present and unchanged, and is another file.</summary>
     public bool HasLocalDuplicate { get; init; }
 
     /// <summary>Whether an order covers this data, is due, and has been neither met nor revoked.</summary>
     public bool IsOrdered { get; init; }
-
-    /// <summary>Whether the low-space deadline has just released the slice, and the volume is still short.</summary>
-    public bool IsShortageOverdue { get; init; }
 }
 
 /// <summary>The one rule that decides whether weights may be erased. See docs/internals/storage.md.</summary>
@@ -59,7 +60,7 @@ public static class ErasureRule
         ErasureReason.CopiesElsewhere => facts.IsProvedElsewhere,
         ErasureReason.LocalDuplicate => facts.HasLocalDuplicate,
         ErasureReason.OwnersOrder => facts.IsOrdered,
-        ErasureReason.LowSpace => facts.IsShortageOverdue && !facts.IsUncatalogued,
+        ErasureReason.Evicted => facts.IsSampledElsewhere && facts.WasReleasedWithProofs,
         ErasureReason.Unverified => facts.IsLeftover,
         _ => false,
     };

@@ -19,6 +19,10 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     /// </summary>
     public bool NeedsSpace { get; init; }
 
+    public SwarmView View => view;
+
+    public Instant Now => now;
+
     /// <summary>
     /// Returns the view with those nodes online that are away only briefly or as usual. It tells what is likely to be
     /// possible later, and must never be used to delete anything.

@@ -39,6 +39,12 @@ internal sealed record ReleaseAttempt
     public ReleaseTicket Ticket { get; init; }
     /// <summary>Number of overlay neighbours when this node announced its intent to delete the replica.</summary>
     public int NeighboursAtStart { get; init; }
+
+    /// <summary>
+    /// Whether one other replica was enough when the attempt was announced. A sample would miss a corrupt piece in it,
+    /// and nothing would be left to repair that from.
+    /// </summary>
+    public bool NeedsEveryPiece { get; init; }
     /// <summary>
     /// Nodes that announced the deletion of the same slice before this node did. Their replicas do not count for the
     /// rest of this attempt, even if they withdraw: a proof from a node that meant to delete cannot be relied on.

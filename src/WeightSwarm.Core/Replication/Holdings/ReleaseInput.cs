@@ -37,14 +37,21 @@ internal sealed record ReleaseInput
     /// </summary>
     public bool DeadlinePassed { get; init; }
     /// <summary>
-    /// The number of replicas that must remain on other nodes if this one is deleted to make space for another model;
-    /// null to require the model's target number.
+    /// The number of replicas that must remain on other nodes if this one is deleted to make space for another model,
+    /// or on a volume that stays full; null to require the model's target number.
     /// </summary>
     public int? CopiesToLeave { get; init; }
     /// <summary>
     /// The number of which a third may be on nodes on probation. That is none of the two replicas that a rescue leaves.
+    /// The single replica that a full volume leaves may be on any node.
     /// </summary>
-    public int ProbationBasis => CopiesToLeave is SpaceRebalancePlan.RescueFloor ? CopiesToLeave.Value : Target;
+    public int ProbationBasis => CopiesToLeave switch
+    {
+        1 => int.MaxValue,
+        SpaceRebalancePlan.RescueFloor => SpaceRebalancePlan.RescueFloor,
+        _ => Target,
+    };
+
     /// <summary>The reason why this node may not delete any model slice now, or null if it may.</summary>
     public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of the nodes that monitor this node are reachable.</summary>
@@ -56,9 +63,9 @@ internal sealed record ReleaseInput
     /// <summary>
     /// Returns how many replicas must exist elsewhere before this one is deleted; normally the target. Deleting a
     /// surplus replica requires <see cref="ReleaseProcedure.TrimMargin"/> more, unless this node has only a
-    /// fragment of the model. When making space for another model, <see cref="CopiesToLeave"/> overrides the target.
+    /// fragment of the model. When space is short, <see cref="CopiesToLeave"/> overrides the target.
     /// </summary>
     public int GetRequiredReplicas(ReleaseReason reason) =>
-        reason == ReleaseReason.MakeRoom ? CopiesToLeave ?? Target
+        reason is ReleaseReason.MakeRoom or ReleaseReason.LowSpace ? CopiesToLeave ?? Target
         : Target + (reason == ReleaseReason.Trim && !IsFragment ? ReleaseProcedure.TrimMargin : 0);
 }

@@ -202,7 +202,10 @@ internal sealed class ReleaseManager(
         _releases[key] = next;
         switch (action)
         {
-            case ReleaseAction.Announce: PublishIntent(next, timings, new V1.ReleaseIntent()); break;
+            case ReleaseAction.Announce:
+                PublishIntent(next, timings, new V1.ReleaseIntent());
+                if (next.NeedsEveryPiece) StartFullProofs(next, input);
+                break;
             case ReleaseAction.Withdraw:
                 PublishIntent(next, timings, new V1.ReleaseIntent { Cancelled = true });
                 break;
@@ -231,7 +234,16 @@ internal sealed class ReleaseManager(
     {
         foreach (var holder in attempt.Challenged)
             outbox.Add(new CoreOutput.PossessionChallengeRequest(
-                holder, attempt.Model, attempt.Slice, DeriveNonce(attempt, holder), timings.ProofValidityMs));
+                holder, attempt.Model, attempt.Slice, DeriveNonce(attempt, holder), timings.ProofValidityMs)
+            {
+                NeedsEveryPiece = attempt.NeedsEveryPiece,
+            });
+    }
+
+    private void StartFullProofs(ReleaseAttempt attempt, ReleaseInput input)
+    {
+        foreach (var holder in input.Holders.Where(holder => holder.Counts).Take(ReleaseProcedure.MaxChallenged))
+            outbox.Add(new CoreOutput.StartFullProofRequest(new ReplicaKey(holder.Node, attempt.Model, attempt.Slice)));
     }
 
     /// <summary>

@@ -144,6 +144,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
             DueMs = now.MonotonicMs + timings.ReleaseWaitMs,
             Ticket = new ReleaseTicket(now.UnixMs, self),
             NeighboursAtStart = input.Neighbours,
+            NeedsEveryPiece = needed == 1,
             Excluded = [],
             Challenged = [],
             Proofs = ImmutableSortedDictionary<NodeId, StorageChallengeOutcome>.Empty,
@@ -199,6 +200,8 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     private ReleaseStep Decide(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
         var (proven, needed) = (CountProven(attempt, input), input.GetRequiredReplicas(attempt.Reason));
+        // The requirement may have fallen to one since the announcement.
+        if (!attempt.NeedsEveryPiece) needed = Math.Max(needed, 2);
         // If processing was delayed past the deadline, the proofs are too old to use.
         var late = now.MonotonicMs > attempt.DueMs;
         if (proven >= needed && !late)

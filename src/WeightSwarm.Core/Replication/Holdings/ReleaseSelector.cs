@@ -14,10 +14,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed record ReleaseCandidate(
     ReleaseReason Reason, long DelayMs, long? DeadlineUnixMs, string? BlockedReason)
 {
-    /// <summary>
-    /// The number of replicas that must remain on other nodes if the slice is deleted to make space for another model.
-    /// Null if it is deleted for any other reason.
-    /// </summary>
+    /// <inheritdoc cref="ReleaseInput.CopiesToLeave"/>
     public int? CopiesToLeave { get; init; }
 
     /// <summary>Whether the cause is local: a drain, a reduced quota, or a full or failing disk.</summary>
@@ -82,7 +79,10 @@ internal sealed class ReleaseSelector(
                 _candidates[key] = new ReleaseCandidate(
                     demand.Reason,
                     before.GetValueOrDefault(key)?.DelayMs ?? random.NextBelow(view.Policy.Timings.ReleaseStepMs),
-                    demand.DeadlineUnixMs, BlockedReason: null);
+                    demand.DeadlineUnixMs, BlockedReason: null)
+                {
+                    CopiesToLeave = demand.AcceptsOneCopy ? 1 : null,
+                };
         rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
         foreach (var (slice, copiesToLeave) in rebalancer.GetReleases(view))
             _candidates.TryAdd(
@@ -102,29 +102,27 @@ internal sealed class ReleaseSelector(
         FreeUpSpaceRequest demand, SortedDictionary<(Hash256 Model, int Slice), ReleaseCandidate> before,
         PeerReplicaFinder finder)
     {
-        var candidates = demand.From
-            .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
-            .Where(key => replication.GetReleasable(key.Model).Contains(key.Slice))
-            // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
-            .Where(key => demand.Reason != ReleaseReason.LowSpace || finder.FindModel(key.Model) is not null)
-            .Select(key => (Key: key, Input: finder.Read(key.Model, key.Slice)))
-            .Select(c => (c.Key, c.Input,
-                Spare: c.Input is { } input ? ReleaseProcedure.CountSeen(input) - input.Target : int.MinValue))
-            // A deadline needs no proofs, so even a pinned slice goes before the only copy of another.
-            .OrderBy(c => demand.DeadlineUnixMs is not null && c.Input is not { Holders.IsEmpty: false })
-            .ThenBy(c => replication.Pinned.Contains(c.Key.Model))
-            // An earlier choice may never find a home, so it must not hold up a slice that can go now.
-            .ThenByDescending(c => c.Spare >= 0)
-            .ThenByDescending(c => before.TryGetValue(c.Key, out var candidate) && candidate.Reason == demand.Reason)
-            .ThenByDescending(c => c.Spare).ThenBy(c => c.Key.Model).ThenBy(c => c.Key.Slice);
-        var wanted = demand.Bytes - GetCachedBytes(demand, finder);
-        foreach (var (key, _, _) in candidates)
+        var copies = demand.From.SelectMany(held => Rate(held.Key, held.Value, finder))
+            .Select(copy => copy with
+            {
+                IsLeaving = before.GetValueOrDefault((copy.Model, copy.Slice))?.Reason == demand.Reason,
+            }).ToList();
+        var bytes = demand.Bytes - GetCachedBytes(demand, finder);
+        var chosen = demand.DeadlineUnixMs is not null || demand.AcceptsOneCopy
+            ? CopySelector.SelectForErasure(copies, bytes) : CopySelector.SelectForHandover(copies, bytes);
+        return chosen.Select(copy => (copy.Model, copy.Slice));
+    }
+
+    private IEnumerable<ValuedCopy> Rate(Hash256 model, SliceSet offered, PeerReplicaFinder finder)
+    {
+        var (own, isPinned) = (replication.GetReleasable(model), replication.Pinned.Contains(model));
+        var seen = finder.FindModel(model);
+        var rated = seen is { IsWatched: true } ? ValuedCopy.Rate(finder.View, seen, own, isPinned, finder.Now) : [];
+        foreach (var slice in offered.Slices.Where(own.Contains))
         {
-            if (wanted <= 0) yield break;
-            var bytes = finder.FindModel(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
-                ? entry.GetSliceBytes(key.Slice) : 1;
-            wanted -= Math.Min(bytes, wanted);
-            yield return key;
+            var bytes = slice < seen?.Entry.Slices ? seen.Entry.GetSliceBytes(slice) : 1;
+            yield return rated.ElementAtOrDefault(slice)
+                ?? ValuedCopy.RateUntracked(model, slice, bytes, isPinned, isWithdrawn: false);
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class CoreOutputExecutor(
             case CoreOutput.StartFetchRequest start: replicas.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetchRequest stop: replicas.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: audits.Enqueue(request); break;
+            case CoreOutput.StartFullProofRequest request: audits.Enqueue(request); break;
             case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.TimedAuditRequest request: audits.Enqueue(request); break;
             case CoreOutput.DownloadProofChallengeRequest request: audits.Enqueue(request); break;

@@ -98,7 +98,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         // Parents are never created: the volume may have been unmounted since the check.
         DiskFiles.CreateSubfolder(folder);
         DiskFiles.FlushFolder(Path.GetDirectoryName(folder)!);
-        ledger.AddUsed(donation, Measure(folder));
+        ledger.AddUsed(donation, Measure(folder), folder);
         return true;
     }
 
@@ -111,7 +111,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         var namesNetwork = Path.GetFileName(path) is RecoveryMetadataFiles.Envelope or RecoveryMetadataFiles.Network;
         DiskFiles.WriteAtomically(
             path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
-        ledger.AddUsed(donation, Measure(path) - before);
+        ledger.AddUsed(donation, Measure(path) - before, path);
         return true;
     }
 
@@ -119,7 +119,7 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     {
         if (DiskFiles.ReadMetadata(path) is not { } file) return;
         DiskFiles.DeleteFile(path);
-        ledger.AddUsed(donation, -file.AllocatedBytes);
+        ledger.AddUsed(donation, -file.AllocatedBytes, path);
     }
 
     private static long Measure(string path) => DiskFiles.ReadMetadata(path)?.AllocatedBytes ?? 0;

@@ -25,24 +25,21 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
             };
     }
 
-    private Diagnostic? CheckDonation(DonationStatus status) =>
+    private static Diagnostic? CheckDonation(DonationStatus status) =>
         (status.Fault is { } fault ? CheckDonation(status, fault) : null) ?? CheckUnfreed(status)
         ?? (status is { Fault: null, State: DonationState.Present }
             ? CheckFreeSpace(status) ?? CheckBacklog(status) : null);
 
     /// <summary>Reports a nearly full volume on which deleting copies frees nothing.</summary>
-    private Diagnostic? CheckUnfreed(DonationStatus status)
+    private static Diagnostic? CheckUnfreed(DonationStatus status)
     {
-        var (path, shared) = (status.Donation.Path, ledger.Unfreed.SharedBytes.GetValueOrDefault(status.Donation.Id));
-        if (!status.IsLowOnSpace || status.UnfreedBytes == 0 && shared == 0) return null;
-        var reason = status.UnfreedBytes > 0
-            ? $"deleting {ByteSize.Format(status.UnfreedBytes)} has freed nothing so far, probably because " +
-              "snapshots keep the data"
-            : $"deleting would free nothing, because snapshots or links share its {ByteSize.Format(shared)}";
+        if (!status.IsLowOnSpace || status.UnfreedBytes == 0) return null;
+        var path = status.Donation.Path;
         return new Diagnostic(
             DiagnosticKinds.DiskFull, path,
             $"The volume of the donated folder {path} has only {ByteSize.Format(status.VolumeFreeBytes)} free, but " +
-            $"this node has stopped deleting copies there: {reason}",
+            $"this node has stopped deleting copies there: deleting {ByteSize.Format(status.UnfreedBytes)} has " +
+            "freed nothing so far, probably because snapshots keep the data",
             "Delete the snapshots or links that keep the folder's files, or free " +
             $"{ByteSize.Format(status.Donation.ReserveBytes - status.VolumeFreeBytes)} elsewhere on that volume");
     }

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Content.Models;
+
 namespace WeightSwarm.Node.State.Diagnostics;
 
 /// <summary>
@@ -22,6 +24,18 @@ public static class RiskyRemedy
         return $"To free the space without waiting, run `weightswarm unshare {Shorten(model)} --now`. That {loss}, " +
             "and cannot be undone";
     }
+
+    /// <summary>Suggests deleting this node's copies of models that no other node is known to keep in full.</summary>
+    internal static string DeleteLastCopies(IReadOnlyList<CatalogueEntry> models)
+    {
+        var ids = string.Join(' ', models.Select(model => Shorten($"{model.ModelId}")));
+        return $"To free the space without waiting, run `weightswarm unshare {ids} --now`. That may delete the last " +
+            $"copy of {FormatModels(models)}, and cannot be undone";
+    }
+
+    /// <summary>Lists all the models that would be lost, each with the start of its revision.</summary>
+    internal static string FormatModels(IEnumerable<CatalogueEntry> models) => string.Join(
+        ", ", models.Select(model => $"{model.Model}@{Shorten(model.Revision)}").Order(StringComparer.Ordinal));
 
     /// <summary>Suggests ending handovers by a deadline.</summary>
     /// <param name="handovers">The commands that started them, such as <c>drain</c>; at least one.</param>

@@ -21,6 +21,9 @@ public enum ModelFolderStateKey
     DonationDeadline,
     /// <summary>The deadline of <c>drain</c> covers the folder.</summary>
     DrainDeadline,
+
+    /// <summary>The preview of the last deadline did not name the model, so no deadline takes its last copy.</summary>
+    OutsidePreview,
 }
 
 /// <summary>How the owner ordered the deletion of a whole model. The numbers are persisted.</summary>
@@ -45,6 +48,13 @@ public sealed class ModelFolderStateStore(Database database)
 
     internal void Set(LocalModelKey key, ModelFolderStateKey flag) =>
         database.Write(session => Set(session, key, flag, 1));
+
+    /// <summary>Sets a flag on all model folders in donated folders except the given ones.</summary>
+    internal void SetOnAllExcept(IEnumerable<LocalModelKey> keys, ModelFolderStateKey flag) => database.Write(session =>
+    {
+        SetInDonation(session, donation: null, flag, isSet: true);
+        foreach (var key in keys) Clear(session, key, flag);
+    });
 
     internal void Clear(LocalModelKey key, ModelFolderStateKey flag) =>
         database.Write(session => Clear(session, key, flag));

@@ -15,8 +15,8 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// its own queue, so that unanswered challenges of one kind do not delay the others.
 /// </summary>
 internal sealed partial class AuditSender(
-    PeerChallenger challenger, SwarmHandle swarm, NodeStore store, CopyProofs proofs, Clock clock,
-    ILogger<AuditSender> log) : BackgroundLoop
+    PeerChallenger challenger, ICopyChallenger copies, SwarmHandle swarm, NodeStore store, CopyProofs proofs,
+    Clock clock, ILogger<AuditSender> log) : BackgroundLoop
 {
     private const int MaxConcurrent = 16, LeavesPerProof = 3;
 
@@ -24,7 +24,7 @@ internal sealed partial class AuditSender(
     private readonly Channel<Job> _progress = Channel.CreateUnbounded<Job>(), _timed = Channel.CreateUnbounded<Job>();
 
     /// <summary>A challenge, and the outcome to report after an error on this node.</summary>
-    private sealed record Job(Func<CancellationToken, Task<CoreInput>> RunAsync, CoreInput Inconclusive);
+    private sealed record Job(Func<CancellationToken, Task<CoreInput?>> RunAsync, CoreInput? Inconclusive);
 
     /// <summary>Queues a scheduled audit of a replica. A failure is kept as evidence.</summary>
     public void Enqueue(CoreOutput.AuditChallengeRequest request) => _audits.Writer.TryWrite(new Job(
@@ -39,6 +39,9 @@ internal sealed partial class AuditSender(
         stopping => RunAsync(request, stopping),
         new CoreInput.PossessionChallengeEnded(
             request.Holder, request.Model, request.Slice, request.Nonce, StorageChallengeOutcome.Unknown, 0)));
+
+    public void Enqueue(CoreOutput.StartFullProofRequest request) => _proofs.Writer.TryWrite(new Job(
+        stopping => RunAsync(request, stopping), Inconclusive: null));
 
     public void Enqueue(CoreOutput.DownloadProofChallengeRequest request) => _progress.Writer.TryWrite(new Job(
         stopping => RunAsync(request, stopping),
@@ -66,10 +69,10 @@ internal sealed partial class AuditSender(
     {
         var outcome = job.Inconclusive;
         await TryRunAsync(Name, async () => outcome = await job.RunAsync(stopping), stopping);
-        swarm.Post(outcome);
+        if (outcome is not null) swarm.Post(outcome);
     }
 
-    private async Task<CoreInput> RunAsync(CoreOutput.AuditChallengeRequest request, CancellationToken stopping)
+    private async Task<CoreInput?> RunAsync(CoreOutput.AuditChallengeRequest request, CancellationToken stopping)
     {
         var copy = request.Copy;
         var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
@@ -80,19 +83,33 @@ internal sealed partial class AuditSender(
         return new CoreInput.AuditEnded(copy, request.Nonce, verdict.Outcome, verdict.Fault);
     }
 
-    private async Task<CoreInput> RunAsync(CoreOutput.PossessionChallengeRequest request, CancellationToken stopping)
+    private async Task<CoreInput?> RunAsync(CoreOutput.PossessionChallengeRequest request, CancellationToken stopping)
     {
+        var copy = new ReplicaKey(request.Holder, request.Model, request.Slice);
+        // The sample comes last, so that the answer has the holder's current ticket.
+        var wait = TimeSpan.FromMilliseconds(request.TimeoutMs / 4);
+        if (request.NeedsEveryPiece && await copies.ProvesEveryPieceAsync(copy, wait, stopping) != true)
+            return new CoreInput.PossessionChallengeEnded(
+                request.Holder, request.Model, request.Slice, request.Nonce, StorageChallengeOutcome.Unknown, 0);
+
         var challenge = new PossessionChallenge(request.Nonce, request.Model, request.Slice, LeavesPerProof);
         var (verdict, _) = await challenger.ChallengeAsync(
             request.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
         if (verdict.Fault.Length > 0) LogNoProof(request.Holder.ShortId, request.Slice, verdict.Fault);
         if (verdict is { Outcome: StorageChallengeOutcome.Proven, TicketMs: 0 })
-            proofs.Record(new ReplicaKey(request.Holder, request.Model, request.Slice));
+            proofs.Record(copy, isFull: request.NeedsEveryPiece);
         return new CoreInput.PossessionChallengeEnded(
             request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
     }
 
-    private async Task<CoreInput> RunAsync(CoreOutput.DownloadProofChallengeRequest request, CancellationToken stopping)
+    private async Task<CoreInput?> RunAsync(CoreOutput.StartFullProofRequest request, CancellationToken stopping)
+    {
+        await copies.ProvesEveryPieceAsync(request.Copy, wait: TimeSpan.Zero, stopping);
+        return null;
+    }
+
+    private async Task<CoreInput?> RunAsync(
+        CoreOutput.DownloadProofChallengeRequest request, CancellationToken stopping)
     {
         var claim = request.Claim;
         var verdict = await challenger.ChallengeAsync(
@@ -103,7 +120,7 @@ internal sealed partial class AuditSender(
         return new CoreInput.DownloadProofChallengeEnded(claim, request.Nonce, verdict.Outcome);
     }
 
-    private async Task<CoreInput> RunAsync(CoreOutput.TimedAuditRequest request, CancellationToken stopping)
+    private async Task<CoreInput?> RunAsync(CoreOutput.TimedAuditRequest request, CancellationToken stopping)
     {
         var copy = request.Copy;
         var outcome = await challenger.ChallengeAsync(

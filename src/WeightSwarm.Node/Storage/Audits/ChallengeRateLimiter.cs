@@ -31,8 +31,11 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
     /// </summary>
     public bool TryTake(NodeId peer, int leaves = ChallengeLeafSelector.MaxLeaves)
     {
-        lock (_lock) return TryTake(_peers, peer, Burst * CostMs, leaves == 1 ? CostMs / 4 : CostMs);
+        lock (_lock) return TryTake(_peers, peer, Burst * CostMs, GetCostMs(leaves));
     }
+
+    /// <summary>Returns the time in which a peer earns one challenge for so many blocks.</summary>
+    public static long GetCostMs(int leaves) => leaves == 1 ? CostMs / 4 : CostMs;
 
     /// <summary>
     /// Counts a timed audit, which hashes up to 64 MiB. Returns false beyond 1 GiB a day per peer or 19 GB in total.

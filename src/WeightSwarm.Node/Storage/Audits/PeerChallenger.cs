@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges a node, dialling it if necessary, and verifies its response. Thread-safe.</summary>
 internal sealed class PeerChallenger(
-    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SliceProver prover, SwarmHandle swarm) : ICopyChallenger
+    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SliceProver prover, SwarmHandle swarm)
 {
     private static readonly ChallengeVerdict _offline = new(StorageChallengeOutcome.Offline, 0, "");
     private static readonly ChallengeVerdict _noManifest =
@@ -24,15 +24,6 @@ internal sealed class PeerChallenger(
         var (answer, _) = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
         if (answer is null || swarm.Network is not { } network) return (_offline, null);
         return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
-    }
-
-    public async Task<bool> ProvesAsync(
-        NodeId holder, Hash256 model, int slice, TimeSpan timeout, CancellationToken stopping)
-    {
-        var nonce = new Nonce(BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(Nonce.Size)));
-        var challenge = new PossessionChallenge(nonce, model, slice, Leaves: 1);
-        var (verdict, _) = await ChallengeAsync(holder, challenge, timeout, stopping);
-        return verdict is { Outcome: StorageChallengeOutcome.Proven, TicketMs: 0 };
     }
 
     /// <summary>Asks a node with a fetch claim to prove the download progress that it reports.</summary>

@@ -9,7 +9,8 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// available. Not thread-safe: <see cref="DonationLedger"/> calls it under its lock.
 /// </summary>
 internal sealed class DonatedSpaceTracker(
-    DonationProbe probe, IVolumeInspector volumes, UnfreedSpaceTracker unfreed, TimeProvider time)
+    DonationProbe probe, IVolumeInspector volumes, UnfreedSpaceTracker unfreed, TimeProvider time,
+    Func<LocalModelKey, RecordedFolder?> findRecorded)
 {
     private readonly Dictionary<Guid, DonationUsageTracker> _accounts = [];
     private readonly long _started = time.GetTimestamp();
@@ -21,7 +22,8 @@ internal sealed class DonatedSpaceTracker(
     public DonationUsageTracker? Find(Guid donation) => _accounts.GetValueOrDefault(donation);
 
     /// <summary>Starts an empty account for a folder, replacing any that it had.</summary>
-    public void Open(Guid donation) => _accounts[donation] = new DonationUsageTracker(donation);
+    public void Open(Guid donation) =>
+        _accounts[donation] = new DonationUsageTracker(donation, new DonationUsageCounter(findRecorded));
 
     public void Remove(Guid donation) => _accounts.Remove(donation);
 

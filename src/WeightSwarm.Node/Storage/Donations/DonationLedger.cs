@@ -35,7 +35,7 @@ public sealed class DonationLedger
         Disk.ExemptStateFolder(stateFolder, _validator.DefaultPath);
         Disk.ExemptStateFolder(DiskFiles.Resolve(stateFolder), _validator.DefaultPath);
         Unfreed = new UnfreedSpaceTracker(store);
-        _space = new DonatedSpaceTracker(_probe, volumes, Unfreed, time);
+        _space = new DonatedSpaceTracker(_probe, volumes, Unfreed, time, key => FindRecorded(key));
         _donations = [.. store.List()];
         foreach (var donation in _donations) _space.Open(donation.Id);
         Cache = new CacheEvictionRequests(store.Cache);
@@ -48,6 +48,9 @@ public sealed class DonationLedger
 
     /// <summary>The space that downloads need, and the followed models that may make way.</summary>
     public IntakeSpace Intake { get; }
+
+    /// <summary>Returns the records of a model's folder; null if it is not loaded. Called on any thread.</summary>
+    internal Func<LocalModelKey, RecordedFolder?> FindRecorded { get; init; } = _ => null;
 
     internal UnfreedSpaceTracker Unfreed { get; }
 
@@ -279,18 +282,32 @@ public sealed class DonationLedger
         lock (_lock) _space.Find(donation)?.ResetBackoff();
     }
 
-    /// <summary>Adjusts a folder's usage after a file was written (positive) or deleted (negative).</summary>
-    internal void AddUsed(Guid donation, long deltaBytes)
+    /// <summary>
+    /// Adjusts a folder's usage after a file was written (positive) or deleted (negative). The file's
+    /// <paramref name="path"/> is required if it is in a model's folder.
+    /// </summary>
+    internal void AddUsed(Guid donation, long deltaBytes, string? path = null)
     {
-        lock (_lock) _space.Find(donation)?.Adjust(deltaBytes, reserved: 0);
+        lock (_lock)
+        {
+            _space.Find(donation)?.Adjust(deltaBytes, reserved: 0);
+            if (path is not null) _space.Find(donation)?.Counter.Forget(path);
+        }
     }
 
     /// <summary>
-    /// Measures a folder's disk usage again on the thread pool. Returns the bytes used, or null if the folder is
-    /// unknown, unavailable or unreadable. In the last case, its status reports the error.
+    /// Updates a folder's usage on the thread pool, after the daemon has changed something. Returns the bytes used, or
+    /// null if the folder is unknown, unavailable or unreadable. In the last case, its status reports the error.
     /// </summary>
     public Task<long?> RecountAsync(Guid donation, CancellationToken cancellation) =>
         Task.Run(() => Recount(donation, cancellation), cancellation);
+
+    /// <summary>As <see cref="RecountAsync"/>, but also finds what other programs put in models' folders.</summary>
+    internal async Task RecountAllAsync(Guid donation, CancellationToken cancellation)
+    {
+        lock (_lock) _space.Find(donation)?.Counter.ForgetAll();
+        await RecountAsync(donation, cancellation);
+    }
 
     /// <summary>
     /// Unregisters a folder that is no longer donated. Deletes its empty subfolders, and its marker file if no other

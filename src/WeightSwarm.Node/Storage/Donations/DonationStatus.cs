@@ -17,7 +17,7 @@ public enum DonationState
 
 /// <summary>
 /// The current status of a donated folder. <c>Fault</c> is null unless something prevents normal use. <c>UsedBytes</c>
-/// counts allocated blocks, and <c>ReservedBytes</c> what fetches have yet to write. While the folder is unavailable,
+/// is what is stored, and <c>ReservedBytes</c> what fetches have yet to write. While the folder is unavailable,
 /// <c>UsedBytes</c> is the last measurement and <c>VolumeFreeBytes</c> (free for this process) is 0.
 /// <c>AvailableBytes</c> is the space for new slices; 0 unless <see cref="AcceptsSlices"/>.
 /// </summary>

@@ -104,49 +104,8 @@ public static class DonationStructure
         name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
 
     /// <summary>
-    /// Returns the disk space, in bytes, of everything that the daemon keeps in a donated folder. Sparse files count
-    /// only their allocated blocks, hard links count once, and symbolic links are not followed. Files deleted during
-    /// the scan are skipped.
+    /// Returns the bytes allocated to everything that a daemon keeps in a donated folder, without using its records.
     /// </summary>
-    public static long CountBytes(string donation, CancellationToken cancellation)
-    {
-        var linked = new HashSet<(ulong, ulong)>();
-        var folders = new Stack<string>();
-        var total = Disk.Of(donation).Run(() => Count(
-        [
-            DonationMarkerFile.GetPath(donation), GetReadmePath(donation), GetCataloguePath(donation),
-            .. ListDataFolders(donation),
-        ]));
-        while (folders.TryPop(out var folder))
-        {
-            cancellation.ThrowIfCancellationRequested();
-            total += Disk.Of(donation).Run(() => Count(ListEntries(folder)), Disk.SlowSeconds);
-        }
-        return total;
-
-        long Count(string[] paths)
-        {
-            var bytes = 0L;
-            foreach (var path in paths)
-            {
-                if (DiskFiles.ReadMetadata(path) is not { } entry) continue;
-                if (entry.Kind == FileKind.Folder) folders.Push(path);
-                if (entry.Kind == FileKind.Folder || entry.Links < 2 || linked.Add((entry.Device, entry.Inode)))
-                    bytes += entry.AllocatedBytes;
-            }
-            return bytes;
-        }
-    }
-
-    private static string[] ListEntries(string folder)
-    {
-        try
-        {
-            return DiskFiles.ListEntries(folder);
-        }
-        catch (DirectoryNotFoundException)
-        {
-            return [];
-        }
-    }
+    public static long CountBytes(string donation, CancellationToken cancellation) =>
+        new DonationUsageCounter(findRecorded: _ => null).Count(donation, cancellation);
 }

@@ -3,15 +3,17 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <summary>
 /// Tracks a donated folder's disk usage: measured once, then updated on each write and delete. Thread-safe.
 /// </summary>
-internal sealed class DonationUsageTracker(Guid donation)
+internal sealed class DonationUsageTracker(Guid donation, DonationUsageCounter counter)
 {
     private readonly Lock _lock = new();
-    private long _used, _reserved, _addedDuringCount;
+    private long _used, _reserved, _addedDuringCount, _startedCounts, _appliedCount;
     private int _activeCounts;
     private bool _isWritable, _countedPartialWrites;
     private TimeSpan _backoff, _backoffUntil;
 
     internal Guid Donation { get; } = donation;
+
+    internal DonationUsageCounter Counter => counter;
 
     /// <summary>Whether disk usage has been measured. Reset when the folder is unavailable or remounted.</summary>
     internal bool Counted { get; private set; }
@@ -105,22 +107,26 @@ internal sealed class DonationUsageTracker(Guid donation)
     /// </summary>
     internal long Recount(string path, CancellationToken cancellation)
     {
+        long number;
         lock (_lock)
-            if (_activeCounts++ == 0)
-                _addedDuringCount = 0;
+        {
+            if (_activeCounts++ == 0) _addedDuringCount = 0;
+            number = ++_startedCounts;
+        }
         long? counted = null;
         try
         {
-            counted = DonationStructure.CountBytes(path, cancellation);
+            counted = counter.Count(path, cancellation);
         }
         finally
         {
             lock (_lock)
             {
                 _activeCounts--;
-                if (counted is { } bytes)
+                // A slow count would bring back what was erased before a later one.
+                if (counted is { } bytes && number > _appliedCount)
                 {
-                    _used = bytes + _addedDuringCount;
+                    (_used, _appliedCount) = (bytes + _addedDuringCount, number);
                     (Counted, _countedPartialWrites) = (true, _reserved > 0);
                 }
             }

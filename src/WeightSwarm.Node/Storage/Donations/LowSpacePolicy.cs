@@ -7,10 +7,9 @@ namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
 /// Decides when to free donated space after the user's own files have left too little free space on the volume. Short
-/// dips are ignored: data is handed over to peers only after a grace period, and after a further deadline it is deleted
-/// whether or not other replicas exist. Any moment with enough space resets the timer. Only daemon uptime counts,
-/// because peers cannot make copies while it is stopped. There is no deadline while earlier deletions have freed
-/// nothing.
+/// dips are ignored: data is handed over to peers only after a grace period, and after a further week one copy
+/// elsewhere is enough. Any moment with enough space resets the timer. Only daemon uptime counts, because peers cannot
+/// make copies while it is stopped. The whole target stays required while earlier deletions have freed nothing.
 /// </summary>
 internal sealed class LowSpacePolicy(StoredValues values, Clock clock)
 {
@@ -22,19 +21,7 @@ internal sealed class LowSpacePolicy(StoredValues values, Clock clock)
     private sealed record LowSpacePeriod(long DurationMs, long AtMs, long SavedMs);
 
     /// <summary>
-    /// Returns how long a volume may be short of free space before the node starts handing its data over to peers: an
-    /// hour in production.
-    /// </summary>
-    public static long GetGracePeriodMs(TimingProfile timings) => 2 * timings.ReleaseWaitMs;
-
-    /// <summary>
-    /// Returns how long peers have to copy the data once <see cref="GetGracePeriodMs"/> has passed, after which it is
-    /// deleted anyway: a week in production.
-    /// </summary>
-    public static long GetDeadlineMs(TimingProfile timings) => timings.TrashMs;
-
-    /// <summary>
-    /// Applies the grace period and deadline to a request to free space on a nearly full volume. Returns null during
+    /// Applies the duration of the shortage to a request to free space on a nearly full volume. Returns null during
     /// the grace period. Requests made for other reasons are returned unchanged. Must be called periodically.
     /// </summary>
     public FreeUpSpaceRequest? Apply(
@@ -54,8 +41,9 @@ internal sealed class LowSpacePolicy(StoredValues values, Clock clock)
         if (shouldSave) values.Shortage(donation).Save(durationMs);
         _shortages[donation] =
             new LowSpacePeriod(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
-        var left = GetGracePeriodMs(timings) + GetDeadlineMs(timings) - durationMs;
-        return durationMs < GetGracePeriodMs(timings) ? null
-            : demand with { DeadlineUnixMs = unfreedBytes > 0 ? null : now.UnixMs + left };
+        // An hour and a week in production.
+        var (graceMs, handoverMs) = (2 * timings.ReleaseWaitMs, timings.TrashMs);
+        return durationMs < graceMs ? null
+            : demand with { AcceptsOneCopy = unfreedBytes == 0 && durationMs >= graceMs + handoverMs };
     }
 }

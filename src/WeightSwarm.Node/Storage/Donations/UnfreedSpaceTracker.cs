@@ -16,11 +16,6 @@ internal sealed class UnfreedSpaceTracker(DonationStore store)
 
     private readonly ConcurrentDictionary<Guid, (long Bytes, long LowestFreeBytes)> _unfreed = [];
 
-    /// <summary>
-    /// For each folder on a nearly full volume, the bytes that are not deleted because that is known to free nothing.
-    /// </summary>
-    public ConcurrentDictionary<Guid, long> SharedBytes { get; } = [];
-
     public long GetBytes(Guid donation) => Get(donation).Bytes is >= MinBytes and var bytes ? bytes : 0;
 
     /// <summary>Records a deletion, given the folder's status from before it.</summary>

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -20,80 +21,107 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class DonatedSpaceReclaimer(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, Clock clock, ReplicaTable table,
     CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor evictor, SliceMover mover,
-    SliceTrashBin trash, OwnerDeadlines deadlines)
+    SliceTrashBin trash, OwnerDeadlines deadlines, ReplicaWarnings warnings)
 {
     private readonly LowSpacePolicy _lowSpace = new(store.Values, clock);
-    private readonly SharedDataFilter _shared = new(table, ledger.Unfreed);
+    private readonly FullVolumeAlert _alert = new(table, warnings);
     private readonly FollowedModelHandover _handover = new(store, ledger, swarm, table, trash, clock);
     // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
 
-    // As of the last update.
-    private TimingProfile? _timings;
-    private bool _isClockSuspect;
+    /// <summary>What the owner's deadlines would erase, as of the last update. Any thread may read it.</summary>
+    public ImmutableArray<string> DeadlinePreview { get; private set; } = [];
 
     public async Task UpdateAsync(
-        ImmutableArray<DonationStatus> donations, TimingProfile timings, bool isClockSuspect,
+        ImmutableArray<DonationStatus> donations, TimingProfile timings, SwarmSnapshot? network,
         CancellationToken stopping)
     {
-        (_timings, _isClockSuspect) = (timings, isClockSuspect);
+        if (await MeasureAsync(donations, stopping)) donations = ledger.GetStatus();
         deadlines.Update(donations);
-        await mover.UpdateAsync(PublishDemands(donations, timings), stopping);
+        await mover.UpdateAsync(PublishDemands(donations, timings, network, isNewDeadline: false), stopping);
         await trash.UpdateAsync(
-            donations.Where(d => IsMeasured(d) || d.VolumeFreeBytes < d.Donation.ReserveBytes), timings, stopping);
+            donations.Where(d => _measured.Contains(d.Donation.Id) || d.VolumeFreeBytes < d.Donation.ReserveBytes),
+            timings, stopping);
         await _handover.UpdateAsync(timings, stopping);
     }
 
-    /// <summary>Tells the planner how much space must be freed, without waiting for the next poll.</summary>
-    public void PublishDemands()
+    /// <summary>
+    /// Tells the planner how much space must be freed, without waiting for the next poll. If the owner has just set a
+    /// deadline, it is limited to the models in the <see cref="DeadlinePreview"/>, which the reply must show.
+    /// </summary>
+    public async Task PublishDemandsAsync(bool isNewDeadline, CancellationToken stopping)
     {
-        if (_timings is not null) PublishDemands(ledger.GetStatus(), _timings);
+        var network = await swarm.GetSnapshotAsync(stopping);
+        await MeasureAsync(ledger.GetStatus(), stopping);
+        PublishDemands(ledger.GetStatus(), swarm.Timings, network, isNewDeadline);
     }
 
     /// <summary>
     /// Plans how to free the space that each donated folder must give up. Returns the moves to this node's other
     /// donated folders. Slices that do not fit there are passed to the replication planner, to be moved to peers.
     /// </summary>
-    private IEnumerable<SliceMove> PublishDemands(ImmutableArray<DonationStatus> donations, TimingProfile timings)
+    private IEnumerable<SliceMove> PublishDemands(
+        ImmutableArray<DonationStatus> donations, TimingProfile timings, SwarmSnapshot? network, bool isNewDeadline)
     {
         // Without a network there are no peers to drain to.
         var isDraining = store.Values.Drain.Get() is not null && store.Membership.Get() is not null;
-        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles);
+        var values = new LocalCopyValues(table, store, network);
+        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles, values);
+        var plan = new DeadlinePlan(table, values, deadlines, isNewDeadline);
+        // Until the node has heard from the others, every slice looks like a last copy.
+        var knowsValues = network is null or { IsCaughtUp: true } or { View.Nodes.Count: <= 1 }
+            || ErasureEvidence.KnowsPeers(network, timings);
         // A later request for the same slice takes precedence, and may have a deadline.
-        List<FreeUpSpaceRequest?> all = [], catalogued = [.. _handover.Demands];
-        var surveyMs = LowSpacePolicy.GetGracePeriodMs(timings);
+        List<FreeUpSpaceRequest> all = [];
         foreach (var status in donations)
         {
             ledger.Unfreed.Update(status);
-            var (id, isMeasured, unshared) = (status.Donation.Id, IsMeasured(status), GetUnsharedDemand(status));
-            var demand = _lowSpace.Apply(id, GetDemand(status, isDraining), timings, status.UnfreedBytes);
-            List<FreeUpSpaceRequest?> forPeers = demand is not null && (isMeasured || demand.Bytes == long.MaxValue)
-                ? [.. deadlines.Apply(status, planner.Plan(status, demand, useOtherDonations: !isDraining))] : [null];
-            all.AddRange([unshared, .. forPeers]);
-            catalogued.Add(evictor.KeepCatalogued(unshared));
-            foreach (var each in forPeers)
-                catalogued.Add(_shared.Apply(id, evictor.KeepCatalogued(each), clock.Now.MonotonicMs, surveyMs));
+            var donation = status.Donation;
+            if (GetUnsharedDemand(status) is { } unshared) all.Add(unshared);
+            var demand = _lowSpace.Apply(donation.Id, GetDemand(status, isDraining), timings, status.UnfreedBytes);
+            var wantsAll = demand?.Bytes == long.MaxValue;
+            var isKnown = wantsAll || _measured.Contains(donation.Id);
+            var forPeers = demand is not null && (isKnown || isNewDeadline)
+                ? planner.Plan(status, demand, useOtherDonations: !isDraining) : null;
+            if (knowsValues) _alert.Update(donation, forPeers, values);
+            if (forPeers is null) continue;
+
+            var mayErase = wantsAll || isKnown && knowsValues;
+            all.AddRange(deadlines.Apply(status, forPeers).SelectMany(each => plan.Resolve(donation, each))
+                .Select(each => mayErase ? each : each with { DeadlineUnixMs = null }));
         }
+        if (isNewDeadline) deadlines.SavePreview(plan.Named);
+        DeadlinePreview = plan.Describe();
         capacity.PlannedMoveBytes = planner.PlannedBytes;
-        evictor.Update(all.OfType<FreeUpSpaceRequest>(), _isClockSuspect ? null : clock.Now.UnixMs);
-        var demands = catalogued.OfType<FreeUpSpaceRequest>().Where(demand => !demand.From.IsEmpty).ToImmutableArray();
+        evictor.Update(all, network?.ClockSuspectReason is null ? clock.Now.UnixMs : null);
+        var demands = _handover.Demands.Concat(all.Select(evictor.KeepCatalogued))
+            .Where(demand => !demand.From.IsEmpty).ToImmutableArray();
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) swarm.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
         return planner.Moves;
     }
 
     /// <summary>
-    /// Whether a donated folder's first scan and deduplication have finished, so that its quota can be enforced. Until
-    /// then its usage may be too high: copying a folder can fill sparse holes and turn hard links into copies.
+    /// Counts the donated folders whose first scan and deduplication have just finished, so that their quotas can be
+    /// enforced, and returns whether there were any. Until then the usage may be too high: it comes from block counts,
+    /// and copying a folder can fill sparse holes and turn hard links into copies.
     /// </summary>
-    private bool IsMeasured(DonationStatus status)
+    private async Task<bool> MeasureAsync(ImmutableArray<DonationStatus> donations, CancellationToken stopping)
     {
-        var id = status.Donation.Id;
-        if (status.State == DonationState.Away) _measured.Remove(id);
-        else if (!_measured.Contains(id) && !deduplicator.IsPending(id)
-            && !table.ListFolders(id).Exists(each => each.Folder.Scan.IsPending)) _measured.Add(id);
-        return _measured.Contains(id);
+        var hasCounted = false;
+        foreach (var status in donations)
+        {
+            var id = status.Donation.Id;
+            if (status.State == DonationState.Away) _measured.Remove(id);
+            else if (!_measured.Contains(id) && !deduplicator.IsPending(id)
+                && !table.ListFolders(id).Exists(each => each.Folder.Scan.IsPending))
+            {
+                await ledger.RecountAsync(id, stopping);
+                hasCounted = _measured.Add(id);
+            }
+        }
+        return hasCounted;
     }
 
     private FreeUpSpaceRequest? GetDemand(DonationStatus status, bool isDraining) =>

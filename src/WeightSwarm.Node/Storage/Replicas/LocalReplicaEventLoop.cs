@@ -121,7 +121,7 @@ internal sealed class LocalReplicaEventLoop(
     {
         QueuedCallback callback => callback.Run(stopping),
         PlannerRequest request => planner.HandleAsync(request, stopping),
-        CancelDrainRequest request => planner.EndDrainAsync(request),
+        CancelDrainRequest request => planner.EndDrainAsync(request, stopping),
         SeedUserFilesRequest request => inPlace.AdoptAsync(request, stopping),
         CheckUserFilesRequest request => inPlace.CheckAsync(request.Key, stopping),
         ImportDownloadedFilesRequest request => importer.IngestAsync(request, stopping),

@@ -31,7 +31,7 @@ internal sealed class PlannerRequestHandler(
                     if (!await IsStaleAsync(model)) await trash.EvictAsync(model, slice, stopping);
                     reporter.OnReleaseHandled(model, slice, toTrash: false);
                     // With the old figures, the planner would free the same space again.
-                    reclaimer.PublishDemands();
+                    await reclaimer.PublishDemandsAsync(isNewDeadline: false, stopping);
                     reporter.ReportHolding(model);
                     capacity.Report();
                 }
@@ -54,10 +54,9 @@ internal sealed class PlannerRequestHandler(
     /// Restores the drained slices from the trash after a drain is cancelled. First withdraws the drain's requests to
     /// free space, or the slices would be deleted again.
     /// </summary>
-    public Task EndDrainAsync(ReplicaWorkQueue.CancelDrainRequest request)
+    public async Task EndDrainAsync(ReplicaWorkQueue.CancelDrainRequest request, CancellationToken stopping)
     {
-        reclaimer.PublishDemands();
+        await reclaimer.PublishDemandsAsync(isNewDeadline: false, stopping);
         request.OnRestored(trash.RestoreDrained());
-        return Task.CompletedTask;
     }
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
@@ -19,6 +20,15 @@ public interface IReplicaOperations
     /// </summary>
     Task<DonateResult> ChangeDonationAsync(long bytes, string? path, long? deadlineMs);
 
+    /// <summary>Stores a drain through <paramref name="save"/>, and previews its deadline before it applies.</summary>
+    Task SetDrainDeadlineAsync(Action save);
+
+    /// <inheritdoc cref="DonatedSpaceReclaimer.DeadlinePreview"/>
+    ImmutableArray<string> DeadlinePreview { get; }
+
+    /// <inheritdoc cref="ErasureGate.DropDownloadedFileAsync"/>
+    Task<bool> DropDownloadedFileAsync(string path, string sha256, CancellationToken cancellation);
+
     /// <inheritdoc cref="DownloadedModelImporter.ImportAsync"/>
     Task ImportAsync(ModelContent content, Guid donation, string folder, CancellationToken cancellation);
 
@@ -34,23 +44,41 @@ public interface IReplicaOperations
 
 internal sealed class ReplicaOperations(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, OwnerDeadlines deadlines,
-    DownloadedModelImporter importer, IdenticalFileFinder identical, ReplicaRescanRunner rescans) : IReplicaOperations
+    DownloadedModelImporter importer, IdenticalFileFinder identical, ReplicaRescanRunner rescans,
+    DonatedSpaceReclaimer reclaimer, ErasureGate gate) : IReplicaOperations
 {
+    public ImmutableArray<string> DeadlinePreview => reclaimer.DeadlinePreview;
+
     public Task<DonateResult> ChangeDonationAsync(long bytes, string? path, long? deadlineMs) =>
         queue.InvokeAsync(async stopping =>
         {
             await poller.ReconcileAsync(stopping);
+            // The running total may count a fetch twice, and a deadline fixes the excess.
+            if (deadlineMs is not null)
+                foreach (var status in ledger.GetStatus())
+                    await ledger.RecountAsync(status.Donation.Id, stopping);
             // A failure belongs to the request, and must not stop the loop.
             var change = Task.Run(() => ledger.Donate(bytes, path, deadlineMs), CancellationToken.None);
             await Task.WhenAny(change);
-            if (deadlineMs is not null && change.IsCompletedSuccessfully
-                && await change is { Outcome: DonateOutcome.QuotaChanged, Donation.Id: var id })
+            var hasDeadline = deadlineMs is not null && change.IsCompletedSuccessfully && (await change).Accepted;
+            if (hasDeadline && await change is { Outcome: DonateOutcome.QuotaChanged, Donation.Id: var id })
                 deadlines.CoverFetches(id);
             await poller.ReconcileAsync(stopping);
             // The reply lists what has to be handed over.
-            poller.PublishDemands();
+            await reclaimer.PublishDemandsAsync(hasDeadline, stopping);
             return change;
         }).Unwrap();
+
+    public Task SetDrainDeadlineAsync(Action save) => queue.InvokeAsync(async stopping =>
+    {
+        await poller.ReconcileAsync(stopping);
+        save();
+        await reclaimer.PublishDemandsAsync(isNewDeadline: true, stopping);
+        return true;
+    });
+
+    public Task<bool> DropDownloadedFileAsync(string path, string sha256, CancellationToken cancellation) =>
+        gate.DropDownloadedFileAsync(path, sha256, cancellation);
 
     public Task ImportAsync(ModelContent content, Guid donation, string folder, CancellationToken cancellation) =>
         importer.ImportAsync(content, donation, folder, cancellation);

@@ -18,7 +18,7 @@ internal sealed class ReplicaRescanRunner(
     /// <summary>Inspects one model's folders, or all if <paramref name="only"/> is null.</summary>
     public async Task InspectAsync(Hash256? only, CancellationToken cancellation)
     {
-        foreach (var status in ledger.GetStatus()) await ledger.RecountAsync(status.Donation.Id, cancellation);
+        foreach (var status in ledger.GetStatus()) await ledger.RecountAllAsync(status.Donation.Id, cancellation);
         await finder.SearchAsync(cancellation);
         await queue.InvokeAsync(stopping => StartAsync(only, stopping)).WaitAsync(cancellation);
         await WaitForScansAsync(only, cancellation);

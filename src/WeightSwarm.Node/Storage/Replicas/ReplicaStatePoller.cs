@@ -81,9 +81,6 @@ internal sealed class ReplicaStatePoller(
             each => each.Folder.Scan.IsPending || !each.Replica.Flushing.Except(each.Replica.Reserved).IsEmpty);
     }
 
-    /// <inheritdoc cref="DonatedSpaceReclaimer.PublishDemands()"/>
-    public void PublishDemands() => reclaimer.PublishDemands();
-
     private async Task FreeSpaceAsync(CancellationToken stopping)
     {
         var snapshot = await swarm.GetSnapshotAsync(stopping);
@@ -91,7 +88,7 @@ internal sealed class ReplicaStatePoller(
         // A joining node does not yet know which of its models the network lists.
         if (timings is null) return;
         var donations = ledger.GetStatus();
-        await reclaimer.UpdateAsync(donations, timings, snapshot?.ClockSuspectReason is not null, stopping);
+        await reclaimer.UpdateAsync(donations, timings, snapshot, stopping);
         await retirer.FinishReturnAsync(donations, timings, stopping);
         foreach (var status in donations.Where(status => status.NeedsRecount))
             await ledger.RecountAsync(status.Donation.Id, stopping);
@@ -105,7 +102,7 @@ internal sealed class ReplicaStatePoller(
 
     private async Task RecountAsync(IEnumerable<DonationStatus> donations)
     {
-        foreach (var status in donations) await ledger.RecountAsync(status.Donation.Id, CancellationToken.None);
+        foreach (var status in donations) await ledger.RecountAllAsync(status.Donation.Id, CancellationToken.None);
     }
 
     /// <summary>Starts any due scans of a model's folders for slices that the database does not list.</summary>

@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class UncataloguedModelEvictor(ReplicaTable table, ReplicaReporter reporter, SliceTrashBin trash)
 {
     /// <summary>Restricts a request to free space to the slices of catalogued models.</summary>
-    public FreeUpSpaceRequest? KeepCatalogued(FreeUpSpaceRequest? demand) =>
-        demand is null ? null : demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
+    public FreeUpSpaceRequest KeepCatalogued(FreeUpSpaceRequest demand) =>
+        demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
     /// <summary>
     /// Selects the uncatalogued slices that each request needs. If its deadline has passed, they go to the trash;
@@ -26,8 +26,7 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, ReplicaReport
         Dictionary<LocalReplica, BlockedRelease> blocked = [];
         foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
         {
-            // A low-space deadline is automatic, not set by the user.
-            var isOverdue = demand.Reason != ReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
+            var isOverdue = nowMs >= demand.DeadlineUnixMs;
             foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Replica, chosen => chosen.Slice))
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
                 else blocked.TryAdd(slices.Key, new BlockedRelease(demand.Reason, SliceSet.Create(slices)));
@@ -38,7 +37,8 @@ internal sealed class UncataloguedModelEvictor(ReplicaTable table, ReplicaReport
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ListingState.Catalogued;
 
     /// <summary>
-    /// Selects uncatalogued slices only as far as removing all catalogued ones would not free enough.
+    /// Selects uncatalogued slices only as far as removing all catalogued ones would not free enough. A request
+    /// with a deadline has only the slices that were selected for it, and needs them all.
     /// </summary>
     private IEnumerable<(LocalReplica Replica, int Slice)> Choose(FreeUpSpaceRequest demand)
     {

@@ -44,9 +44,6 @@ internal sealed class BtrfsVolume : IDisposable
         _mounted.Add(folder);
     }
 
-    internal void TakeSnapshot(string subvolume) =>
-        Run("btrfs", "subvolume", "snapshot", "-r", At("all", subvolume), At("all", $"{subvolume}-snapshot"));
-
     internal void Unmount(string folder)
     {
         Run("umount", At(folder));

@@ -45,22 +45,6 @@ public sealed class DonationOnBtrfsTests : IDisposable
     }
 
     [BtrfsFact]
-    public void DataInASnapshot_IsShared_AndLaterDataIsNot()
-    {
-        const int MiB = ModelFolder.MiB;
-        using var volume = new BtrfsVolume(200 * Mega);
-        using var file = File.OpenHandle(volume.At("all", "first", "weights"), FileMode.Create, FileAccess.ReadWrite);
-        RandomAccess.Write(file, new byte[MiB], 0);
-        RandomAccess.FlushToDisk(file);
-        Assert.False(SparseFiles.IsShared(file, 0, MiB));
-        volume.TakeSnapshot("first");
-        RandomAccess.Write(file, new byte[MiB], MiB);
-        RandomAccess.FlushToDisk(file);
-        Assert.True(SparseFiles.IsShared(file, 0, MiB));
-        Assert.False(SparseFiles.IsShared(file, MiB, 2 * MiB));
-    }
-
-    [BtrfsFact]
     public void RemountedVolume_IsPresentWithoutWarning()
     {
         using var volume = new BtrfsVolume(200 * Mega);

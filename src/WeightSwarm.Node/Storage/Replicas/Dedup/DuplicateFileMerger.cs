@@ -51,6 +51,7 @@ internal sealed partial class DuplicateFileMerger(
         await torrents.CloseAsync(replica, stopping);
         var freed = await Task.Run(() => duplicates.Sum(Merge), stopping);
         await torrents.ReopenAsync(replica, stopping);
+        foreach (var pair in duplicates) pair.Redundant.Folder.Scan.Changes++;
         foreach (var folder in replica.Folders) await ledger.RecountAsync(folder.Donation!.Value, stopping);
         if (freed > 0) LogMerged(replica.Entry.Model, freed);
     }

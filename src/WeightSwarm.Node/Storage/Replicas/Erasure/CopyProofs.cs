@@ -15,7 +15,13 @@ namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 internal interface ICopyChallenger
 {
     /// <summary>Whether a node proves in time that it holds a slice, and has not announced its release.</summary>
-    Task<bool> ProvesAsync(NodeId holder, Hash256 model, int slice, TimeSpan timeout, CancellationToken stopping);
+    Task<bool> ProvesSampleAsync(ReplicaKey copy, CancellationToken stopping);
+
+    /// <summary>
+    /// Whether a node has recently proved every piece of a slice; null if the proof is still running after
+    /// <paramref name="wait"/>. It counts only together with a fresh sample.
+    /// </summary>
+    Task<bool?> ProvesEveryPieceAsync(ReplicaKey copy, TimeSpan wait, CancellationToken stopping);
 }
 
 /// <summary>
@@ -29,7 +35,7 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
     private static readonly TokenBucketRate _roundRate = new(128, MilliPerSecond: 1_000);
     private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(3);
 
-    private readonly ConcurrentDictionary<ReplicaKey, long> _provedAtMs = new();
+    private readonly ConcurrentDictionary<ReplicaKey, (long AtMs, bool IsFull)> _proofs = new();
     private readonly Dictionary<(Hash256 Model, int Slice), Round> _rounds = [];
     private TokenBucket _budget;
     private long _noWaitUntilMs = long.MinValue;
@@ -42,16 +48,22 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
 
     private long NowMs => clock.Now.MonotonicMs;
 
-    /// <summary>Records that a node has just proved a copy that it has not announced to release.</summary>
-    public void Record(ReplicaKey copy)
+    /// <summary>
+    /// Records that a node has just proved a sample of a copy that it has not announced to release.
+    /// <paramref name="isFull"/> says that it has also proved every piece.
+    /// </summary>
+    public void Record(ReplicaKey copy, bool isFull)
     {
-        foreach (var old in _provedAtMs.Where(proof => !IsFresh(proof.Value))) _provedAtMs.TryRemove(old);
-        _provedAtMs[copy] = NowMs;
+        foreach (var old in _proofs.Where(proof => !IsFresh(proof.Value.AtMs))) _proofs.TryRemove(old);
+        _proofs[copy] = (NowMs, isFull);
     }
 
+    /// <summary>Whether a node that keeps a slice has just proved a sample of it.</summary>
+    public bool IsSampled(SwarmView view, CatalogueEntry entry, int slice) => ListFresh(view, entry, slice).Count > 0;
+
     /// <summary>
-    /// Returns those of the slices that another node keeps and has proved. Waits up to 3 s for new proofs; slower ones
-    /// count in a later call.
+    /// Returns those of the slices of which two other nodes have proved a sample, or one every piece. Waits up to 3 s
+    /// for new proofs; slower ones count in a later call.
     /// </summary>
     public async Task<SliceSet> ProveAsync(CatalogueEntry entry, SliceSet slices, CancellationToken stopping)
     {
@@ -94,8 +106,16 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
     private bool IsFresh(long provedAtMs) => NowMs - provedAtMs <= swarm.Timings.ProofValidityMs;
 
     private SliceSet FindProved(SwarmView view, CatalogueEntry entry, SliceSet slices) =>
-        SliceSet.Create(slices.Slices.Where(slice => ListKeepers(view, entry, slice)
-            .Exists(copy => _provedAtMs.TryGetValue(copy, out var atMs) && IsFresh(atMs))));
+        SliceSet.Create(slices.Slices.Where(slice => ListFresh(view, entry, slice) is [_, _, ..] or [(_, true)]));
+
+    private List<(long AtMs, bool IsFull)> ListFresh(SwarmView view, CatalogueEntry entry, int slice)
+    {
+        List<(long, bool)> fresh = [];
+        foreach (var copy in ListKeepers(view, entry, slice))
+            if (_proofs.TryGetValue(copy, out var proof) && IsFresh(proof.AtMs))
+                fresh.Add(proof);
+        return fresh;
+    }
 
     private Task<bool>? TryStartRound(SwarmView view, CatalogueEntry entry, int slice, CancellationToken stopping)
     {
@@ -108,7 +128,7 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
         var failures = last is { HasFailed: true } ? last.Number : 0;
         var asked = Enumerable.Range(failures * HoldersPerRound, HoldersPerRound)
             .Select(index => keepers[index % keepers.Count]).Distinct();
-        var result = ChallengeAnyAsync(asked, stopping);
+        var result = RunRoundAsync(asked, stopping);
         queue.Watch(result);
         var planMs = swarm.Timings.PlanMs;
         _rounds[(entry.ModelId, slice)] =
@@ -116,19 +136,32 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
         return result;
     }
 
-    private async Task<bool> ChallengeAnyAsync(IEnumerable<ReplicaKey> copies, CancellationToken stopping)
+    /// <summary>Returns false if the holders failed. A full proof that is still running is no failure.</summary>
+    private async Task<bool> RunRoundAsync(IEnumerable<ReplicaKey> copies, CancellationToken stopping)
     {
-        await foreach (var answer in Task.WhenEach(copies.Select(copy => ChallengeAsync(copy, stopping))))
-            if (await answer)
-                return true;
-        return false;
+        var samples = copies.Select(async copy => (Copy: copy, IsProved: await SampleAsync(copy, stopping)));
+        List<ReplicaKey> sampled = [];
+        await foreach (var sample in Task.WhenEach(samples))
+        {
+            if (await sample is (var copy, true)) sampled.Add(copy);
+            if (sampled.Count == 2) return true;
+        }
+        if (sampled is not [var only]) return false;
+
+        // The round ends after this long, because a second holder may have woken up.
+        var wait = TimeSpan.FromMilliseconds(MaxBackoffPlans * swarm.Timings.PlanMs);
+        if (await challenger.ProvesEveryPieceAsync(only, wait, stopping) is not { } isProved) return true;
+        if (!isProved) return false;
+        if (_proofs.TryGetValue(only, out var proof) && IsFresh(proof.AtMs)) _proofs[only] = (proof.AtMs, true);
+        else if (await challenger.ProvesSampleAsync(only, stopping)) Record(only, isFull: true);
+        else return false;
+        return true;
     }
 
-    private async Task<bool> ChallengeAsync(ReplicaKey copy, CancellationToken stopping)
+    private async Task<bool> SampleAsync(ReplicaKey copy, CancellationToken stopping)
     {
-        var timeout = TimeSpan.FromMilliseconds(swarm.Timings.ProofValidityMs);
-        if (!await challenger.ProvesAsync(copy.Holder, copy.Model, copy.Slice, timeout, stopping)) return false;
-        Record(copy);
+        if (!await challenger.ProvesSampleAsync(copy, stopping)) return false;
+        Record(copy, isFull: false);
         return true;
     }
 }

@@ -5,6 +5,7 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -19,39 +20,45 @@ namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 /// <summary>Establishes the <see cref="ErasureFacts"/> from the disks, the database and the other nodes.</summary>
 internal sealed class ErasureEvidence(
     NodeStore store, DonationLedger ledger, SwarmHandle swarm, ListingLookup listings, CopyProofs proofs,
-    OwnerDeadlines deadlines, Func<IScrubReader> readers)
+    OwnerDeadlines deadlines, ReplicaWarnings warnings, Func<IScrubReader> readers)
 {
     /// <summary>
-    /// Returns the facts about slices in one folder; none if its disk is unavailable. Other nodes are consulted only if
-    /// <paramref name="asksPeers"/>. Replica loop only.
+    /// Returns the facts about slices in one folder; none if its disk is unavailable. Those that take proofs or disk
+    /// access are established only if <paramref name="reason"/> needs them. Replica loop only.
     /// </summary>
+    /// <exception cref="IOException">The folder cannot be compared with the model's others.</exception>
     public async Task<Dictionary<int, ErasureFacts>> CollectAsync(
-        LocalReplica replica, ReplicaFolder folder, SliceSet slices, bool asksPeers, CancellationToken stopping)
+        LocalReplica replica, ReplicaFolder folder, SliceSet slices, ErasureReason reason, CancellationToken stopping)
     {
+        var view = await swarm.GetViewAsync(stopping);
+        bool IsSampled(int slice) => view is not null && proofs.IsSampled(view, replica.Entry, slice);
+        var asksPeers = reason == ErasureReason.CopiesElsewhere
+            || reason == ErasureReason.Evicted && !slices.Slices.All(IsSampled);
         var proved = asksPeers ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
         var listing = await FindListingAsync(folder.Key.Model, stopping);
         if (GetStatus(folder) is not { } status) return [];
         var trash = store.Trash.List(folder.Key).ToDictionary(item => item.Slice);
         var stored = replica.GetSlicesIn(folder, replica.NotMissing).Union(folder.Partial);
         var otherFolders = replica.Folders.RemoveAll(other => other == folder || GetStatus(other) is null);
-        var isCovered = deadlines.Covers(folder.Key, status);
-        // A slice that outlasted one shortage must not go without a wait in the next.
-        var recentMs = store.Deadlines.Read() - LowSpacePolicy.GetGracePeriodMs(swarm.Timings);
+        var isSeparate = reason is ErasureReason.LocalDuplicate or ErasureReason.Unverified
+            && await IsSeparateAsync(replica, folder);
+        var isCovered = deadlines.Covers(folder.Key, status)
+            && (listing is { IsWithdrawn: true } || !deadlines.IsOutsidePreview(folder.Key));
         var expiredMs = store.Deadlines.Read() - swarm.Timings.TrashMs;
         return slices.Slices.ToDictionary(slice => slice, slice =>
         {
             var item = trash.GetValueOrDefault(slice);
             return new ErasureFacts
             {
-                IsLeftover = item is null && !stored.Contains(slice),
+                IsLeftover = isSeparate && item is null && !stored.Contains(slice),
                 WasReleasedWithProofs = item is { Unproven: false },
                 IsUncatalogued = listing is { State: not ListingState.Catalogued },
                 MayBeListedAgain = listing is { IsWithdrawn: true } && item?.TrashedMs > expiredMs,
+                IsSampledElsewhere = IsSampled(slice),
                 IsProvedElsewhere = proved.Contains(slice),
-                HasLocalDuplicate = replica.Held.Contains(slice) && otherFolders.Contains(replica.GetFolder(slice)),
+                HasLocalDuplicate = isSeparate
+                    && replica.Held.Contains(slice) && otherFolders.Contains(replica.GetFolder(slice)),
                 IsOrdered = isCovered && item is { Unproven: true },
-                IsShortageOverdue = status.IsLowOnSpace
-                    && item is { Unproven: true, Reason: ReleaseReason.LowSpace } && item.TrashedMs >= recentMs,
             };
         });
     }
@@ -61,16 +68,45 @@ internal sealed class ErasureEvidence(
     public async Task<bool> HasOnlyLeftoversAsync(LocalReplica replica, ReplicaFolder folder) =>
         replica.GetSlicesIn(folder, replica.NotMissing).IsEmpty && folder.Partial.IsEmpty && replica.Moving.IsEmpty
         && store.Trash.ListSlices(folder.Key).Count == 0 && GetStatus(folder) is not null
-        && (await new FolderScan(replica, folder, store).FindUnknownAsync()).IsEmpty;
+        && (await new FolderScan(replica, folder, store).FindUnknownAsync()).IsEmpty
+        && !folder.IsAlias && await IsSeparateAsync(replica, folder);
 
-    /// <summary>Reads a whole replica from disk, and returns whether it is intact. Not for the replica loop.</summary>
-    public async Task<bool> IsIntactAsync(LocalReplica replica, CancellationToken cancellation)
+    /// <summary>Whether a folder's files are not those of the model's other folders. Tells the owner if not.</summary>
+    /// <exception cref="IOException">A disk failed.</exception>
+    private async Task<bool> IsSeparateAsync(LocalReplica replica, ReplicaFolder folder)
+    {
+        foreach (var other in replica.Folders.Remove(folder))
+        {
+            if (await Task.Run(() => AreSeparate(ListFiles(replica, folder), replica, other))) continue;
+            folder.IsAlias = true;
+            warnings.Set(new Diagnostic(
+                DiagnosticKinds.FilesRefused, folder.SaveFolder,
+                $"{replica.Entry.Model}: {folder.SaveFolder} is not emptied, because it shows the same files as " +
+                $"{other.SaveFolder}, through a link, a mount or a disk pool",
+                "Remove the link or the mount, or take the disk out of the pool. Do not delete the files"));
+            return false;
+        }
+        return true;
+    }
+
+    /// <summary>Whether erasing some files leaves all of a model's stored files untouched. Blocks.</summary>
+    public static bool AreSeparate(IReadOnlyList<string> erased, LocalReplica kept) =>
+        kept.Folders.All(folder => AreSeparate(erased, kept, folder));
+
+    private static bool AreSeparate(IEnumerable<string> erased, LocalReplica kept, ReplicaFolder folder) =>
+        AliasProbe.AreSeparate(erased, ListFiles(kept, folder), mayWriteBesideKept: folder.IsWritable && !kept.InPlace);
+
+    private static IEnumerable<string> ListFiles(LocalReplica replica, ReplicaFolder folder) =>
+        folder.Files.All.Select(file => Path.Combine(replica.GetRoot(folder), file.Path));
+
+    /// <summary>Reads slices from disk, and returns whether they are intact. Not for the replica loop.</summary>
+    public async Task<bool> IsIntactAsync(LocalReplica replica, SliceSet slices, CancellationToken cancellation)
     {
         using var thread = new DiskReaderThread("import", idle: false);
         var reader = readers();
         try
         {
-            for (var slice = 0; slice < replica.Entry.Slices; slice++)
+            foreach (var slice in slices.Slices)
             {
                 var model = replica.GetSnapshot(replica.GetFolder(slice));
                 var verifier = SliceVerifier.Resume(model, slice, cursor: null, reader, nowMs: 0);

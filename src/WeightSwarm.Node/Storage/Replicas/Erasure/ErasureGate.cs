@@ -19,7 +19,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 /// </summary>
 internal sealed partial class ErasureGate(
     NodeStore store, DonationLedger ledger, ReplicaWorkQueue queue, ErasureEvidence evidence, OwnerDeadlines deadlines,
-    DeletionOrders orders, ILogger<ErasureGate> log)
+    DeletionOrders orders, ReplicaTable table, ILogger<ErasureGate> log)
 {
     /// <summary>
     /// Erases those of a folder's slices for which the reason holds, and spares all other data. If there are any,
@@ -31,17 +31,20 @@ internal sealed partial class ErasureGate(
         LocalReplica replica, ReplicaFolder folder, SliceSet wanted, ErasureReason reason,
         Func<SliceSet, Task<bool>> close, CancellationToken stopping)
     {
-        var facts = await evidence.CollectAsync(
-            replica, folder, wanted, asksPeers: reason == ErasureReason.CopiesElsewhere, stopping);
+        var facts = await evidence.CollectAsync(replica, folder, wanted, reason, stopping);
         var slices = SliceSet.Create(facts.Keys.Where(slice => Permits(reason, facts[slice])));
         if (slices.IsEmpty) return false;
 
         // Marked first, so that a crash cannot leave erased data advertised.
         store.Trash.MarkEmptying(folder.Key, slices.Slices);
-        var trashed = store.Trash.ListSlices(folder.Key).Count(slices.Contains);
-        if (trashed > 0) LogErasingTrash(trashed, replica.Entry.Model, reason);
-        var isLinked = await close(slices);
-        await ChargeAsync(folder.Donation!.Value, () => DeallocateAsync(replica, folder, slices, isLinked), stopping);
+        var trashed = store.Trash.ListSlices(folder.Key).Where(slices.Contains).ToList();
+        if (trashed.Count > 0) LogErasingTrash(trashed.Count, replica.Entry.Model, reason);
+        await ChargeAsync(folder.Donation!.Value, async () =>
+        {
+            var isLinked = await close(slices);
+            await DeallocateAsync(replica, folder, slices, isLinked);
+            return isLinked ? 0 : trashed.Sum(replica.Entry.GetSliceBytes);
+        }, stopping);
         store.Trash.RemoveEmptied(folder.Key, slices.Slices);
         Record(replica.Entry, slices.Slices.Sum(replica.Entry.GetSliceBytes), reason);
         return true;
@@ -56,11 +59,16 @@ internal sealed partial class ErasureGate(
     {
         var facts = new ErasureFacts { IsLeftover = await evidence.HasOnlyLeftoversAsync(replica, folder) };
         if (!Permits(ErasureReason.Unverified, facts)) return false;
-        await detach();
-        await ChargeAsync(folder.Donation!.Value, () => RunAsync(folder.Disk, () =>
+        await ChargeAsync(folder.Donation!.Value, async () =>
         {
-            if (!SliceEraser.EraseAll(replica.Content, folder.Files, folder.SaveFolder)) LogNotEmpty(folder.SaveFolder);
-        }), stopping);
+            await detach();
+            await RunAsync(folder.Disk, () =>
+            {
+                if (!SliceEraser.EraseAll(replica.Content, folder.Files, folder.SaveFolder))
+                    LogNotEmpty(folder.SaveFolder);
+            });
+            return 0;
+        }, stopping);
         return true;
     }
 
@@ -77,7 +85,14 @@ internal sealed partial class ErasureGate(
         if (!Permits(ErasureReason.OwnersOrder, facts)) return false;
         var entry = store.Entries.Get(key.Model);
         var content = entry is null ? null : ModelContentProvider.Read(store.Content, entry).Content;
-        await ChargeAsync(donation.Id, () => RunAsync(donation.Disk, () =>
+        await ChargeAsync(donation.Id, async () =>
+        {
+            await RunAsync(donation.Disk, Erase);
+            return 0;
+        }, stopping);
+        return true;
+
+        void Erase()
         {
             var quarantine = DonationStructure.GetQuarantineFolder(donation.Path);
             if (DiskFiles.FolderExists(quarantine))
@@ -89,8 +104,7 @@ internal sealed partial class ErasureGate(
             else SliceEraser.EraseAll(content, openLayout(content), key.Folder);
             DiskFiles.FlushFolder(DonationStructure.GetModelsFolder(donation.Path));
             if (entry is not null) Record(entry, Math.Min(bytes, entry.Bytes), ErasureReason.OwnersOrder);
-        }), stopping);
-        return true;
+        }
     }
 
     /// <summary>
@@ -140,18 +154,48 @@ internal sealed partial class ErasureGate(
     /// Erases a finished download if the stored replica is complete and reads back intact; otherwise returns false.
     /// That can take hours, so it must not be called on the replica loop.
     /// </summary>
-    public async Task<bool> DropDownloadAsync(
-        LocalReplica stored, Donation donation, string download, CancellationToken cancellation)
-    {
-        bool IsComplete() => stored.IsLoaded && stored.Held.Count == stored.Entry.Slices;
-        var isSeparate = !stored.Folders.Any(folder => Paths.IsWithin(download, folder.SaveFolder));
-        var wasIntact = isSeparate && IsComplete() && await evidence.IsIntactAsync(stored, cancellation);
-        return await queue.InvokeAsync(async _ =>
+    public Task<bool> DropDownloadAsync(
+        LocalReplica stored, Donation donation, string download, CancellationToken cancellation) => DropDuplicateAsync(
+        stored, SliceSet.All(stored.Entry.Slices),
+        [.. stored.Content.Metainfo.Files.Select(file => Path.Combine(download, file.Path))], async () =>
         {
-            var facts = new ErasureFacts { HasLocalDuplicate = wasIntact && IsComplete() };
-            if (!Permits(ErasureReason.LocalDuplicate, facts)) return false;
             await RunAsync(donation.Disk, () => ScratchFiles.DeleteFolder(download));
             Record(stored.Entry, stored.Entry.Bytes, ErasureReason.LocalDuplicate);
+        }, cancellation);
+
+    /// <summary>
+    /// Erases a complete file of a download that will not be added, if a stored model has a file with that SHA-256
+    /// (hex) and it reads back intact; otherwise returns false. Not for the replica loop.
+    /// </summary>
+    public async Task<bool> DropDownloadedFileAsync(string path, string sha256, CancellationToken cancellation)
+    {
+        if (!Hash256.TryParseHex(sha256, out var hash)) return false;
+        foreach (var stored in table.Models.Values)
+            foreach (var (index, _) in stored.Content.Manifest.Files.Index().Where(file => file.Item.Sha256 == hash))
+            {
+                var file = stored.Content.Metainfo.Files[index];
+                var slices = SliceSet.Create(stored.Entry.GetSlices(file.FirstPiece, file.Pieces));
+                var isDropped = await DropDuplicateAsync(stored, slices, [path], async () =>
+                {
+                    await RunAsync(Disk.Of(path), () => ScratchFiles.Delete(path));
+                    Record(stored.Entry, file.Bytes, ErasureReason.LocalDuplicate);
+                }, cancellation);
+                if (isDropped) return true;
+            }
+        return false;
+    }
+
+    private async Task<bool> DropDuplicateAsync(
+        LocalReplica stored, SliceSet slices, List<string> files, Func<Task> erase, CancellationToken cancellation)
+    {
+        bool IsHeld() => stored.IsLoaded && slices.Except(stored.Held).IsEmpty;
+        if (!IsHeld() || !await evidence.IsIntactAsync(stored, slices, cancellation)) return false;
+        return await queue.InvokeAsync(async stopping =>
+        {
+            var isDuplicate = IsHeld() && await Task.Run(() => ErasureEvidence.AreSeparate(files, stored), stopping);
+            var facts = new ErasureFacts { HasLocalDuplicate = isDuplicate };
+            if (!Permits(ErasureReason.LocalDuplicate, facts)) return false;
+            await erase();
             return true;
         });
     }
@@ -165,6 +209,7 @@ internal sealed partial class ErasureGate(
         var stored = replica.GetSlicesIn(folder, replica.NotMissing).Union(folder.Partial);
         var trashed = SliceSet.Create(store.Trash.ListSlices(folder.Key));
         var spared = unknown.Union(replica.Moving).Union(trashed).Except(slices).Union(stored);
+        if (folder.IsAlias) spared = spared.Union(replica.NotMissing);
 
         var (before, model) = (ledger.GetStatus(donation), replica.GetSnapshot(folder));
         var (expected, left) = (0L, 0L);
@@ -183,14 +228,18 @@ internal sealed partial class ErasureGate(
         LogErased(replica.Entry.Model, slices.Count, folder.SaveFolder, left);
     }
 
-    /// <summary>Runs an erasure, and counts what it frees towards the deadline of a smaller quota, if any.</summary>
-    private async Task ChargeAsync(Guid donation, Func<Task> erase, CancellationToken stopping)
+    /// <summary>
+    /// Runs an erasure, and counts the fall in usage towards the deadline of a smaller quota, if any.
+    /// <paramref name="erase"/> returns the bytes that count in any case, so that no measurement can prolong an order.
+    /// </summary>
+    private async Task ChargeAsync(Guid donation, Func<Task<long>> erase, CancellationToken stopping)
     {
         var isShrinking = store.Donations.GetOrderedBytes(donation) > 0;
         var before = isShrinking ? await ledger.RecountAsync(donation, stopping) : null;
-        await erase();
-        if (before is not null && await ledger.RecountAsync(donation, CancellationToken.None) is { } after)
-            deadlines.OnFreed(donation, before.Value - after);
+        var bytes = await erase();
+        if (!isShrinking) return;
+        var after = await ledger.RecountAsync(donation, CancellationToken.None);
+        deadlines.OnFreed(donation, Math.Max(bytes, before - after ?? 0));
     }
 
     private bool Permits(ErasureReason reason, ErasureFacts facts) =>
@@ -222,10 +271,9 @@ internal sealed partial class ErasureGate(
     {
         var text = reason switch
         {
-            ErasureReason.CopiesElsewhere => "copies elsewhere were proved",
+            ErasureReason.CopiesElsewhere or ErasureReason.Evicted => "copies elsewhere were proved",
             ErasureReason.LocalDuplicate => "a verified duplicate stays here",
             ErasureReason.OwnersOrder => "the owner ordered it",
-            ErasureReason.LowSpace => "the disk stayed short of free space",
             _ => null,
         };
         if (text is not null) store.History.AddLocal(entry, bytes, "erased", $"from this node: {text}");

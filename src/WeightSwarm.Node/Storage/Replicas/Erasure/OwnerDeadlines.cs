@@ -30,6 +30,19 @@ internal sealed partial class OwnerDeadlines(
         return status.Donation.DeadlineMs <= nowMs && Flags.Has(key, ByDonation) && GetOrderedBytes(status) > 0;
     }
 
+    /// <inheritdoc cref="ModelFolderStateKey.OutsidePreview"/>
+    public bool IsOutsidePreview(LocalModelKey key) => Flags.Has(key, ModelFolderStateKey.OutsidePreview);
+
+    public HashSet<LocalModelKey> ListOutsidePreview() => [.. Flags.List(ModelFolderStateKey.OutsidePreview)];
+
+    /// <summary>Records the folders whose models a new deadline's preview names.</summary>
+    public void SavePreview(IEnumerable<LocalModelKey> named)
+    {
+        // What an earlier deadline has moved to the trash is in no new preview, but was in its own.
+        var released = store.Trash.List().Where(item => item.Unproven).Select(item => item.Key);
+        Flags.SetOnAllExcept([.. named, .. released.Except(ListOutsidePreview())], ModelFolderStateKey.OutsidePreview);
+    }
+
     /// <summary>
     /// Applies the deadlines to the parts of a request that they cover. Where the results overlap, the later one wins.
     /// </summary>

@@ -24,7 +24,7 @@ internal sealed partial class SliceTrashBin(
     ErasureEvidence evidence, CopyProofs proofs, Clock clock, ILogger<SliceTrashBin> log)
 {
     private static readonly ImmutableArray<ErasureReason> _reasons =
-        [ErasureReason.OwnersOrder, ErasureReason.LowSpace, ErasureReason.CopiesElsewhere];
+        [ErasureReason.OwnersOrder, ErasureReason.CopiesElsewhere];
     private long _reviewAtMs = long.MinValue;
 
     /// <summary>Moves a slice to the trash. Peers have already been told that this node no longer keeps it.</summary>
@@ -62,7 +62,7 @@ internal sealed partial class SliceTrashBin(
             || !store.Trash.Put(folder.Key, slice, ReleaseReason.Trim, copiesLeft: 1, unproven: false)) return;
         replica.SetState(slice, SliceState.Trash);
         LogEvicted(replica.Entry.Model, slice);
-        await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), ErasureReason.CopiesElsewhere, stopping);
+        await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), ErasureReason.Evicted, stopping);
     }
 
     /// <summary>
@@ -220,7 +220,7 @@ internal sealed partial class SliceTrashBin(
         }
         if (last.Count == 0) return;
 
-        var all = await evidence.CollectAsync(replica, folder, ToSet(last), asksPeers: false, stopping);
+        var all = await evidence.CollectAsync(replica, folder, ToSet(last), ErasureReason.OwnersOrder, stopping);
         foreach (var (slice, facts) in all)
         {
             if (_reasons.Any(reason => ErasureRule.Permits(reason, facts))) continue;

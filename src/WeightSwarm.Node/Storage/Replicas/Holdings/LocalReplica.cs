@@ -131,6 +131,10 @@ internal sealed class LocalReplica(
 
     public SliceSet NotMissing => Select(slices, slice => slice.State != SliceState.Missing);
 
+    /// <summary>The slices that are known to have any data on disk, or are getting some.</summary>
+    public SliceSet Written => Select(slices, slice => slice.State != SliceState.Missing
+        || slice.IsDropped || slice.WasSuspect || Pieces.GetPercent(slice.Index) > 0);
+
     /// <summary>The slices that were completely written: held, in the trash, suspect or being flushed.</summary>
     public SliceSet Stored => SliceSet.Create([.. Held.Slices, .. Trash.Slices, .. Suspect.Slices, .. Flushing.Slices]);
 

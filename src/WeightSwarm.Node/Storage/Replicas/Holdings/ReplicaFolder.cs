@@ -62,6 +62,9 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// </summary>
     public HashSet<int> CopiedPartials { get; } = [];
 
+    /// <summary>Whether another of the model's folders shows the same files. The next scan resets it.</summary>
+    public bool IsAlias { get; set; }
+
     /// <summary>Deleted slices whose bytes could not be freed. A folder scan must not restore them.</summary>
     public HashSet<int> Unfreed { get; } = [];
 

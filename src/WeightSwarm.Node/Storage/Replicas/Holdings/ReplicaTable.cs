@@ -63,6 +63,19 @@ internal sealed class ReplicaTable : IReadOnlyReplicaTable
         Models.GetValueOrDefault(key.Model) is { } replica
             && replica.Folders.FirstOrDefault(folder => folder.Key == key) is { } found ? (replica, found) : null;
 
+    /// <inheritdoc cref="DonationLedger.FindRecorded"/>
+    internal RecordedFolder? FindRecorded(LocalModelKey key)
+    {
+        if (Find(key) is not var (replica, folder)) return null;
+        var stored = replica.GetSlicesIn(folder, replica.Stored.Except(replica.Suspect));
+        var uncertain = folder.Scan.Scanned is null ? SliceSet.All(replica.Entry.Slices)
+            : replica.GetSlicesIn(folder, replica.Written).Union(replica.Moving).Union(folder.Partial)
+                .Union(folder.Duplicates).Union(folder.Scan.Incomplete);
+        return new RecordedFolder(
+            replica.GetRoot(folder), folder.Files, replica.Entry.PiecesPerSlice, stored, uncertain.Except(stored),
+            folder.Scan.Changes);
+    }
+
     /// <summary>Lists the loaded model folders, optionally only those in one donated folder.</summary>
     internal List<(LocalReplica Replica, ReplicaFolder Folder)> ListFolders(Guid? donation = null) =>
         FindFolders((_, folder) => donation is null || folder.Donation == donation);

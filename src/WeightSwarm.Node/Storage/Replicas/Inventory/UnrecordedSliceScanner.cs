@@ -63,11 +63,14 @@ internal sealed partial class UnrecordedSliceScanner(
             state.IsRequested = true;
             return;
         }
+        // Before its first scan, a folder counts by its blocks.
+        var hasNewData = state.Scanned is not null && !findings.Incomplete.Union(findings.Duplicates)
+            .Except(state.Incomplete).Except(folder.Duplicates).IsEmpty;
         (state.Scanned, state.Incomplete) = ((fingerprint, completed.Scan.Stored), findings.Incomplete);
-        folder.Duplicates = findings.Duplicates;
+        (folder.Duplicates, folder.IsAlias) = (findings.Duplicates, false);
         if (findings.FreedBytes > 0) LogPunched(replica.Entry.Model, findings.FreedBytes, folder.SaveFolder);
         var isAdopted = await AdoptAsync(completed.Scan, findings.Intact, fingerprint, stopping);
-        if (folder.Donation is { } donation && (findings.FreedBytes > 0 || isAdopted))
+        if (folder.Donation is { } donation && (findings.FreedBytes > 0 || isAdopted || hasNewData))
             await ledger.RecountAsync(donation, stopping);
     }
 
@@ -78,6 +81,7 @@ internal sealed partial class UnrecordedSliceScanner(
         if (replica.GetSlicesIn(folder, replica.Stored).Count == replica.Entry.Slices)
         {
             (state.Scanned, folder.Duplicates) = ((0, SliceSet.Empty), SliceSet.Empty);
+            state.Incomplete = SliceSet.Empty;
             return;
         }
         var (scan, seen, scanned) = (new FolderScan(replica, folder, store), state.Seen, state.Scanned);

@@ -17,7 +17,8 @@ internal sealed record SliceMove(LocalReplica Replica, ReplicaFolder Source, Gui
 /// fit. Use one instance for a whole planning round, so that no free space is allocated twice.
 /// </summary>
 internal sealed class SliceMovePlanner(
-    ReplicaTable table, ImmutableArray<DonationStatus> donations, long nowMs, Func<Guid, bool> usesSliceFiles)
+    ReplicaTable table, ImmutableArray<DonationStatus> donations, long nowMs, Func<Guid, bool> usesSliceFiles,
+    LocalCopyValues values)
 {
     // For each target, the files that it has or will have in full. Identical files become hard links to them.
     private readonly Dictionary<Guid, HashSet<(Hash256 Root, long Bytes)>> _wholeFiles = [];
@@ -46,7 +47,7 @@ internal sealed class SliceMovePlanner(
                 if (wanted > 0 && replica[slice] == SliceState.Held && replica.GetFolder(slice) is var main
                     && main != folder && IsHealthy(main.Donation!.Value))
                     // Duplicates that cannot be deleted yet still count, or ever more slices would be moved.
-                    wanted -= folder.IsWritable
+                    wanted -= folder is { IsWritable: true, IsAlias: false }
                         ? Add(replica, folder, main.Donation.Value, slice) : replica.Entry.GetSliceBytes(slice);
 
         var left = folders.ToDictionary(
@@ -54,8 +55,15 @@ internal sealed class SliceMovePlanner(
         // Another folder on the same volume does not relieve that volume.
         var targets = donations.Where(d => useOtherDonations && d.AcceptsSlices && d != source
             && (demand.Reason != ReleaseReason.LowSpace || d.Volume != source.Volume)).ToList();
-        foreach (var (replica, folder) in usable.Where(_ => targets.Count > 0))
-            wanted = PlanModel(replica, folder, targets, left, wanted);
+        // The most valuable slices move first, because the rest may be erased, or fail with the disk.
+        var byValue =
+            from each in usable
+            where targets.Count > 0
+            from slices in left[each.Folder.Key.Model].Slices.GroupBy(slice => values.Get(each.Replica, slice).Value)
+            orderby slices.Key descending
+            select (each.Replica, each.Folder, slices);
+        foreach (var (replica, folder, slices) in byValue.ToList())
+            wanted = PlanModel(replica, folder, slices, targets, left, wanted);
         return demand with
         {
             Bytes = demand.Bytes == long.MaxValue ? long.MaxValue : wanted,
@@ -79,7 +87,7 @@ internal sealed class SliceMovePlanner(
         select new SliceMove(replica, source, target.Donation!.Value, [slice]);
 
     private long PlanModel(
-        LocalReplica replica, ReplicaFolder folder, List<DonationStatus> targets,
+        LocalReplica replica, ReplicaFolder folder, IEnumerable<int> slices, List<DonationStatus> targets,
         Dictionary<Hash256, SliceSet> left, long wanted)
     {
         var (model, moved) = (folder.Key.Model, new Dictionary<int, Guid>());
@@ -89,11 +97,11 @@ internal sealed class SliceMovePlanner(
             .ThenByDescending(id => _freeBytes[id]).ToList();
         var files = replica.Content.Metainfo.Files.Where(file => file.Bytes >= DeduplicationCandidateFile.MinBytes)
             .ToList();
-        foreach (var slice in left[model].Slices.TakeWhile(_ => wanted > 0))
+        foreach (var slice in slices.TakeWhile(_ => wanted > 0))
         {
             long GetBytes(Guid target) => replica.Entry.GetSliceBytes(slice) - files
                 .Where(each => GetWholeFiles(target).Contains((each.PiecesRoot, each.Bytes)))
-                .Sum(each => GetOverlapBytes(replica.Entry, each, slice));
+                .Sum(each => LocalCopyValues.GetOverlapBytes(replica.Entry, each, slice));
             // The space of a running or interrupted move is taken already.
             var started = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
                 && (each.Duplicates.Contains(slice) || each == replica.MoveTarget && replica.Moving.Contains(slice)));
@@ -124,13 +132,6 @@ internal sealed class SliceMovePlanner(
             .. table.ListFolders(target).SelectMany(each => DeduplicationCandidateFile.List(each.Replica, each.Folder))
                 .Where(file => file.IsHeld).Select(file => (file.Layout.PiecesRoot, file.Layout.Bytes)),
         ];
-
-    private static long GetOverlapBytes(CatalogueEntry entry, MetainfoFileEntry file, int slice)
-    {
-        var (first, count) = entry.GetPieceRange(slice);
-        long GetOffset(int piece) => Math.Clamp((piece - file.FirstPiece) * (long)entry.PieceLength, 0, file.Bytes);
-        return GetOffset(first + count) - GetOffset(first);
-    }
 
     private bool IsHealthy(Guid donation) =>
         donations.Any(d => d.Donation.Id == donation && d.State == DonationState.Present);

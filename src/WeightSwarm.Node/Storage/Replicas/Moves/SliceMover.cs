@@ -74,9 +74,9 @@ internal sealed partial class SliceMover(
     {
         var (replica, source, target, _, space) = completed.Batch;
         if (_running == completed.Batch) _running = null;
-        replica.SetMoving(SliceSet.Empty, target: null);
         target.Scan.Changes++;
         await ledger.RecountAsync(target.Donation!.Value, stopping);
+        replica.SetMoving(SliceSet.Empty, target: null);
         space?.Dispose();
         if (!replica.IsLoadedFrom(source) || !replica.IsLoadedFrom(target)) return;
 
@@ -165,6 +165,7 @@ internal sealed partial class SliceMover(
     {
         if (slices.IsEmpty) return;
         tracker.Move(replica, source, target, slices);
+        await ledger.RecountAsync(target.Donation!.Value, stopping);
         await torrents.ReloadAsync(replica, stopping);
         // A deletion that was decided for the old folder must not be applied to the new one.
         await reporter.DiscardRequestsAsync(replica.Entry.ModelId, stopping);

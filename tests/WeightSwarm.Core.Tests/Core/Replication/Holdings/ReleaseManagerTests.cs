@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
@@ -197,6 +198,23 @@ public sealed class ReleaseManagerTests : ReleaseTestBase
         Assert.Empty(Bench.Core.Releases);
         Advance(4_000);
         Assert.Equal(4, Bench.Core.Releases.Length);
+    }
+
+    [Theory]
+    [InlineData(true, true, 4)]
+    [InlineData(true, false, 0)]
+    [InlineData(false, true, 0)]
+    public void FullVolume_LeavesOneCopy_OnlyAfterTheWeekAndAFullProof(bool isOverdue, bool isIntact, int released)
+    {
+        Start(2);
+        var demand = new FreeUpSpaceRequest(
+            "/donation", ReleaseReason.LowSpace, long.MaxValue, DeadlineUnixMs: null,
+            ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)));
+        Bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([demand with { AcceptsOneCopy = isOverdue }]));
+
+        var outputs = AdvanceAnswering(request => isIntact || !request.NeedsEveryPiece);
+
+        Assert.Equal(released, outputs.OfType<CoreOutput.TrashSliceRequest>().Count());
     }
 
     [Fact]

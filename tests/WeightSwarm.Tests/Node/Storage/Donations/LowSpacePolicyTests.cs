@@ -37,11 +37,12 @@ public sealed class LowSpacePolicyTests : IDisposable
     }
 
     [Fact]
-    public void LastingShortage_DemandsReleaseWithinAWeek()
+    public void LastingShortage_AcceptsOneCopyAfterAWeek_AndSetsNoDeadline()
     {
         Assert.Null(AdvanceAndApply(0));
-        Assert.Equal(Start + Hour + 7 * Day, AdvanceAndApply(Hour)!.DeadlineUnixMs);
-        Assert.Equal(Start + Hour + 7 * Day, AdvanceAndApply(3 * Day)!.DeadlineUnixMs);
+        Assert.False(AdvanceAndApply(Hour)!.AcceptsOneCopy);
+        Assert.False(AdvanceAndApply(7 * Day - Minute)!.AcceptsOneCopy);
+        Assert.True(AdvanceAndApply(Minute) is { AcceptsOneCopy: true, DeadlineUnixMs: null });
         Assert.Null(_policy.Apply(_donation, null, TimingProfile.Real));
         Assert.Null(AdvanceAndApply(0));
     }
@@ -53,14 +54,16 @@ public sealed class LowSpacePolicyTests : IDisposable
         AdvanceAndApply(2 * Day);
         _time.Advance(TimeSpan.FromMilliseconds(30 * Day));
         _policy = new LowSpacePolicy(_store.Values, new Clock(_time));
-        Assert.Equal(Start + 37 * Day + Hour, AdvanceAndApply(0)!.DeadlineUnixMs);
+        Assert.False(AdvanceAndApply(0)!.AcceptsOneCopy);
+        Assert.False(AdvanceAndApply(5 * Day)!.AcceptsOneCopy);
+        Assert.True(AdvanceAndApply(Hour)!.AcceptsOneCopy);
     }
 
     [Fact]
-    public void WhileDeletingFreesNothing_ThereIsNoDeadline()
+    public void WhileDeletingFreesNothing_TheTargetStaysRequired()
     {
         AdvanceAndApply(0);
-        Assert.NotNull(AdvanceAndApply(8 * Day)!.DeadlineUnixMs);
+        Assert.True(AdvanceAndApply(8 * Day)!.AcceptsOneCopy);
         var demand = CreateDemand(ReleaseReason.LowSpace);
         Assert.Equal(demand, _policy.Apply(_donation, demand, TimingProfile.Real, unfreedBytes: 1));
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
@@ -27,25 +28,24 @@ public sealed class LowSpaceDeletionTests
     }
 
     [Fact]
-    public async Task SlicesWithHardLinksElsewhere_AreNotOffered_UntilTheLinksAreGone()
+    public async Task AfterAWeek_TheOwnerIsToldWhatWouldBeLost_UntilThereIsSpace()
     {
         await using var rig = new ReplicaRig();
         await rig.HoldAsync(0, 1);
-        foreach (var (path, content) in ScrubbedModel.Files)
-            Assert.True(HardLink.TryCreate(rig.GetFilePath(path), rig.At($"backup/{path}"), content.Length));
-        var unfreed = new UnfreedSpaceTracker(rig.Store.Donations);
-        var filter = new SharedDataFilter(rig.Get<ReplicaTable>(), unfreed);
-        var demand = new FreeUpSpaceRequest(
-            rig.Donation.Path, ReleaseReason.LowSpace, 1, DeadlineUnixMs: 1,
-            ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(rig.Key.Model, SliceSet.All(2)));
-        FreeUpSpaceRequest? Apply(long nowMs) => filter.Apply(rig.Donation.Id, demand, nowMs, intervalMs: 10);
+        var (volumes, warnings) = ((FakeVolumes)rig.Get<IVolumeInspector>(), rig.Get<ReplicaWarnings>());
+        volumes.Change(99, volume => volume with { FreeBytes = 0 });
+        await rig.TickAsync();
+        await rig.TickAsync(TimingProfile.Real.TrashMs);
+        Assert.Empty(warnings.All);
 
-        await rig.WaitUntilAsync(() => Apply(0) is not null, "the survey");
-        Assert.Empty(Apply(0)!.From);
-        Assert.True(unfreed.SharedBytes[rig.Donation.Id] > 0);
+        await rig.TickAsync(TimingProfile.Real.TrashMs);
+        await rig.TickUntilAsync(() => warnings.All.Count > 0, "the alert");
 
-        Directory.Delete(rig.At("backup"), recursive: true);
-        await rig.WaitUntilAsync(() => Apply(10) is { From.Count: 1, DeadlineUnixMs: 1 }, "the next survey");
-        Assert.Equal(0, unfreed.SharedBytes[rig.Donation.Id]);
+        Assert.Contains(
+            $"`weightswarm unshare {rig.Key.Model.ToString()[..12]} --now`. That may delete the last copy of org/model",
+            Assert.Single(warnings.All).Remedy, StringComparison.Ordinal);
+        rig.AssertIntact();
+        volumes.Change(99, volume => volume with { FreeBytes = volume.TotalBytes });
+        await rig.TickUntilAsync(() => warnings.All.Count == 0, "the alert to clear");
     }
 }

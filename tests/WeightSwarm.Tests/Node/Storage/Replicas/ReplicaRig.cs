@@ -8,6 +8,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export;
 using WeightSwarm.Import;
@@ -96,6 +97,9 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     /// <summary>Whether the peers of <see cref="Core"/> answer challenges; false if they died unnoticed.</summary>
     public bool PeersAnswer { get; set; } = true;
+
+    /// <summary>Whether each of the peers' slices has a corrupt piece that samples miss.</summary>
+    public bool PeersHaveBadPieces { get; set; }
 
     public Donation Donation { get; }
 
@@ -323,9 +327,11 @@ internal sealed class ReplicaRig : IAsyncDisposable
 
     private sealed class FakeChallenger(ReplicaRig rig) : ICopyChallenger
     {
-        public Task<bool> ProvesAsync(
-            NodeId holder, Hash256 model, int slice, TimeSpan timeout, CancellationToken stopping) =>
+        public Task<bool> ProvesSampleAsync(ReplicaKey copy, CancellationToken stopping) =>
             Task.FromResult(rig.PeersAnswer);
+
+        public Task<bool?> ProvesEveryPieceAsync(ReplicaKey copy, TimeSpan wait, CancellationToken stopping) =>
+            Task.FromResult<bool?>(rig.PeersAnswer && !rig.PeersHaveBadPieces);
     }
 
     private sealed class RecordingEngineFactory(ReplicaRig rig) : ITorrentEngineFactory

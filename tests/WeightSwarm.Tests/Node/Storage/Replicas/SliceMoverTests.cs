@@ -1,9 +1,11 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
@@ -82,6 +84,46 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
         var whole = new byte[5 * ScrubbedModel.Piece];
         _rig.Get<ReplicaTable>().Read(_rig.Key.Model, file: 0, offset: 0, whole);
         Assert.Equal(ScrubbedModel.Files[0].Content, whole);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("n")]
+    [InlineData("n/d")]
+    public async Task Target_ThatLinksToTheSource_CostsNoData(string folder)
+    {
+        await _rig.HoldAsync(0, 1);
+        var link = Path.Combine(_target.Folder, folder);
+        Directory.CreateDirectory(Path.GetDirectoryName(link)!);
+        Directory.CreateSymbolicLink(link, Path.Combine(_rig.Key.Folder, folder));
+
+        Ledger.Donate(0, _rig.Donation.Path);
+        await _rig.TickUntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "a warning");
+        await _rig.TickAsync(afterMs: 120_000);
+
+        Assert.Contains("same files", _rig.Get<ReplicaWarnings>().All.Single().Text, StringComparison.Ordinal);
+        _rig.AssertIntact();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task PinnedLastCopy_MovesFirst(bool pinsTheOther)
+    {
+        await _rig.RecordManyAsync(1);
+        await _rig.HoldAsync(0, 1);
+        var table = _rig.Get<ReplicaTable>();
+        var pinned = table.Models.Keys.Single(model => model == _rig.Key.Model != pinsTheOther);
+        _rig.Store.Pins.Set(pinned, isPinned: true);
+        var planner = new SliceMovePlanner(
+            table, Ledger.GetStatus(), nowMs: 0, _ => false, new LocalCopyValues(table, _rig.Store, network: null));
+
+        planner.Plan(
+            Ledger.GetStatus(_rig.Donation.Id)!,
+            new FreeUpSpaceRequest("", ReleaseReason.Shrink, 1, null, table.GetHeldSlices(_rig.Donation.Id)),
+            useOtherDonations: true);
+
+        Assert.Equal(pinned, Assert.Single(planner.Moves).Source.Key.Model);
     }
 
     [Fact]

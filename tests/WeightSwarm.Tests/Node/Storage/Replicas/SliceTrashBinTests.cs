@@ -99,7 +99,7 @@ public sealed class SliceTrashBinTests : IAsyncLifetime, IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task LastCopy_AfterTheLowSpaceDeadline_GoesOnlyWhileSpaceIsShort(bool isShort)
+    public async Task LastCopy_ThatAnOlderVersionTrashedForLowSpace_IsRestored(bool isShort)
     {
         _rig.AddPeer(PeerCopy.Trashed);
         if (isShort) SetFreeBytes(0);
@@ -107,8 +107,22 @@ public sealed class SliceTrashBinTests : IAsyncLifetime, IAsyncDisposable
 
         await UpdateAsync(_settled with { TrashMs = 0 });
 
-        Assert.Equal((!isShort, false), _rig.GetSliceState(1));
-        Assert.Equal(isShort ? ["from this node: the disk stayed short of free space"] : [], _rig.ListErasures());
+        Assert.Equal((true, false), _rig.GetSliceState(1));
+        Assert.Empty(_rig.ListErasures());
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Samples_JustifyAnErasure_OnlyFromTwoHolders(int holders)
+    {
+        _rig.Core = PeerHoldingsRig.CreateCore(_rig.Content.Entry, [.. Enumerable.Repeat(PeerCopy.Good, holders)]);
+        _rig.PeersHaveBadPieces = true;
+        _rig.Release(1);
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+
+        Assert.Equal(holders == 1, File.Exists(_rig.GetFilePath("b")));
     }
 
     [Theory]

@@ -2,8 +2,11 @@ using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
@@ -44,6 +47,63 @@ public sealed class OwnerDeadlinesTests : IAsyncLifetime, IAsyncDisposable
         await _rig.TickUntilAsync(() => Status.Donation.DeadlineMs is null, "the deadline to end");
 
         Assert.Equal(1, _rig.Loaded.Held.Count);
+    }
+
+    [Fact]
+    public async Task SmallerQuota_WhoseBlocksAreNeverFreed_ErasesOnlyTheExcess()
+    {
+        // No hole is punched in a file with another link.
+        Assert.True(HardLink.TryCreate(_rig.GetFilePath("a"), _rig.At("snapshot"), 5 * ScrubbedModel.Piece));
+        await _rig.SetListingAsync(ListingState.WithdrawnByCurator);
+        var before = Status.UsedBytes;
+
+        await SetDeadlineAsync(excessBytes: 1_000);
+        await PassDeadlineAsync();
+
+        Assert.Equal([1], _rig.Loaded.Held.Slices);
+        Assert.Equal(before - 4 * ScrubbedModel.Piece, Status.UsedBytes);
+    }
+
+    [Fact]
+    public async Task LastCopy_OutsideThePreview_GoesOnlyAfterANewPreview()
+    {
+        await _rig.RecordManyAsync(1);
+        await _rig.TickAsync();
+        await _rig.SetListingAsync(ListingState.Local);
+        var (operations, table) = (_rig.Get<IReplicaOperations>(), _rig.Get<ReplicaTable>());
+        var smaller = table.Models.Keys.Single(model => model != _rig.Key.Model);
+        await Ledger.RecountAsync(_rig.Donation.Id, CancellationToken.None);
+        await SetDeadlineAsync(excessBytes: 1_000);
+        Assert.Matches("LOST .*: org/model@r1$", Assert.Single(operations.DeadlinePreview));
+
+        _rig.Store.Pins.Set(smaller, isPinned: true);
+        await _rig.TickAsync(2 * DayMs);
+        await _rig.TickUntilAsync(
+            () => operations.DeadlinePreview.Any(text => text.Contains("keeps", StringComparison.Ordinal)), "a notice");
+        await _rig.TickAsync();
+        Assert.Empty(_rig.ListErasures());
+
+        await SetDeadlineAsync(excessBytes: 1_000);
+        await PassDeadlineAsync();
+        Assert.Equal((1, 1), (_rig.Loaded.Held.Count, table.Models[smaller].Held.Count));
+    }
+
+    [Fact]
+    public async Task Recount_AfterAChange_DoesNotReadTheOtherModels()
+    {
+        const int Models = 100;
+        await _rig.RecordManyAsync(Models);
+        await _rig.ResumeAsync();
+        var (accesses, isCounting) = (0, new AsyncLocal<bool>());
+        _rig.Donation.Disk.BeforeAccess = _ => accesses += isCounting.Value ? 1 : 0;
+        isCounting.Value = true;
+
+        await Ledger.RecountAllAsync(_rig.Donation.Id, CancellationToken.None);
+        Assert.InRange(Interlocked.Exchange(ref accesses, 0), Models, int.MaxValue);
+        _rig.Loaded.Folders[0].Scan.Changes++;
+        await Ledger.RecountAsync(_rig.Donation.Id, CancellationToken.None);
+
+        Assert.InRange(accesses, 1, Models / 2);
     }
 
     [Fact]
@@ -120,6 +180,15 @@ public sealed class OwnerDeadlinesTests : IAsyncLifetime, IAsyncDisposable
 
         Assert.Equal(isKept, Status.Donation.DeadlineMs is not null);
         Assert.Equal(isKept, _rig.Store.Values.Drain.Get()!.DeadlineMs is not null);
+    }
+
+    private Task<DonateResult> SetDeadlineAsync(long excessBytes) => _rig.Get<IReplicaOperations>()
+        .ChangeDonationAsync(Status.UsedBytes - excessBytes, _rig.Donation.Path, NowMs + DayMs);
+
+    private async Task PassDeadlineAsync()
+    {
+        await _rig.TickAsync(2 * DayMs);
+        await _rig.TickUntilAsync(() => Status.Donation.DeadlineMs is null, "the deadline to end");
     }
 
     private Task<List<FreeUpSpaceRequest>> GetDemandsAsync(bool isDraining = false) => _rig.Queue.InvokeAsync(_ =>
