@@ -35,6 +35,30 @@ public sealed partial class DownloadCleaner(
             await ledger.RecountAsync(donation, CancellationToken.None);
     }
 
+    /// <summary>
+    /// Has the erasure gate delete a stopped download's complete weight files, as far as stored models have them too.
+    /// Returns whether none is left; false if a disk is unavailable.
+    /// </summary>
+    internal async Task<bool> TryDropWeightsAsync(StoredDownloadJob job, CancellationToken cancellation)
+    {
+        if (ledger.GetStatus(job.Donation) is not { IsWritable: true } status) return false;
+        var (folder, areAllGone) = (job.GetDownloadFolder(status.Donation.Path), true);
+        try
+        {
+            foreach (var file in folder.ListCompleteWeights())
+                if (!await operations.DropDownloadedFileAsync(folder.Locate(file.Path), file.Sha256, cancellation))
+                    areAllGone = false;
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            LogNotDeleted(folder.Path, e.Message);
+            return false;
+        }
+        await ledger.RecountAsync(job.Donation, cancellation);
+        if (!areAllGone) LogKept(folder.Files);
+        return areAllGone;
+    }
+
     /// <summary>Deletes what is left of a download after its model was added.</summary>
     internal async Task CleanUpAsync(StoredDownloadJob job, Hash256 model)
     {
@@ -119,6 +143,10 @@ public sealed partial class DownloadCleaner(
             return true;
         }
     }
+
+    [LoggerMessage(2309, LogLevel.Information,
+        "Keeping the superseded download in {Folder}: no stored model has its weights")]
+    private partial void LogKept(string folder);
 
     [LoggerMessage(2308, LogLevel.Warning, "The download in {Folder} cannot be deleted: {Problem}")]
     private partial void LogNotDeleted(string folder, string problem);

@@ -126,6 +126,9 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
         _ = earlier.CancelAsync();
     }
 
+    /// <summary>The monotonic time before which it is not checked again whether its files may be discarded.</summary>
+    internal long DiscardAtMs { get; set; } = long.MinValue;
+
     internal void Succeed() => _done.TrySetResult();
 
     internal void Fail(Exception error)

@@ -66,7 +66,7 @@ internal sealed class ModelDownload(
         if (!_rejected.IsEmpty) throw _rejected.MinBy(file => file.Key).Value;
     }
 
-    private static int CountRanges(long bytes) => (int)((bytes + RangeBytes - 1) / RangeBytes);
+    internal static int CountRanges(long bytes) => (int)((bytes + RangeBytes - 1) / RangeBytes);
 
     private static ByteRange GetRange(int range, long bytes) =>
         new(range * RangeBytes, Math.Min((range + 1) * RangeBytes, bytes) - 1);

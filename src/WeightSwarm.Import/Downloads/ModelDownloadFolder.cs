@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -109,6 +110,24 @@ public sealed record ModelDownloadFolder(string Path)
                 ScratchFiles.Move(source, target);
                 foreach (var range in oldRanges[oldIndex]) log.Add(index, range);
             }
+    }
+
+    /// <summary>Lists the weight files of a Hugging Face download that have arrived in full.</summary>
+    /// <exception cref="IOException">The folder has files, but its list of them cannot be read.</exception>
+    internal List<HuggingFaceFile> ListCompleteWeights()
+    {
+        if (ReadModel() is not { Files.IsDefault: false } model)
+            return GetAllocatedBytes() == 0 ? [] : throw new IOException($"'{ListPath}' cannot be read");
+        var ranges = new DownloadedRangeLog(Ranges).ListByFile();
+        List<HuggingFaceFile> complete = [];
+        foreach (var (index, file) in model.Files.Index())
+        {
+            if (file.Bytes == 0 || !ModelFileClassifier.IsWeightsName(file.Path)) continue;
+            if (DiskFiles.ReadMetadata(Locate(file.Path)) is not { } stored) continue;
+            // A file that was linked from a stored model is not in the log.
+            if (stored.Links > 1 || ranges[index].Count() == ModelDownload.CountRanges(file.Bytes)) complete.Add(file);
+        }
+        return complete;
     }
 
     private void Write<T>(T list, JsonTypeInfo<T> typeInfo)

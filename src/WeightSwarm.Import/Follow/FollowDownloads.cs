@@ -11,7 +11,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Starts the download jobs that the follow rules want, and stops those that they no longer want.</summary>
 public sealed class FollowDownloads(
     FollowStore store, FollowPlanner planner, DownloadJobManager jobs, NetworkMembershipService network,
-    DownloadSpace space, WorkPauseGate gate, Clock clock)
+    DownloadSpace space, DownloadCleaner cleaner, WorkPauseGate gate, Clock clock)
 {
     // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
     private const int MaxBackfills = 4, MaxNewReleases = 8, MaxListedSuccesses = 20;
@@ -100,7 +100,7 @@ public sealed class FollowDownloads(
     /// <summary>Lists the downloads that a catalogued model or the download of a later commit has replaced.</summary>
     internal List<DownloadJob> ListSuperseded(FollowContext context) =>
     [
-        .. jobs.List().Where(job => job.Stored switch
+        .. jobs.List().Where(job => job.DiscardAtMs <= clock.Now.MonotonicMs && job.Stored switch
         {
             HubDownloadJob { IsFollowed: true } hub when hub.EndedMs == 0 || hub.Exit != 0 =>
                 store.All.Any(follower => follower.Plan?.Supersedes(hub) == true)
@@ -109,6 +109,22 @@ public sealed class FollowDownloads(
             var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),
         }),
     ];
+
+    /// <summary>
+    /// Ends a superseded download. Its complete weights may exist nowhere else, so it stays as a failed job for as long
+    /// as it has any that no stored model has. That is checked again after <paramref name="retryMs"/>.
+    /// </summary>
+    internal async Task DiscardSupersededAsync(DownloadJob job, long retryMs, CancellationToken cancellation)
+    {
+        job.DiscardAtMs = clock.Now.MonotonicMs + retryMs;
+        await job.StopAsync(new CommandException(
+            CommandExitCode.Refused, ErrorCode.Unwanted,
+            "a later commit has replaced it; the weights that arrived are kept, because they may exist nowhere else"));
+        // A torrent is superseded only by the catalogue entry for the same files.
+        var isEmptied = job.Stored is not HubDownloadJob || await cleaner.TryDropWeightsAsync(job.Stored, cancellation);
+        // The owner may have cancelled or restarted it meanwhile.
+        if (isEmptied && jobs.List().Contains(job)) await StopAsync(job, deleteFiles: true);
+    }
 
     /// <summary>Keeps a job from publishing its model.</summary>
     internal Task StopAsync(DownloadJob job, bool deleteFiles) => deleteFiles

@@ -42,9 +42,11 @@ internal sealed class FollowLoop(
         {
             _flushDueMs = Clock.Now.MonotonicMs + IntervalMs / 2;
             await SaveAsync(() => downloads.TidyAsync(reported: null, stopping));
+            var retryMs = swarm.Timings.ReleaseBackoffMs;
             foreach (var job in downloads.ListSuperseded(context))
                 StartWorker(
-                    ("", "stop", $"{job.Number}"), () => SaveAsync(() => downloads.StopAsync(job, deleteFiles: true)));
+                    ("", "stop", $"{job.Number}"),
+                    () => SaveAsync(() => downloads.DiscardSupersededAsync(job, retryMs, stopping)));
         }
         foreach (var job in downloads.ListUnwanted(context).Where(job => !job.IsFinished))
             StartWorker(("", "stop", $"{job.Number}"), () => downloads.StopAsync(job, deleteFiles: false));

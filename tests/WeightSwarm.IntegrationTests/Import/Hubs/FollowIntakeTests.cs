@@ -123,6 +123,31 @@ public sealed class FollowIntakeTests
         await WaitForProblemAsync(swarm, "the download is kept in");
     }
 
+    [Fact]
+    public async Task SupersededDownload_KeepsItsCompleteWeights_UntilAStoredModelHasThem()
+    {
+        await using var swarm = await StartAsync(nodes: 1, copies: 1);
+        var old = CreateModel(swarm, "model");
+        await using var hub = await HubUnderTest.StartAsync(old);
+        hub.Misbehave = request =>
+        {
+            var isGone = request.Path.Contains(old.Commit, Ordinal) && request.Path.Contains("00001-of", Ordinal);
+            if (isGone) request.Response.StatusCode = 404;
+            return Task.FromResult(isGone);
+        };
+        await swarm[0].AskAsync("follow", "lab", "--hub", hub.Url, "--yes");
+        await WaitForProblemAsync(swarm, "the download is kept in");
+        var shard = Directory.GetFiles(swarm.GetDonation(0), "*00002-of*", SearchOption.AllDirectories).Single();
+
+        await CommitAsync(swarm, hub, CreateModel(swarm, "retrained") with { Name = old.Name });
+        await WaitForModelsAsync(swarm, 1);
+        await swarm[0].WaitForLogAsync("Keeping the superseded download");
+        Assert.Equal(old.Read(Path.GetFileName(shard)), await File.ReadAllBytesAsync(shard));
+
+        await swarm.AddAsync(0, old.Folder, "own/model");
+        await swarm.UntilAsync(() => Task.FromResult(!File.Exists(shard)), "the duplicate to go");
+    }
+
     private static async Task<Swarm> StartAsync(int nodes, int copies)
     {
         var swarm = await Swarm.StartAsync(nodes, copies);
