@@ -1,5 +1,6 @@
 """Backs up and restores machines, and returns the harness's own records to the time of the backup."""
 import json
+import os
 import shutil
 from dataclasses import dataclass
 from pathlib import Path
@@ -49,11 +50,17 @@ class Backups:
         for model in world.models.values():
             orders.pop((machine, model), None)
 
+        world.pinned = {each for each in world.pinned if each[0] is not machine}
         saved, lost = self._saved[machine], self._read_settings(machine)
         world.declined = (world.declined - lost.declined) | saved.declined
         self._commands.undoing = [each for each in self._commands.undoing if each not in lost.unblocks] + saved.unblocks
         for model in lost.own_models - saved.own_models:
             self._commands.delete_own_folder(machine, model)
+
+    def restore_on_spare(self, machine: Machine, spare: Machine) -> None:
+        spare.uid = machine.uid
+        os.chown(spare.home, spare.uid, spare.uid)
+        require(spare, "keys", "restore", machine.home / FILE_NAME)
 
     def _read_settings(self, machine: Machine) -> Settings:
         return Settings(

@@ -9,7 +9,7 @@ from ..node import PROCESS_TIMEOUT, Reply, Violation
 from . import hub
 from .homes import Machine
 from .oracle import Oracle, Order, Subject
-from .world import World, get_own_folder
+from .world import World, get_own_folder, measure_data
 
 # Any download but the first may wait for space or for the end of a cap. Its owner then leaves it to the daemon.
 DOWNLOAD_SECONDS = 6
@@ -31,6 +31,8 @@ class Commands:
         world, oracle = self._world, self._oracle
         oracle.read()
         subject, order = self._find_order(machine, words)
+        if words[0] == "add":
+            oracle.relist(world.models[words[1].removeprefix("~/")])
         is_download = words[0] == "add" and "HUB" in words
         may_wait = is_download and bool(oracle.watched)
         reply = machine.run(*(self._expand(machine, word) for word in words),
@@ -47,6 +49,17 @@ class Commands:
             oracle.withdraw(world.models[words[1]])
         elif words[:2] == ["network", "create"]:
             world.target = int(words[words.index("--copies") + 1])
+        elif words[:3] == ["network", "set", "--copies"]:
+            world.target = min(world.target, int(words[3]))
+        elif words[0] == "pin":
+            world.ever_pinned.add((machine, world.models[words[1]]))
+            # A pin comes too late for what a deadline has already released.
+            if not any(copy.machine is machine for each in oracle.orders.values() for copy in each.copies):
+                world.pinned.add((machine, world.models[words[1]]))
+        elif words[0] in ("unpin", "rm"):
+            world.pinned.discard((machine, world.models[words[1]]))
+        if order and "--deadline" in words:
+            self._record_preview(machine, order, reply)
         if subject:
             self._replace_order(machine, words, subject, order)
         if words[0] == "donate":
@@ -63,6 +76,14 @@ class Commands:
                 erase(folder)
                 shutil.rmtree(folder)
 
+    def _record_preview(self, machine: Machine, order: Order, reply: Reply) -> None:
+        """A reply previews all of a machine's deadlines. Blocks hide copies from a machine."""
+        order.preview = reply.out
+        order.expendable = set() if self.undoing else self._oracle.find_expendable(order.copies)
+        for earlier in self._oracle.orders.values():
+            if earlier.preview is not None and any(copy.machine is machine for copy in earlier.copies):
+                earlier.preview += reply.out
+
     def _track_standing(self, machine: Machine, command: str) -> None:
         opposite = command.replace(" block ", " unblock ").replace("--approval on", "--approval off")
         self.undoing = [each for each in self.undoing if each != (machine, opposite)]
@@ -78,7 +99,9 @@ class Commands:
         orders.pop("new", None)
         orders.pop(subject, None)
         if order and (later := self._find_order(machine, words)[1]):
-            orders[subject] = Order(order.copies | later.copies, order.due, max(order.allowance, later.allowance))
+            order.copies |= later.copies
+            order.allowance = max(order.allowance, later.allowance)
+            orders[subject] = order
 
     def _find_order(self, machine: Machine, words: list[str]) -> tuple[Subject | None, Order | None]:
         """Returns whose earlier order a command replaces, and what the command permits if it is given now."""
@@ -89,7 +112,7 @@ class Commands:
             return machine, Order(here, due) if deadline else None
         if words[0] == "donate":
             disk = self._world.disks[words[2]]
-            excess = math.ceil((disk.measure_usage() - parse_size(words[1])) / SLICE_BYTES)
+            excess = math.ceil((measure_data(disk) - parse_size(words[1])) / SLICE_BYTES)
             return disk, Order({copy for copy in here if copy.disk is disk}, due, excess) if deadline else None
         if words[0] == "rm":
             model = self._world.models[words[1]]

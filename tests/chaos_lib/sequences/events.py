@@ -1,13 +1,14 @@
 """The lines of a sequence that are not commands: what people and accidents do to machines, disks and the hub."""
+import itertools
 import os
 import random
 import shutil
 import signal
-import time
 from pathlib import Path
 
-from ..disks import Disk, create_volume, erase
+from ..disks import Disk, create_volume, erase, list_files
 from ..models import SLICE_BYTES, Model, make_safetensors
+from ..sandbox import shell
 from . import homes
 from .backups import Backups
 from .commands import Commands
@@ -29,6 +30,8 @@ class Events:
         self._backups = Backups(world, oracle, commands)
         homes.create_internet()
         self._hub = Hub()
+        self._unused_homes = itertools.count(10)
+        self._clones: list[homes.Machine] = []
 
     def home(self, ports: str, *names: str) -> None:
         """Builds a home whose ports are 'open' or 'closed', and starts its machines."""
@@ -53,6 +56,58 @@ class Events:
     def reinstall(self, machine: str) -> None:
         """A stopped machine loses its system disk, and is restored from its last backup."""
         self._backups.restore(self._world.machines[machine])
+
+    def readdress(self, machine: str) -> None:
+        """The provider gives the machine's home an address in another subnet."""
+        homes.change_address(self._world.machines[machine].location, next(self._unused_homes))
+
+    def vpn(self, machine: str, state: str) -> None:
+        """Turns a machine's VPN 'on' or 'off'. The machine stays in its home."""
+        with self._world.machines[machine].stopped():
+            homes.set_vpn(machine, next(self._unused_homes) if state == "on" else None)
+
+    def clone(self, machine: str) -> None:
+        """The owner tries a running machine's backup on a spare in another home, which can see the same disks."""
+        number = next(self._unused_homes)
+        spare = homes.Machine(number, self._program, number)
+        homes.create_home(number, [spare.name], is_open=False)
+        self._backups.restore_on_spare(self._world.machines[machine], spare)
+        spare.start()
+        self._clones.append(spare)
+
+    def unclone(self) -> None:
+        self._clones.pop().stop()
+
+    def link(self, source: str, target: str) -> None:
+        """The owner links one disk's models into another disk of the same machine."""
+        old, new = self._world.disks[source], self._world.disks[target]
+        with old.node.stopped():
+            for folder in old.folder.glob("models/" + "[0-9a-f]" * 64):
+                link = new.contents / "models" / folder.name
+                if link.parent.exists() and not link.exists():
+                    link.symlink_to(folder)
+
+    def unlink(self, name: str) -> None:
+        disk = self._world.disks[name]
+        with disk.node.stopped():
+            for link in filter(Path.is_symlink, disk.contents.glob("models/*")):
+                link.unlink()
+
+    def inflate(self, disk: str) -> None:
+        """Each file's block count gets a slice too high, as on ZFS after a hole was punched in it."""
+        with self._oracle.injecting_fault():
+            for path in self._list_weights(disk):
+                shell("fallocate", "--keep-size", f"--offset={4 * SLICE_BYTES}", f"--length={SLICE_BYTES}", path)
+
+    def deflate(self, disk: str) -> None:
+        with self._oracle.injecting_fault():
+            for path in self._list_weights(disk):
+                shell("fallocate", "--punch-hole", f"--offset={4 * SLICE_BYTES}", f"--length={SLICE_BYTES}", path)
+
+    def _list_weights(self, disk: str) -> list[Path]:
+        """Leaves out downloads, whose folders are named MODEL@REVISION."""
+        return [path for path in list_files(self._world.disks[disk].contents)
+                if path.suffix == ".safetensors" and "@" not in str(path.parent.parent)]
 
     def disk(self, name: str) -> None:
         """Mounts a new disk, named as in n0/d1."""
@@ -88,18 +143,17 @@ class Events:
         disk = self._world.disks[name]
         with self._oracle.injecting_fault(), (disk.volume / "filler").open("wb") as file:
             os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(disk.volume).free - 3 * SLICE_BYTES)
-        self._oracle.full_since[disk] = time.monotonic()
 
     def free(self, name: str) -> None:
         disk = self._world.disks[name]
         with self._oracle.injecting_fault():
             (disk.volume / "filler").unlink(missing_ok=True)
-        self._oracle.full_since.pop(disk, None)
 
-    def model(self, name: str, slices: str) -> None:
+    def model(self, name: str, slices: str, files: str = "1") -> None:
         """Defines a model. Unless its name starts with own/, it is released on the hub."""
-        weights = make_safetensors(random.Random(name), int(slices) * SLICE_BYTES - HEADER_BYTES)
-        self._world.models[name] = Model(name, {f"{name.replace('/', '-')}.safetensors": weights})
+        rng, size = random.Random(name), int(slices) // int(files) * SLICE_BYTES - HEADER_BYTES
+        names = [f"{name.replace('/', '-')}-{letter}.safetensors" for letter in "ab"[:int(files)]]
+        self._world.models[name] = Model(name, {file: make_safetensors(rng, size) for file in names})
         if not name.startswith("own/"):
             self._hub.models[name] = self._world.models[name]
 

@@ -44,6 +44,7 @@ class Generator:
         self._rng = rng
         self._copies = rng.choice([1, 1, 2, 2, 3])
         self.machines: list[str] = []
+        self._remote: list[str] = []
         self._curators = [FOUNDER]
         self._quotas: dict[str, int] = {}
         self._models: list[str] = []
@@ -55,7 +56,8 @@ class Generator:
             self._grow: 2, self._shrink: 4, self._drain: 3, self._add_folder: 2, self._follow: 2, self._pin: 2,
             self._remove: 4, self._withdraw: 2, self._block: 1, self._approve: 1, self._require_approval: 1,
             self._cap: 1, self._restart: 2, self._stop: 1, self._unplug: 2, self._replace_disk: 2, self._clutter: 2,
-            self._fill: 1, self._delete_folder: 2}
+            self._fill: 1, self._delete_folder: 2, self._readdress: 2, self._use_vpn: 2, self._clone: 1,
+            self._alias: 2, self._inflate: 2, self._change_curator: 2, self._change_target: 2, self._squeeze: 3}
         self._weights = {step: weight * rng.choice([0, 1, 1, 3]) for step, weight in optional.items()}
         self._weights.update({self._add_from_hub: 5, self._release: 4, self._relist: 8, self._end_condition: 8})
         self._set_up()
@@ -84,6 +86,7 @@ class Generator:
         for home, size in enumerate(layout):
             names = [f"n{len(self.machines) + position}" for position in range(size)]
             self.machines += names
+            self._remote += names if home else []
             self.lines.append(f"home {self._rng.choice(['open', 'closed']) if home else 'open'} {' '.join(names)}")
         self.lines.append(f"{FOUNDER}: network create chaos --pace drill --copies {self._copies} --slice {SLICE_BYTES}")
         for number, machine in enumerate(self.machines[1:], start=1):
@@ -112,6 +115,16 @@ class Generator:
     def _shrink(self) -> None:
         disk = self._pick(disk for disk, slices in self._quotas.items() if slices and self._runs(get_owner(disk)))
         self._donate(disk, max(0, self._quotas[disk] - self._rng.choice([1, 1, 2, 4])), self._choose_deadline())
+
+    def _squeeze(self) -> None:
+        """A deadline for a part of a disk that has just received a model, so that the daemon must choose a victim."""
+        machine = self._pick_running(self._curators)
+        disk, model = f"{machine}/d0", self._create_model("hub")
+        before = self._quotas[disk]
+        self._donate(disk, before + 2)
+        self._add(machine, model)
+        self._donate(disk, max(1, before - self._rng.randint(0, 2)), " --deadline 1s")
+        self.lines.append("wait 4")
 
     def _drain(self) -> None:
         machine = self._pick_running(self.machines)
@@ -159,7 +172,8 @@ class Generator:
         if len(self._models) == MAX_MODELS:
             raise NotApplicable
         self._models.append(f"{organisation}/m{len(self._models)}")
-        self.lines.append(f"model {self._models[-1]} {self._rng.randint(1, 2)}")
+        slices = self._rng.randint(1, 2)
+        self.lines.append(f"model {self._models[-1]} {slices} {self._rng.randint(1, slices)}")
         return self._models[-1]
 
     def _pin(self) -> None:
@@ -197,6 +211,26 @@ class Generator:
         founder = self._pick_running([FOUNDER])
         self._begin(f"{founder}: network set --approval on", f"{founder}: network set --approval off")
 
+    def _change_curator(self) -> None:
+        command, curator = f"{self._pick_running([FOUNDER])}: network curator", self._curators[1]
+        change = self._rng.choice([f"add {curator} --scope lab/", f"remove {curator}"])
+        self._begin(f"{command} {change}", f"{command} add {curator} --scope lab/ --scope hub/ --scope own/")
+
+    def _change_target(self) -> None:
+        self.lines.append(f"{self._pick_running([FOUNDER])}: network set --copies {self._rng.randint(1, 3)}")
+
+    def _readdress(self) -> None:
+        """There is no DHT in which the others could find a new address of the founder."""
+        self.lines.append(f"readdress {self._pick(self._remote)}")
+
+    def _use_vpn(self) -> None:
+        machine = self._pick_running(self.machines[1:])
+        if f"vpn {machine} off" not in self._endings:
+            self._begin(f"vpn {machine} on", f"vpn {machine} off")
+
+    def _clone(self) -> None:
+        self.lines += [f"clone {self._pick_running(self.machines)}", "wait 4", "unclone"]
+
     def _cap(self) -> None:
         machine = self._pick_running(self.machines)
         limit = self._rng.choice(["--monthly 1MB", "--up 200KB", "--down 200KB"])
@@ -228,6 +262,25 @@ class Generator:
         # A daemon measures its donations when it starts.
         self.lines += [f"stop {get_owner(disk)}", f"clutter {disk} {self._rng.randint(1, 3)}",
                        f"start {get_owner(disk)}"]
+
+    def _alias(self) -> None:
+        machine = self._pick_running(self.machines)
+        source, target = self._rng.sample([f"{machine}/d0", f"{machine}/d1"], 2)
+        if not all(self._quotas.get(disk) and f"plug {disk}" not in self._endings for disk in (source, target)):
+            raise NotApplicable
+        before = self._quotas[source]
+        self.lines.append(f"link {source} {target}")
+        self._donate(target, self._quotas[target] + before)
+        self._donate(source, 0)
+        self.lines += ["wait 4", f"unlink {target}"]
+        self._donate(source, before)
+
+    def _inflate(self) -> None:
+        disk = self._pick_disk()
+        if f"free {disk}" not in self._endings:
+            self.lines.append(f"inflate {disk}")
+            self._donate(disk, max(1, self._quotas[disk] - 1), " --deadline 1s")
+            self.lines += ["wait 4", f"deflate {disk}"]
 
     def _fill(self) -> None:
         disk = self._pick_disk()

@@ -66,5 +66,26 @@ def create_home(home: int, machines: list[str], is_open: bool) -> None:
         "oifname wan masquerade" if is_open else "oifname wan masquerade fully-random", "}", "}", ""]))
 
 
+def change_address(home: int, subnet: int) -> None:
+    """Gives a home's router an address in the subnet of a home that does not exist."""
+    router, gateway = f"router{home}", get_public_address(subnet, host=1)
+    configure(None, f"address add {gateway}/24 dev {router}")
+    configure(router, "address flush dev wan", f"address add {get_public_address(subnet)}/24 dev wan",
+              f"route replace default via {gateway}")
+
+
+def set_vpn(machine: str, subnet: int | None) -> None:
+    """Sends a machine's traffic to the internet from an address in another subnet; with None, from its home again."""
+    link = f"vpn-{machine}"
+    if subnet is None:
+        configure(None, f"link delete {link}")
+        return
+    gateway = get_public_address(subnet, host=1)
+    configure(None, f"link add {link} up type veth peer name wg0 netns {machine}",
+              f"address add {gateway}/24 dev {link}")
+    configure(machine, "link set wg0 up", f"address add {get_public_address(subnet)}/24 dev wg0",
+              f"route add 0.0.0.0/1 via {gateway}")
+
+
 def configure(namespace: str | None, *commands: str) -> None:
     shell("ip", *(["-netns", namespace] if namespace else []), "-batch", "-", stdin="\n".join(commands) + "\n")

@@ -61,7 +61,7 @@ class Properties:
                            f"{describe(self._oracle.find(part))}, although there is room on {', '.join(takers)}")
 
     def check_counts(self) -> Iterator[str]:
-        """On a disk, trash looks like any other copy. So with room everywhere, the copies must also be counted."""
+        """With room everywhere, the copies must not only exist, but also be counted."""
         founder = self._world.founder
         for name, row in (read_health(founder) or {}).items():
             model = self._world.models[name]
@@ -81,7 +81,8 @@ class Properties:
                     disk.quota - disk.measure_usage() >= SPACE_FOR_A_COPY for disk in self._world.list_disks(machine))]
 
     def _can_be_copied(self, model: Model) -> bool:
-        return all(any(map(self._is_source, self._oracle.find(part))) for part in list_parts(model))
+        """Trash is a source too: a last copy in it must come back."""
+        return {copy.part for copy in self._oracle.copies if self._is_source(copy)}.issuperset(list_parts(model))
 
     def _is_source(self, copy: Copy) -> bool:
         return copy.online and (copy.disk is None or copy.disk.quota > 0) and not self._oracle.find_order(copy)

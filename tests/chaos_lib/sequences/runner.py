@@ -63,7 +63,8 @@ class Runner:
                 self._play_line(words)
         self._play_line(["check"])
         summary = (f"{self._accepted} commands accepted and {self._refused} refused while a model was stored, "
-                   f"{len(self._oracle.watched)} copies watched, {self._properties.verdicts_checked} verdicts checked")
+                   f"{len(self._oracle.watched)} copies watched, {self._properties.verdicts_checked} verdicts and "
+                   f"{self._oracle.victims_checked} victims checked")
         note(summary)
         if 3 * self._accepted <= self._refused or not self._properties.verdicts_checked:
             raise Violation(f"coverage: the sequence exercised too little: {summary}")

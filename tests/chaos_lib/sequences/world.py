@@ -1,10 +1,18 @@
 """The machines, disks and models of one sequence, and what is really stored on them."""
+import os
+import shutil
+import sqlite3
+import tempfile
+from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from ..disks import Disk, list_files
 from ..models import Model
 from .homes import Machine
+
+DATABASE = "weightswarm.db"
+PAGE_BYTES = 4096
 
 
 @dataclass(frozen=True)
@@ -42,15 +50,46 @@ def get_own_folder(machine: Machine, model: Model) -> Path:
     return machine.home / model.name
 
 
+def measure_data(disk: Disk) -> int:
+    """The bytes in a donation's files, found by their holes, because a sequence can falsify the block counts."""
+    sizes: dict[int, int] = {}
+    for path in list_files(disk.contents):
+        # Seeking fails after the last data.
+        with suppress(OSError), path.open("rb") as file:
+            inode, end = os.fstat(file.fileno()).st_ino, 0
+            sizes[inode] = 0
+            while not path.is_symlink():
+                start = os.lseek(file.fileno(), end, os.SEEK_DATA)
+                end = os.lseek(file.fileno(), start, os.SEEK_HOLE)
+                sizes[inode] += -((start - end) // PAGE_BYTES) * PAGE_BYTES
+    return sum(sizes.values())
+
+
+def list_trashed(machine: Machine) -> list[tuple[str, int]]:
+    """Each trashed slice with its folder. Only the database tells trash from a copy. The daemon must be frozen."""
+    with tempfile.TemporaryDirectory() as folder:
+        for name in (DATABASE, f"{DATABASE}-wal"):
+            with suppress(FileNotFoundError):
+                shutil.copy(machine.state / name, folder)
+        if not Path(folder, DATABASE).exists():
+            return []
+        with closing(sqlite3.connect(Path(folder, DATABASE))) as database:
+            return database.execute(
+                "SELECT folder, slice FROM local_trash JOIN local_model ON local_model.id = local_model").fetchall()
+
+
 @dataclass
 class World:
     """A disk's quota is the last one that its daemon accepted, or 0 if the disk is not donated."""
     machines: dict[str, Machine] = field(default_factory=dict)
     disks: dict[str, Disk] = field(default_factory=dict)
     models: dict[str, Model] = field(default_factory=dict)
-    # The network's number of copies. No model is given fewer.
+    # The lowest number of copies that the network has had. No model is given fewer.
     target: int = 0
     declined: set[tuple[Machine, Model]] = field(default_factory=set)
+    # Pins that are in force for certain, and those that may be, because a backup can bring one back.
+    pinned: set[tuple[Machine, Model]] = field(default_factory=set)
+    ever_pinned: set[tuple[Machine, Model]] = field(default_factory=set)
 
     @property
     def founder(self) -> Machine:
@@ -70,3 +109,16 @@ class World:
                         copies |= {Copy(Part(model, index), machine, disk) for index, data in enumerate(model.slices)
                                    if data.file == path.name and data.is_in(path)}
         return copies
+
+    def read_trash(self) -> set[Copy]:
+        """The daemons must be frozen."""
+        models = {name: model for model in self.models.values() for name in model.files}
+        trash = set()
+        for machine in self.machines.values():
+            for folder, index in list_trashed(machine):
+                for disk in self.list_disks(machine):
+                    if Path(folder).is_relative_to(disk.folder):
+                        files = list_files(disk.contents / Path(folder).relative_to(disk.folder))
+                        trash |= {Copy(Part(models[path.name], index), machine, disk)
+                                  for path in files if path.name in models}
+        return trash
