@@ -131,7 +131,7 @@ public sealed class FollowIntakeTests
         await using var hub = await HubUnderTest.StartAsync(old);
         hub.Misbehave = request =>
         {
-            var isGone = request.Path.Contains(old.Commit, Ordinal) && request.Path.Contains("00001-of", Ordinal);
+            var isGone = request.Content.SequenceEqual(old.Read("model-00001-of-00002.bin"));
             if (isGone) request.Response.StatusCode = 404;
             return Task.FromResult(isGone);
         };

@@ -49,7 +49,7 @@ public sealed class LastCopyTests
             "the shared model to go");
 
         Assert.Equal(ModelFolder.ComputeSha256(original), ModelFolder.ComputeSha256(stored));
-        var remedy = (await ListProblemsAsync(swarm[1])).Single(text => text.Contains("--now", Ordinal));
+        var remedy = (await ListProblemsAsync(swarm[1])).Single(text => text.Contains("--now`", Ordinal));
         Assert.Contains($"last copy of {Model}@", remedy, Ordinal);
         await swarm[1].AskAsync(remedy.Split('`')[1].Split(' ')[1..]);
         await swarm.UntilAsync(
@@ -57,29 +57,26 @@ public sealed class LastCopyTests
     }
 
     [Theory]
-    [InlineData("pool", "two")]
-    [InlineData("two", "pool")]
+    [InlineData("pool", "disk")]
+    [InlineData("disk", "pool")]
     public async Task Move_BetweenAPoolAndItsOwnDisk_KeepsTheOnlyCopy(string from, string to)
     {
         Prerequisites.RequireTool("mergerfs");
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         using var volume = new TmpfsVolume(200 * MiB);
-        foreach (var disk in new[] { "one", "two", "pool" }) Directory.CreateDirectory(volume.At(disk));
-        // Each path has a marker of its own: the pool shows the one on its first disk.
-        await swarm[1].AskAsync("donate", "1MB", volume.At("one", "donation"));
-        await swarm[1].AskAsync("donate", "1MB", volume.At("two", "donation"));
-        Directory.Move(volume.At("one"), volume.At("first"));
-        string[] options = ["-o", "allow_other,use_ino,category.create=ff,minfreespace=1M"];
-        (await RunResult.RunAsync(
-            "mergerfs", [.. options, $"{volume.At("first")}:{volume.At("two")}", volume.At("pool")])).Succeeded();
+        // Only the models are pooled, so that each donated folder keeps its marker.
+        await swarm[1].AskAsync("donate", "1MB", volume.At("pool"));
+        await swarm[1].AskAsync("donate", "1MB", volume.At("disk"));
+        var disks = $"{Directory.CreateDirectory(volume.At("first")).FullName}:{volume.At("disk", "models")}";
+        const string Options = "allow_other,use_ino,category.create=ff,minfreespace=1M";
+        (await RunResult.RunAsync("mergerfs", ["-o", Options, disks, volume.At("pool", "models")])).Succeeded();
         try
         {
-            await swarm[1].AskAsync("donate", "1MB", volume.At("pool", "donation"));
-            await swarm[1].AskAsync("donate", "50MB", volume.At(from, "donation"));
+            await swarm[1].AskAsync("donate", "50MB", volume.At(from));
             var original = await GiveAwayAsync(swarm, Model, 3 * MiB, copies: 2);
 
-            await swarm[1].AskAsync("donate", "50MB", volume.At(to, "donation"));
-            await swarm[1].AskAsync("donate", "0", volume.At(from, "donation"));
+            await swarm[1].AskAsync("donate", "50MB", volume.At(to));
+            await swarm[1].AskAsync("donate", "0", volume.At(from));
             await swarm.UntilAsync(
                 async () => (await ListProblemsAsync(swarm[1])).Exists(text => text.Contains("same files", Ordinal)),
                 "the refusal");
@@ -90,7 +87,7 @@ public sealed class LastCopyTests
         finally
         {
             await swarm[1].KillAsync();
-            await RunResult.RunAsync("umount", [volume.At("pool")]);
+            await RunResult.RunAsync("umount", ["--lazy", volume.At("pool", "models")]);
         }
     }
 
