@@ -40,20 +40,20 @@ internal sealed partial class CopyChallenger(
 
     public async Task<bool?> ProvesEveryPieceAsync(ReplicaKey copy, TimeSpan wait, CancellationToken stopping)
     {
-        var result = StartFullProof(copy, stopping).Result;
+        var result = StartFullProof(copy, NowMs + (long)wait.TotalMilliseconds, stopping).Result;
         await ((Task)result).WaitAsync(wait, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return result.IsCompleted ? await result : null;
     }
 
-    private FullProof StartFullProof(ReplicaKey copy, CancellationToken stopping)
+    private FullProof StartFullProof(ReplicaKey copy, long awaitedMs, CancellationToken stopping)
     {
         lock (_lock)
         {
             foreach (var (key, _) in _proofs.Where(each => HasLapsed(each.Value))) _proofs.Remove(key);
-            if (_proofs.TryGetValue(copy, out var proof)) proof.AskedMs = NowMs;
+            if (_proofs.TryGetValue(copy, out var proof)) proof.AwaitedUntilMs = awaitedMs;
             else
             {
-                _proofs[copy] = proof = new FullProof { AskedMs = NowMs };
+                _proofs[copy] = proof = new FullProof { AwaitedUntilMs = awaitedMs };
                 proof.Result = Task.Run(() => RunAsync(copy, proof, stopping), stopping);
             }
             return proof;
@@ -67,7 +67,7 @@ internal sealed partial class CopyChallenger(
     {
         var queue = _holders.GetOrAdd(copy.Holder, _ => new HolderQueue());
         using var turn = await queue.Turn.EnterAsync(stopping);
-        var isAbandoned = NowMs - proof.AskedMs > ValidityMs;
+        var isAbandoned = NowMs - proof.AwaitedUntilMs > ValidityMs;
         if (isAbandoned || await layouts.GetAsync(copy.Model, stopping) is not { } layout) return false;
         var coverage = new PieceCoverage(layout, copy.Model, copy.Slice);
         // Callers also need a fresh sample, which covers the only piece.
@@ -112,7 +112,7 @@ internal sealed partial class CopyChallenger(
     {
         public Task<bool> Result { get; set; } = Task.FromResult(false);
 
-        public long AskedMs { get; set; }
+        public long AwaitedUntilMs { get; set; }
 
         public long? ProvedMs { get; set; }
     }
