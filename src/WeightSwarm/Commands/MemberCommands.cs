@@ -61,6 +61,11 @@ internal static class MemberCommands
         // Scripts rely on the piped columns, so only a terminal also shows who is online.
         var peers = session.Terminal.OutIsTerminal && !session.Json
             ? await daemon.Client.PeersAsync(new(), daemon.Unary()) : new();
+        if (!session.Terminal.OutIsTerminal && !session.Json)
+        {
+            foreach (var note in reply.Notes) session.PrintMessage(note);
+            reply.Notes.Clear();
+        }
         return session.Print(reply, text => WriteText(text, reply, peers.Peers.ToDictionary(peer => peer.NodeId)));
     }
 
