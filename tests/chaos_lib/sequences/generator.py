@@ -214,7 +214,7 @@ class Generator:
     def _change_curator(self) -> None:
         command, curator = f"{self._pick_running([FOUNDER])}: network curator", self._curators[1]
         change = self._rng.choice([f"add {curator} --scope lab/", f"remove {curator}"])
-        self._begin(f"{command} {change}", f"{command} add {curator} --scope lab/ --scope hub/ --scope own/")
+        self._begin(f"{command} {change}", f"{command} add {curator}")
 
     def _change_target(self) -> None:
         self.lines.append(f"{self._pick_running([FOUNDER])}: network set --copies {self._rng.randint(1, 3)}")
