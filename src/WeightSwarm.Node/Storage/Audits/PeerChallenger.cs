@@ -1,7 +1,5 @@
-using System.Security.Cryptography;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;

@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Dedup;
 using WeightSwarm.Node.Storage.Replicas.Erasure;

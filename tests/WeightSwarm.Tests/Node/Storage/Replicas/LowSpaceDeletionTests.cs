@@ -1,14 +1,8 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Node.Storage.Replicas.Inventory;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.Storage.Donations;
-using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
