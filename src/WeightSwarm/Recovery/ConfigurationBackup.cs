@@ -50,6 +50,7 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
         {
             var folder = Path.GetDirectoryName(path) ?? throw new IOException("HOME is not set");
             if (FileChangeStamp.Read(path) is { Kind: not FileKind.File }) throw new IOException("it is not a file");
+            if (FindOtherReader(path) is { } other) throw new IOException($"the node in {other} uses it");
             var writer = FileOwner.FindWriter(SymlinkPathResolver.FindNearestExisting(folder));
             UnixUserImpersonation.Run(writer, () => Replace(path, content));
         }
@@ -59,6 +60,17 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
             UnixUserImpersonation.Run(FileOwner.FindWriter(session.DaemonFolder), () => Replace(copy, content));
             warn($"{path} cannot be written ({e.Message}), so its settings do not apply yet. They are in {copy}");
         }
+    }
+
+    /// <summary>Returns the user's default state folder if it has another node that reads a file; else null.</summary>
+    private string? FindOtherReader(string path)
+    {
+        var environment = session.Terminal.Environment;
+        if (string.IsNullOrEmpty(environment("HOME"))) return null;
+        var folder = StateFolder.GetDefaultPath(isRoot: false, environment);
+        var hasOtherNode = folder != session.DaemonFolder && File.Exists(Path.Combine(folder, "node.key"));
+        return hasOtherNode && DaemonConfigSources.Resolve(null, folder, environment) is { IsExplicit: false } sources
+            && sources.File == path ? folder : null;
     }
 
     private bool Replace(string path, ByteString content)
