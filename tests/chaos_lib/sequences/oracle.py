@@ -3,10 +3,11 @@
 What is stored comes from the disks, and what was ordered from the commands. Daemons are asked only for the catalogue.
 """
 import math
+import sqlite3
 import time
 from collections import defaultdict
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -85,12 +86,19 @@ class Oracle:
 
     def read(self) -> None:
         """Reads the disks. Raises a Violation if a last copy has gone without a reason since the previous reading."""
-        # A slice that moves during a reading could be missed in both places.
-        with frozen(self._world.machines.values()):
-            self._judge(self._world.read_copies())
-            for disk in self._world.disks.values():
-                if disk in self.orders and measure_data(disk) <= disk.quota:
-                    self._check_victims(self.orders.pop(disk))
+        met = [disk for disk in self._world.disks.values() if disk in self.orders and measure_data(disk) <= disk.quota]
+        copies = self._world.read_copies()
+        if met or self.copies - copies:
+            # A slice that moves during a reading can be missed in both places.
+            with frozen(self._world.machines.values()):
+                copies, self.trash = self._world.read_copies(), self._world.read_trash()
+        else:
+            # Nothing is judged by this reading, which a checkpoint may tear.
+            with suppress(sqlite3.DatabaseError):
+                self.trash = self._world.read_trash()
+        self._judge(copies)
+        for disk in met:
+            self._check_victims(self.orders.pop(disk))
 
     def _check_victims(self, order: Order) -> None:
         """A met order must have left nothing that is worth less than a last copy that it took."""
@@ -121,6 +129,7 @@ class Oracle:
     def injecting_fault(self) -> Iterator[None]:
         """Whatever vanishes during the block is the doing of the harness. The block cannot talk to a daemon."""
         with frozen(self._world.machines.values()):
+            self.trash = self._world.read_trash()
             self._judge(self._world.read_copies())
             yield
             before, self.copies = self.copies, self._world.read_copies()
@@ -129,7 +138,6 @@ class Oracle:
     def _judge(self, copies: set[Copy]) -> None:
         gone, self.copies = self.copies - copies, copies
         problems = [f"deletion: {copy.part} was changed in {describe([copy])}" for copy in gone if not copy.disk]
-        self.trash = self._world.read_trash()
         # An order may have trashed a copy just after another node relied on it.
         kept = {copy.part for copy in copies if copy not in self.trash or self.find_order(copy)}
         for part in {copy.part for copy in gone} - kept:

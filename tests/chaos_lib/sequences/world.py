@@ -66,7 +66,7 @@ def measure_data(disk: Disk) -> int:
 
 
 def list_trashed(machine: Machine) -> list[tuple[str, int]]:
-    """Each trashed slice with its folder. Only the database tells trash from a copy. The daemon must be frozen."""
+    """Each trashed slice with its folder. Only the database tells trash from a copy."""
     with tempfile.TemporaryDirectory() as folder:
         for name in (DATABASE, f"{DATABASE}-wal"):
             with suppress(FileNotFoundError):
@@ -74,6 +74,7 @@ def list_trashed(machine: Machine) -> list[tuple[str, int]]:
         if not Path(folder, DATABASE).exists():
             return []
         with closing(sqlite3.connect(Path(folder, DATABASE))) as database:
+            database.execute("PRAGMA synchronous = OFF")
             return database.execute(
                 "SELECT folder, slice FROM local_trash JOIN local_model ON local_model.id = local_model").fetchall()
 
@@ -111,7 +112,7 @@ class World:
         return copies
 
     def read_trash(self) -> set[Copy]:
-        """The daemons must be frozen."""
+        """Exact only while the daemons are frozen."""
         models = {name: model for model in self.models.values() for name in model.files}
         trash = set()
         for machine in self.machines.values():
