@@ -41,7 +41,7 @@ public static class DiagnosticKinds
         SharedSubnet = new("shared-subnet", Attention, "several nodes count as one location"),
         NotCounted = new("not-counted", Attention, "this node's copies do not count"),
         MembersWait = new("members-wait", Note, "some nodes' copies do not count"),
-        SharedHome = new("shared-home", Note, "nodes that shared a home still count as one location"),
+        SharedHome = new("shared-home", Note, "nodes that shared a home count as one"),
         NoSpareNode = new("no-spare-node", Attention, "no node could replace a lost copy"),
         FewCopies = new("few-copies", Note, "you accepted that the network is small"),
         SingleCopy = new("single-copy", Note, "you chose to keep one copy of each model"),
