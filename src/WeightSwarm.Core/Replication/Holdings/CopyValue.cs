@@ -5,7 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>What is lost with this node's copy of a slice, from the least to the most.</summary>
+/// <summary>The value of this node's copy of a slice, in ascending order.</summary>
 public enum CopyValue
 {
     /// <summary>Other nodes meet the target without it.</summary>

@@ -7,7 +7,7 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>What the node has recorded about a loaded model's folder.</summary>
+/// <summary>The recorded layout and slices of a loaded model's folder.</summary>
 /// <param name="Root">The absolute path that the files' paths are relative to.</param>
 /// <param name="Files">The files on disk.</param>
 /// <param name="PiecesPerSlice">The slice size.</param>

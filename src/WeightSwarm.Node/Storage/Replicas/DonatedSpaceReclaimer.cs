@@ -29,7 +29,7 @@ internal sealed class DonatedSpaceReclaimer(
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
 
-    /// <summary>What the owner's deadlines would erase, as of the last update. Any thread may read it.</summary>
+    /// <summary>The warnings about the owner's deadlines, as of the last update. Any thread may read them.</summary>
     public ImmutableArray<string> DeadlinePreview { get; private set; } = [];
 
     public async Task UpdateAsync(
