@@ -303,7 +303,14 @@ public sealed record TorrentSaveFolder(string Path, int SlicePieces, bool ReadOn
 /// </summary>
 public sealed record TorrentStatus(
     string Key, TorrentState State, string Error, int Peers, long DownloadBytesPerSecond, long TotalWantedBytes,
-    long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes);
+    long TotalWantedDoneBytes, long TotalDownloadedBytes, long TotalUploadedBytes)
+{
+    /// <summary>The engine's message for <see cref="HasHashConflict"/>.</summary>
+    public const string HashConflict = "v1 and v2 hashes do not describe the same data";
+
+    /// <summary>Whether the torrent stopped because data matched only one of its v1 and v2 hashes.</summary>
+    public bool HasHashConflict => Error.EndsWith(HashConflict, StringComparison.Ordinal);
+}
 
 /// <summary>
 /// A connected peer, with the client name it reports, the number of pieces it has, and the payload that it has sent

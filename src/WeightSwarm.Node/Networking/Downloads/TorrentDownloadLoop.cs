@@ -15,6 +15,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 {
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
     private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000;
+    private const int MaxRechecks = 3;
 
     private static readonly TimeSpan _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
 
@@ -23,9 +24,10 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     private Task? _reading;
     private bool _isChecked;
     private long _connectAtMs, _searchAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
-    private int _searches;
+    private long _doneAtRecheck = -1;
+    private int _searches, _rechecks;
 
-    private enum RoundOutcome { Done, Stalled, LiftBans }
+    private enum RoundOutcome { Done, Stalled, AddAgain }
 
     /// <summary>Addresses to dial, and to dial again whenever they are not connected.</summary>
     public IReadOnlyCollection<IPEndPoint> Seeders { get; init; } = [];
@@ -78,7 +80,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
             try
             {
                 var outcome = await PollAsync(key, timeout, cancellation);
-                if (outcome != RoundOutcome.LiftBans) return outcome == RoundOutcome.Done;
+                if (outcome != RoundOutcome.AddAgain) return outcome == RoundOutcome.Done;
             }
             finally
             {
@@ -115,6 +117,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         while (true)
         {
             var status = await ReadStatusAsync(key, cancellation);
+            if (status.HasHashConflict) return PrepareRecheck(key, status);
             (FetchedBytes, Peers) = (earlierBytes + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State != TorrentState.Checking;
             if (!_isChecked || status.TotalWantedDoneBytes > _doneBytes)
@@ -123,7 +126,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 
             var nowMs = clock.Now.MonotonicMs;
             if (_bans.ShouldLift(status.TotalDownloadedBytes, ForwardedBytes ?? status.TotalWantedDoneBytes, nowMs))
-                return RoundOutcome.LiftBans;
+                return RoundOutcome.AddAgain;
 
             // No data arrives while the folder is being hashed or the receiver is busy, however long that takes.
             var bytes = status.TotalDownloadedBytes + (ForwardedBytes ?? 0);
@@ -136,11 +139,25 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         }
     }
 
+    // Until a file's piece hashes have arrived, as after a magnet link, libtorrent checks the whole file when its last
+    // piece arrives, and blames the torrent if an earlier piece was corrupt. Hashing the folder skips such a piece, so
+    // only a torrent that is really inconsistent keeps failing without progress.
+    private RoundOutcome PrepareRecheck(string key, TorrentStatus status)
+    {
+        if (_doneBytes > _doneAtRecheck) (_doneAtRecheck, _rechecks) = (_doneBytes, 0);
+        if (++_rechecks > MaxRechecks)
+            throw CreateError(new TorrentFileError(key, File: "", status.Error, NoSpace: false));
+        _isChecked = false;
+        SavedPieces?.Delete();
+        return RoundOutcome.AddAgain;
+    }
+
     private async Task<TorrentStatus> ReadStatusAsync(string key, CancellationToken cancellation)
     {
         if (_reading!.IsFaulted) await _reading;
         var status = await engine.GetStatusAsync(key, cancellation)
             ?? throw new TorrentEngineException("the torrent was removed during the download");
+        if (status.HasHashConflict) return status;
         if (!_fileError.Task.IsCompleted && status.State != TorrentState.Error) return status;
         try
         {
@@ -215,7 +232,8 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     private async Task ReadEventsAsync()
     {
         await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
-            if (engineEvent is TorrentFileError error) _fileError.TrySetResult(error);
+            if (engineEvent is TorrentFileError { Message: not TorrentStatus.HashConflict } error)
+                _fileError.TrySetResult(error);
             else if (engineEvent is PieceHashFailed) _bans.OnPieceFailed();
     }
 }
