@@ -32,6 +32,9 @@ public sealed class DonatedSpaceHandler(
         var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : ComputeShareBytes(request);
         if (bytes > 0 && sandbox.ExplainNotPersistent(request.Path) is { } notPersistent)
             throw CommandException.NotWritable(notPersistent);
+        if (bytes > 0 && ServiceSandbox.IsService && ledger.Find(request.Path) is null
+            && sandbox.ExplainWritableUntilRestart(request.Path) is { } notGranted)
+            throw CommandException.NotWritable(notGranted);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw CommandException.Usage(
                 ErrorCode.BadTakeOver,

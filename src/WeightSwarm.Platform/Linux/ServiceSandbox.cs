@@ -76,6 +76,24 @@ public sealed class ServiceSandbox
         : null;
 
     /// <summary>
+    /// Explains that an absolute path is writable only until the service restarts, with a fix; otherwise null. systemd
+    /// protects only the disks that are mounted when the service starts.
+    /// </summary>
+    public string? ExplainWritableUntilRestart(string path)
+    {
+        if (!IsWriteProtected("/") || !Path.IsPathRooted(path)) return null;
+        var existing = SymlinkPathResolver.FindNearestExisting(ResolveServiceFolder(path));
+        if (!IsWritable(existing) || ServiceWritablePaths.Read() is not { } granted) return null;
+        var real = SymlinkPathResolver.Resolve(existing);
+        string[] folders = [.. granted, .. StateDirectory?.Split(':') ?? []];
+        // Resolving a path may touch another disk, so that is tried last.
+        if (folders.Concat(folders.Select(LinuxFileSyscalls.RealPath).OfType<string>())
+            .Any(folder => Paths.IsWithin(real, folder))) return null;
+        return $"the service would lose write access to '{path}' when it restarts: run `sudo weightswarm service " +
+            $"install --folder {ShellQuoting.Quote(path)}`, and try again";
+    }
+
+    /// <summary>
     /// Returns the folder that the daemon should write to, given an absolute path. Normally that is the path itself.
     /// Its <c>weightswarm</c> subfolder, if present and writable, is used instead when the path is not writable, or
     /// when this is the system service and the path belongs to another user.

@@ -38,6 +38,8 @@ internal sealed class SiteRequestValidator(StateFolder state)
                     "reach the gateway, such as https://files.example.org");
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(request.Folder));
         var writable = ServiceSandbox.ResolveServiceFolder(path);
+        if (request.Keep && ServiceSandbox.Detect().ExplainWritableUntilRestart(path) is { } notGranted)
+            throw CommandException.NotWritable(notGranted);
         valid.Folder = Resolve(writable, caller);
         if (writable != path && valid.Url.Length > 0) valid.Url = AddSubfolder(valid.Url, writable);
         return valid;

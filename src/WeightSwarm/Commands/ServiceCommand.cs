@@ -17,6 +17,7 @@ internal static class ServiceCommand
         new("service", "Run the daemon as a system service")
         {
             CreateInstall(commandLine), CreateUninstall(commandLine), CreateStatus(commandLine),
+            CreatePrepare(commandLine),
         };
 
     private static async Task<ExitCode> InstallAsync(InstallOptions options, CliSession session, HostMachine machine)
@@ -83,6 +84,15 @@ internal static class ServiceCommand
     private static Command CreateStatus(CommandLine commandLine) => commandLine.Bind(
         new Command("status", "Show whether the service is installed, enabled and running"),
         session => PrintStatusAsync(session, CreateInstaller(session, commandLine.Machine)));
+
+    // For the package's script, which leaves the unit to Debian's own tools.
+    private static Command CreatePrepare(CommandLine commandLine) => commandLine.Bind(
+        new Command("prepare", "Create the service's user and folders (requires root)") { Hidden = true },
+        async session =>
+        {
+            await CreateInstaller(session, commandLine.Machine).PrepareAccountAsync();
+            return ExitCode.Ok;
+        });
 
     private static string[] ToAbsolute(string[]? paths) =>
         [.. (paths ?? []).Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))];

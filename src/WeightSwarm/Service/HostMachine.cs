@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 
@@ -47,6 +48,16 @@ internal sealed record HostMachine
 
     /// <summary>Prefixes an absolute path with <see cref="Root"/>, which only tests set.</summary>
     public string ResolvePath(string path) => Root + path;
+
+    /// <summary>Runs a program that must succeed.</summary>
+    /// <exception cref="CliException">It failed.</exception>
+    public async Task RequireAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellation)
+    {
+        var result = await Run(program, arguments, cancellation);
+        if (result.Code == 0) return;
+        throw new CliException(ExitCode.Failure, ErrorCode.ProgramFailed,
+            $"'{program} {string.Join(' ', arguments)}' exited with code {result.Code}: {result.Output}");
+    }
 
     /// <summary>Resolves the symbolic links in an absolute path; null if one is dangling.</summary>
     public string? FindRealPath(string path)

@@ -1,13 +1,11 @@
-using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// Installs and removes the system service. Never changes state, donated data, or the owner of an existing folder.
+/// Installs and removes the system service. Never changes state, donated data, or the owner of a user's folder.
 /// </summary>
 internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, CancellationToken cancellation)
 {
@@ -63,21 +61,24 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         RequireRoot("install");
         var chosen = new List<FolderWriteGrant>();
         foreach (var path in writable) chosen.Add(await _folders.ChooseAsync(path));
-        await CreateUserAsync();
-        await RunAsync(
-            "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(SystemdServiceUnit.StateFolder));
+        await PrepareAccountAsync();
         var reads = new List<FolderReadGrant>();
         foreach (var path in readable) reads.Add(await _folders.ChooseVisibleAsync(path));
         await WriteGrantsAsync(chosen, reads);
         _program.Copy();
         await WriteUnitAsync();
-        WriteSettings();
-        await CloseSettingsAsync();
         await RunSystemctlAsync("daemon-reload");
         if (!start) return;
         await RunSystemctlAsync("enable", SystemdServiceUnit.Name);
         // Restart rather than start, so that reinstalling over a running service uses the new program.
         await RunSystemctlAsync("restart", SystemdServiceUnit.Name);
+    }
+
+    /// <summary>Creates whatever is missing of the account, its state folder and its configuration file.</summary>
+    public Task PrepareAccountAsync()
+    {
+        RequireRoot("prepare");
+        return new ServiceAccount(machine, log, cancellation).PrepareAsync();
     }
 
     /// <summary>Gives the installed service access to more folders, and restarts it in its new sandbox.</summary>
@@ -140,24 +141,6 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
         ? File.ReadAllTextAsync(machine.ResolvePath(SystemdServiceUnit.PackagedPath), cancellation)
         : Task.FromResult(SystemdServiceUnit.Render(_program.ExecutablePath));
 
-    /// <summary>Writes a sample configuration file unless one exists.</summary>
-    private void WriteSettings()
-    {
-        if (FileExists(DaemonConfigSources.SystemFile)) return;
-        WorldReadableFileWriter.Write(machine.ResolvePath(DaemonConfigSources.SystemFile), SampleConfig.Generate());
-        log($"wrote {DaemonConfigSources.SystemFile}, which documents every setting");
-    }
-
-    /// <summary>Restricts settings that every user can read, which may hold tokens, to the service's group.</summary>
-    private async Task CloseSettingsAsync()
-    {
-        string[] files = [DaemonConfigSources.SystemFile, "/etc/default/weightswarm"];
-        foreach (var path in files.Select(machine.ResolvePath).Where(path => SecretFiles.IsOpen(path)))
-            if ((await machine.Run("chgrp", [User, path], cancellation)).Code == 0)
-                await RunAsync("chmod", "g=r,o=", path);
-            else log($"could not restrict {path} to the group '{User}', so every user can read it");
-    }
-
     private async Task WriteUnitAsync()
     {
         if (!UsesPackagedUnit)
@@ -205,14 +188,6 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
             $"'service {command}' requires root: run 'sudo weightswarm service {command}'");
     }
 
-    private async Task CreateUserAsync()
-    {
-        if ((await machine.Run("getent", ["passwd", User], cancellation)).Code == 0) return;
-        await RunAsync("useradd", "--system", "--user-group", "--no-create-home",
-            "--home-dir", SystemdServiceUnit.StateFolder, "--shell", "/usr/sbin/nologin", User);
-        log($"created the system user '{User}'; members of its group can control the daemon");
-    }
-
     private async Task RunSystemctlAsync(params string[] arguments)
     {
         if (!machine.HasSystemd)
@@ -220,14 +195,6 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
             log($"skipped 'systemctl {string.Join(' ', arguments)}': systemd is not running on this machine");
             return;
         }
-        await RunAsync("systemctl", arguments);
-    }
-
-    private async Task RunAsync(string program, params string[] arguments)
-    {
-        var result = await machine.Run(program, arguments, cancellation);
-        if (result.Code == 0) return;
-        throw new CliException(ExitCode.Failure, ErrorCode.ProgramFailed,
-            $"'{program} {string.Join(' ', arguments)}' exited with code {result.Code}: {result.Output}");
+        await machine.RequireAsync("systemctl", arguments, cancellation);
     }
 }

@@ -19,13 +19,15 @@ public class ServiceTests
             "stat --file-system --format=%T /",
             "stat --dereference --format=%m /",
             "getent passwd weightswarm",
-            "useradd --system --user-group --no-create-home --home-dir /var/lib/weightswarm "
+            "getent group weightswarm",
+            "groupadd --system weightswarm",
+            "useradd --system --gid weightswarm --no-create-home --home-dir /var/lib/weightswarm "
                 + "--shell /usr/sbin/nologin weightswarm",
             "install -d -o weightswarm -g weightswarm -m 0750 /var/lib/weightswarm",
-            "create for weightswarm: /mnt/disk one",
-            "setpriv --reuid=weightswarm --regid=weightswarm --clear-groups test -w /mnt/disk one",
             "chgrp weightswarm /etc/weightswarm/weightswarm.toml",
             "chmod g=r,o= /etc/weightswarm/weightswarm.toml",
+            "create for weightswarm: /mnt/disk one",
+            "setpriv --reuid=weightswarm --regid=weightswarm --clear-groups test -w /mnt/disk one",
             "systemctl daemon-reload",
             "systemctl enable weightswarm.service",
             "systemctl restart weightswarm.service",

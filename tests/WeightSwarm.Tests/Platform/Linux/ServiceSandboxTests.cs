@@ -1,3 +1,4 @@
+using WeightSwarm.Cli.Service;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.State.Store;
 
@@ -10,6 +11,15 @@ public sealed class ServiceSandboxTests
         "291 0 254:0 / / ro,relatime shared:1 master:1 - ext4 /dev/vda rw\n" +
         "312 291 0:62 / /home ro,nosuid,nodev shared:105 - tmpfs tmpfs rw\n" +
         "313 312 254:0 /home/ann/my\\040models /home/ann/my\\040models ro shared:106 master:1 - ext4 /dev/vda rw\n";
+
+    [Fact]
+    public void WritablePaths_AreReadAsTheyWereWritten()
+    {
+        const string Odd = "/mnt/50% \"of\" Ann's\\disk";
+        var unit = "ReadWritePaths=/tmp /var/tmp/\n#ReadWritePaths=/no\nBindReadOnlyPaths=/no\n"
+            + SystemdFolderAccessDropIn.FormatWritable(Odd);
+        Assert.Equal(["/tmp", "/var/tmp", Odd], ServiceWritablePaths.Parse(unit));
+    }
 
     [Fact]
     public void HiddenHomePath_SuggestsCommandToGrantAccess()
