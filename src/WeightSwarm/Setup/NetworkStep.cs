@@ -17,31 +17,56 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     public async Task<JoinOutcome?> RunAsync(SetupOptions options, NetworkInfo? current)
     {
         if (options.Invite is { } invite) return await JoinAsync(invite, options.At, current);
-        if (current is not null) RequireSame(options, current);
-        else if (options.Create is { } name) await CreateAsync(name, options.Private);
-        else return await AskAsync(options.Private);
+        if (current is not null)
+        {
+            RequireSame(options, current);
+            return options.At.Count > 0 && NetworkId.TryParse(current.NetworkId, out var id)
+                ? await JoinAsync($"{new NetworkInvite(id, [])}", options.At, current) : null;
+        }
+        if (options is { Create: null, Private: false } && await AskToJoinAsync(options.At) is { } outcome)
+            return outcome;
+        if (options.At.Count > 0) throw CliException.Usage("--at requires --invite, because this node has no network");
+        if (options.Create is { } name) await CreateAsync(name, options.Private);
+        else
+            await prompt.RetryAsync(async () => await CreateAsync(
+                await prompt.AskAsync("Name of the new network", "my-network"),
+                options.Private || !await AskIfPublicAsync()));
         return null;
     }
 
-    private async Task<JoinOutcome?> AskAsync(bool isPrivate)
+    /// <summary>Returns null if the user wants to start a network instead.</summary>
+    private async Task<JoinOutcome?> AskToJoinAsync(IReadOnlyList<string> at)
     {
         JoinOutcome? outcome = null;
-        if (!isPrivate)
+        prompt.Introduce(
+            "A network is a group of machines that keep copies of the same models. To join one, you need an invite " +
+            "from someone who is in it.");
+        await prompt.RetryAsync(async () =>
         {
-            prompt.Introduce(
-                "A network is a group of machines that keep copies of the same models. To join one, you need an " +
-                "invite from someone who is in it.");
-            await prompt.RetryAsync(async () =>
-            {
-                if (await prompt.AskAsync("Paste an invite, or press Enter to start a network") is { Length: > 0 } text)
-                    outcome = await JoinAsync(text, [], current: null) ?? new JoinOutcome();
-            });
-        }
-        if (outcome is not null) return outcome;
-        await prompt.RetryAsync(async () => await CreateAsync(
-            await prompt.AskAsync("Name of the new network", "my-network"),
-            isPrivate || !await prompt.ConfirmAsync("Let anyone download the models by BitTorrent?", fallback: true)));
-        return null;
+            if (await ReadInviteAsync() is { Length: > 0 } text)
+                outcome = await JoinAsync(text, at, current: null) ?? new JoinOutcome();
+        });
+        return outcome;
+    }
+
+    // Mail programs wrap long lines. An empty line in pasted text must not be taken as the wish to start a network.
+    private async Task<string> ReadInviteAsync()
+    {
+        var text = await prompt.AskAsync("Paste an invite, or press Enter to start a network");
+        while (text.Length > 0 && !text.EndsWith("\n\n", StringComparison.Ordinal) && !IsComplete(text))
+            text += "\n" + await prompt.AskAsync("Rest of the invite, or Enter twice to start again");
+        return text;
+
+        static bool IsComplete(string text) =>
+            NetworkInvite.Parse(text, out _) is not null && !text.TrimEnd().EndsWith("--at", StringComparison.Ordinal);
+    }
+
+    private Task<bool> AskIfPublicAsync()
+    {
+        prompt.Introduce(
+            "A network is either public or private, and the choice is permanent. Anyone can find and download a " +
+            "public network's models by BitTorrent. A private network sends them only to its own nodes.");
+        return prompt.ConfirmAsync("Make it public, permanently? 'n' makes it private", fallback: true);
     }
 
     private async Task<JoinOutcome?> JoinAsync(string text, IReadOnlyList<string> at, NetworkInfo? current)
@@ -61,7 +86,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     /// <summary>Extracts the <c>--at</c> addresses from a <c>network join</c> command that the user pasted.</summary>
     private static IEnumerable<string> FindAtOptions(string text)
     {
-        var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = text.Split([' ', '\n', '>'], StringSplitOptions.RemoveEmptyEntries);
         return words.Skip(1).Where((_, index) => words[index] == "--at");
     }
 

@@ -112,7 +112,6 @@ internal static class SetupCommand
                 "--invite",
             { Invite: not null, SingleCopy: true } => "--single-copy yes is for a node that is alone and cannot be " +
                 "used with --invite",
-            { Invite: null, At.Count: > 0 } => "--at requires --invite",
             { Name: { } name } => NodeName.Validate(name.Trim()),
             _ => null,
         };

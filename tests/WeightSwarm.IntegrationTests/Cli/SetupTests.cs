@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
@@ -30,6 +31,22 @@ public sealed class SetupTests
             var donation = Assert.Single(again.GetProperty("donations").EnumerateArray());
             Assert.Equal(bytes, donation.GetProperty("quota_bytes").GetDouble());
         }
+    }
+
+    [Fact]
+    public async Task Setup_ThatReachesNobody_ConnectsWithThePrintedOption()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.AddNodesAsync(1);
+        var invite = NetworkInvite.Parse(await swarm.InviteAsync(), out _)! with { Addresses = [] };
+        var advice = (await swarm[1].AskAsync("setup", "--invite", $"{invite}", "--donate", "none"))
+            .GetProperty("advice")[1].GetString()!;
+
+        var option = advice.Split('`')[1].Replace(
+            "THEIR-PUBLIC-ADDRESS:6890", $"127.0.0.1:{swarm[0].GossipPort}", StringComparison.Ordinal);
+        await swarm[1].AskAsync(["setup", "--donate", "none", .. option.Split(' ')]);
+
+        await swarm.WaitForPeersAsync(swarm[1], 1);
     }
 
     [Fact]

@@ -32,6 +32,7 @@ public sealed class SetupTests : IDisposable
         var (result, changes) = await RunAsync("\nhome\nn\n2\n50 GB\ny\nanna-nas\n");
         Assert.Equal(0, result.Code);
         Assert.Contains("keys backup FILE", result.Out, StringComparison.Ordinal);
+        Assert.Contains("public or private, and the choice is permanent", result.Error, StringComparison.Ordinal);
         Assert.Matches(@"2 +/mnt/disk2 +xfs", result.Error);
         Assert.Equal(
             [
@@ -62,7 +63,7 @@ public sealed class SetupTests : IDisposable
     public async Task BadAnswers_AreAskedAgain()
     {
         var pasted = $"weightswarm network join {_invite} --at nas.example.org";
-        var (result, changes) = await RunAsync($"wsw1typo\n{pasted}\n7\n1\n500\n1\n9PB\n1\n1GB\n\n");
+        var (result, changes) = await RunAsync($"wsw1typo\n\n\n{pasted}\n7\n1\n500\n1\n9PB\n1\n1GB\n\n");
         Assert.Equal(0, result.Code);
         Assert.All(
             ["mistyped", "'7' is neither", "has no unit", "does not fit"],
@@ -73,6 +74,22 @@ public sealed class SetupTests : IDisposable
                 new DonateRequest { Bytes = 1_000_000_000 },
             ],
             changes);
+    }
+
+    [Theory]
+    [InlineData("", "\n")]
+    [InlineData("> ", "\n> ")]
+    [InlineData("Hello,\n\nweightswarm network join\n", "\n\n")]
+    public async Task WrappedInvite_IsReadToItsEnd(string start, string lineBreak)
+    {
+        var wrapped = string.Join(lineBreak, _invite.Chunk(30).Select(line => new string(line)));
+
+        var (result, changes) = await RunAsync($"{start}{wrapped} --at{lineBreak}nas.example.org\nnone\n\n");
+
+        Assert.Equal(0, result.Code);
+        var join = Assert.IsType<JoinNetworkRequest>(Assert.Single(changes));
+        Assert.Equal(_invite, $"{NetworkInvite.Parse(join.Invite, out _)}");
+        Assert.Equal("nas.example.org", Assert.Single(join.At));
     }
 
     [Fact]
@@ -112,6 +129,7 @@ public sealed class SetupTests : IDisposable
     [InlineData(null, "--create a --donate 500", "has no unit")]
     [InlineData(null, "--yes --name <b>", "not a valid name")]
     [InlineData(null, "--create a --invite b", "not both")]
+    [InlineData(null, "--yes --at nas.example.org", "--at requires --invite")]
     [InlineData(null, "--invite b --private", "--private")]
     [InlineData(null, "--invite b --donate 1GB", "an invite starts with")]
     [InlineData(null, "--create a --donate 1GB --user anna", "only to the system service")]
