@@ -9,7 +9,12 @@ public static class SettingMapper
     /// <summary>Maps the effective value of every setting, and any configuration errors.</summary>
     public static SettingsReply Map(NodeSettings settings)
     {
-        var reply = new SettingsReply { File = settings.Input.File, HasFile = settings.HasFile };
+        var reply = new SettingsReply
+        {
+            File = settings.Input.File,
+            HasFile = settings.HasFile,
+            SharedFile = settings.SharedFile,
+        };
         foreach (var setting in SettingTable.All)
             if (setting.IsRepeated)
                 reply.Settings.AddRange(settings.Values.Where(value => value.Setting == setting).Select(Map));

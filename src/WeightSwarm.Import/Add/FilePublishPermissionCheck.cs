@@ -22,7 +22,8 @@ public sealed class FilePublishPermissionCheck(StateFolder state, NodeStore stor
         var stateFolder = ModelLocation.Resolve(state.FolderPath);
         var donations = store.Donations.List().Select(donation => donation.Path).ToList();
         // Compare by inode, to catch hard links and bind mounts.
-        var secrets = Directory.EnumerateFiles(stateFolder).Append(settings.AtStartup.Input.File)
+        var secrets = Directory.EnumerateFiles(stateFolder)
+            .Concat([settings.AtStartup.Input.File, settings.AtStartup.Input.SharedFile])
             .Select(FileChangeStamp.Read).OfType<FileChangeStamp>().Select(stamp => (stamp.Device, stamp.Inode))
             .ToHashSet();
         var searchable = new HashSet<string>(StringComparer.Ordinal);

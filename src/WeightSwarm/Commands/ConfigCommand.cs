@@ -14,7 +14,8 @@ internal static class ConfigCommand
     {
         Description =
             $"Configuration file (default: {DaemonConfigSources.FileVariable}, else {DaemonConfigSources.SystemFile} " +
-        "for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
+            "for the system service, ~/.config/weightswarm/weightswarm.toml for a user's daemon, or weightswarm.toml " +
+            "in any other state folder)",
         HelpName = "FILE",
     };
 
@@ -81,8 +82,9 @@ internal static class ConfigCommand
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         // The daemon has its own environment and may have been started with a different file.
         var settings = running is null || file is not null ? ReadSettings(file, session)
-            : NodeSettings.Read(DaemonConfigSources.Empty with { File = running.File });
-        var isSame = running?.File == settings.Input.File;
+            : NodeSettings.Read(
+                DaemonConfigSources.Empty with { File = running.File, SharedFile = running.SharedFile });
+        var isSame = running?.File == settings.Input.File || running?.SharedFile == settings.Input.File;
         return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
     }
 

@@ -55,7 +55,8 @@ internal static class ConfigSetCommand
         var reply = daemon is null ? null : await daemon.Client.ReloadSettingsAsync(new(), daemon.Unary());
         var problem = reply is null ? ""
             : reply.Faults.Count > 0 ? SettingsReport.FormatFault(reply.Faults[0])
-            : edit.IsChange && !reply.HasFile ? $"the daemon cannot see {reply.File}; run the command in its container"
+            : edit.IsChange && reply is { HasFile: false, SharedFile: "" }
+                ? $"the daemon cannot see {reply.File}; run the command in its container"
             : reply.Settings.FirstOrDefault(info => info.Name == edit.Setting.Name && info.Source == "file")?.Problem;
         if (problem is { Length: > 0 })
         {
@@ -90,11 +91,12 @@ internal static class ConfigSetCommand
         Setting setting, string? file, CliSession session, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         using var daemon = await ConfigCommand.ConnectAsync(session, mayBeDenied: file is not null);
-        var used = daemon is null ? null : (await daemon.Client.ShowSettingsAsync(new(), daemon.Unary())).File;
+        var used = daemon is null ? null : await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
         var sources = DaemonConfigSources.Resolve(file, session.DaemonFolder, session.Terminal.Environment);
-        var path = file is null && used is not null ? Trust(used, daemon!, session) : sources.File;
-        using var edit = ConfigFileEdit.Prepare(path, setting, change);
-        var running = await ApplyAsync(edit, path == used ? daemon : null, session);
+        var path = file is null && used is not null ? Trust(used.File, daemon!, session) : sources.File;
+        var shared = path == used?.File ? used.SharedFile : sources.SharedFile;
+        using var edit = ConfigFileEdit.Prepare(path, shared, setting, change);
+        var running = await ApplyAsync(edit, path == used?.File || path == used?.SharedFile ? daemon : null, session);
         if (SupersededLimits.Settings.Contains(setting) && (daemon is null || running is not null))
             running = await SupersedeLimitAsync(setting, path, running, daemon, session);
         var reply = running ?? SettingMapper.Map(NodeSettings.Read(sources));

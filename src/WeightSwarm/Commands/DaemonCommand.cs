@@ -98,7 +98,7 @@ internal static class DaemonCommand
         var first = settings.Errors[0];
         var more = settings.Errors.Count == 1 ? "" : $", and {Plural.Format(settings.Errors.Count - 1, "more error")}";
         return new DaemonFailureRecord($"{first}{more}", first.Place.Source == SettingSource.File
-            ? $"List the errors with `{Setting.ConfigCommand} check {ShellQuoting.Quote(settings.Input.File)}`, and " +
+            ? $"List the errors with `{Setting.ConfigCommand} check {ShellQuoting.Quote(first.Place.Name)}`, and " +
                 "correct them in that file"
             : "");
     }

@@ -92,7 +92,8 @@ internal static class DashboardCommand
                 $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +
                 "that, or lock everyone out now with `weightswarm dashboard password --remove`")
             : ConfigFileEdit.Prepare(
-                ConfigSetCommand.Trust(settings.File, daemon, session), SettingTable.DashboardListen, _ => values);
+                ConfigSetCommand.Trust(settings.File, daemon, session), settings.SharedFile,
+                SettingTable.DashboardListen, _ => values);
     }
 
     private static async Task<ExitCode> SetPasswordAsync(bool remove, CliSession session)

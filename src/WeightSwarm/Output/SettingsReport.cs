@@ -29,12 +29,13 @@ internal static class SettingsReport
     /// </summary>
     public static ExitCode PrintCheck(CliSession session, SettingsReply read, SettingsReply? running)
     {
-        var isNewer = running is not null && read.HasFile
-            && new DateTimeOffset(File.GetLastWriteTimeUtc(read.File)).ToUnixTimeMilliseconds() > (long)running.ReadMs;
+        var isNewer = running is not null && new[] { read.File, read.SharedFile }.Where(File.Exists).Any(
+            file => new DateTimeOffset(File.GetLastWriteTimeUtc(file)).ToUnixTimeMilliseconds() > (long)running.ReadMs);
+        var hasOnlyShared = read is { HasFile: false, SharedFile.Length: > 0 };
         var output = new ConfigCheckOutput
         {
-            File = read.File,
-            Exists = read.HasFile,
+            File = hasOnlyShared ? read.SharedFile : read.File,
+            Exists = read.HasFile || hasOnlyShared,
             Errors = { read.Faults },
             ReloadNeeded = isNewer,
             ErrorsOfLastReload = { running?.Faults ?? [] },
@@ -81,8 +82,14 @@ internal static class SettingsReport
             text.Line($"{setting.Name} will be {DisplayFormatter.OrDash(setting.Restart.Value)} after a restart.");
     }
 
-    private static string FormatFile(SettingsReply reply) => reply.HasFile ? reply.File
-        : reply.File.Length == 0 ? "none" : $"{reply.File} (does not exist)";
+    private static string FormatFile(SettingsReply reply) => reply switch
+    {
+        { HasFile: true, SharedFile: "" } => reply.File,
+        { HasFile: true } => $"{reply.File}, then {reply.SharedFile}",
+        { SharedFile.Length: > 0 } => reply.SharedFile,
+        { File: "" } => "none",
+        _ => $"{reply.File} (does not exist)",
+    };
 
     public static string FormatSource(SettingInfo setting) => setting switch
     {

@@ -23,12 +23,12 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
     IEnumerable<Diagnostic> IDiagnosticSource.Check(DiagnosticSnapshot? snapshot) =>
         FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings")
             .Select(found => found with { Remedy = $"{found.Remedy}. Then run `weightswarm config reload`" })
-            .Concat(CheckSecrets(settings.Latest));
+            .Concat(settings.Latest.Values.Where(value => value.Place.Source == SettingSource.File && value.IsSecret)
+                .DistinctBy(secret => secret.Place.Name).SelectMany(CheckSecret));
 
-    private static IEnumerable<Diagnostic> CheckSecrets(NodeSettings settings)
+    private static IEnumerable<Diagnostic> CheckSecret(SettingValue secret)
     {
-        var secret = settings.Values.FirstOrDefault(each => each.Place.Source == SettingSource.File && each.IsSecret);
-        if (secret is null || LinuxFileSyscalls.RealPath(settings.Input.File) is not { } file
+        if (LinuxFileSyscalls.RealPath(secret.Place.Name) is not { } file
             || !SecretFiles.IsOpen(file)
             || !SymlinkPathResolver.ListParents(file).All(at => SecretFiles.IsOpen(at, UnixFileMode.OtherExecute)))
             yield break;

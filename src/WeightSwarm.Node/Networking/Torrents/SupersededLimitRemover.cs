@@ -17,7 +17,7 @@ public sealed partial class SupersededLimitRemover(
     public async Task RemoveAsync(CancellationToken cancellation)
     {
         using var held = await _lock.EnterAsync(cancellation);
-        if (SupersededLimits.Read(state.FolderPath, settings.Latest.Input.File) is not { } listed) return;
+        if (SupersededLimits.Read(state.FolderPath, settings.Latest.Input) is not { } listed) return;
         if (listed.Contains(SettingTable.MonthlyTraffic)) monthly.SetCliCap(null);
         var schedule = bandwidth.CliRules.WithoutDefault(
             up: listed.Contains(SettingTable.Upload), down: listed.Contains(SettingTable.Download));

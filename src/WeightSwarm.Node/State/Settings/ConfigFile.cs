@@ -75,6 +75,13 @@ internal sealed class ConfigFile
         return file;
     }
 
+    /// <summary>Returns the values of a setting that is not repeated; null if the file does not set it.</summary>
+    public ImmutableArray<string>? Find(Setting setting) => _entries.Find(entry => entry.Name == setting.Name)?.Texts;
+
+    /// <summary>Whether this file hides a shared file's setting. Repeated sections are replaced as a whole.</summary>
+    public bool Overrides(Setting setting) =>
+        setting.IsRepeated ? _items.Exists(item => item.Name == setting.Section) : Find(setting) is not null;
+
     public SettingLocation GetLocation(int line) => new(SettingSource.File, Path, line);
 
     private void Parse(string text)

@@ -39,10 +39,11 @@ public sealed class ConfigFileEdit : IDisposable
     public bool ClosesFile { get; private set; }
 
     /// <summary>Checks a change, which maps the values in the file to the new ones. None remove the setting.</summary>
+    /// <remarks>If the file does not have the setting, the change starts from the shared file's values.</remarks>
     /// <exception cref="CommandException">The file is not writable, or would have errors and no fewer than
     /// now.</exception>
     public static ConfigFileEdit Prepare(
-        string path, Setting setting, Func<IReadOnlyList<string>, IEnumerable<string>> change)
+        string path, string sharedFile, Setting setting, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (path.Length == 0)
             throw CommandException.Usage(
@@ -54,7 +55,7 @@ public sealed class ConfigFileEdit : IDisposable
         var edit = new ConfigFileEdit(path, setting);
         try
         {
-            edit.Draft(change);
+            edit.Draft(sharedFile, change);
             return edit;
         }
         catch
@@ -78,7 +79,7 @@ public sealed class ConfigFileEdit : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _folder.Dispose();
 
-    private void Draft(Func<IReadOnlyList<string>, IEnumerable<string>> change)
+    private void Draft(string sharedFile, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (FileAccessCheck.IsWriteDenied(_path) || FileAccessCheck.IsWriteDenied(Path.GetDirectoryName(_path)!))
             throw CommandException.NotWritable($"this user may not change {_path}: " + (ContainerEnvironment.IsCurrent
@@ -88,11 +89,16 @@ public sealed class ConfigFileEdit : IDisposable
         var bytes = file.Exists ? BoundedFileReader.TryRead(_path, int.MaxValue) : [];
         if (bytes is null || !Utf8.IsValid(bytes)) Reject([$"{_path} is not a UTF-8 text file: save it as UTF-8"]);
         var text = Encoding.UTF8.GetString(bytes!);
-        var values = change(file.Entries.FirstOrDefault(entry => entry.Name == Setting.Name)?.Texts ?? []).ToList();
+        // A daemon must not make root copy from a file that it could not read itself.
+        var inherited = UnixUserImpersonation.Run(
+            FileOwner.FindWriter(Path.GetDirectoryName(_path)!),
+            () => ConfigFile.Read(sharedFile, isRequired: false).Find(Setting));
+        var values = change(file.Find(Setting) ?? inherited ?? []).ToList();
         Reject(values.Where(value => Setting.Kind.Read(value) is null)
             .Select(value => $"{Setting.Name}: {Setting.Kind.FormatError(value)}"));
         var byteOrderMark = text.StartsWith('\uFEFF') ? 1 : 0;
-        var draft = TomlEditor.Apply(text[byteOrderMark..], Setting, values);
+        var isRemoved = values.Count == 0 && inherited is null;
+        var draft = TomlEditor.Apply(text[byteOrderMark..], Setting, isRemoved ? null : values);
         var settings = new NodeSettings(DaemonConfigSources.Empty with { File = _path }, draft);
         // A file with several errors can be repaired one setting at a time.
         if (settings.Errors.Count >= NodeSettings.Read(settings.Input).Errors.Count)

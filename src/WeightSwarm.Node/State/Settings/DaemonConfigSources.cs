@@ -1,5 +1,6 @@
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Settings;
 
@@ -29,9 +30,15 @@ public sealed record DaemonConfigSources(
         new("", false, _ => null, ImmutableDictionary<string, ImmutableArray<string>>.Empty);
 
     /// <summary>
-    /// Selects the configuration file. An explicitly specified path takes precedence. Otherwise a container uses the
-    /// file in its state folder, the system service uses <see cref="SystemFile"/>, and any other daemon uses the file
-    /// in $XDG_CONFIG_HOME or ~/.config.
+    /// The file that supplies the settings which <see cref="File"/> lacks; empty for none. Other nodes read it too, so
+    /// this node's commands do not change it.
+    /// </summary>
+    public string SharedFile { get; init; } = "";
+
+    /// <summary>
+    /// Selects the configuration file. An explicitly specified path takes precedence. Otherwise the system service uses
+    /// <see cref="SystemFile"/>, and a user's default node the file in $XDG_CONFIG_HOME or ~/.config. Any other node
+    /// has a file in its state folder, and outside a container also reads the default node's.
     /// </summary>
     /// <param name="explicitPath">The value of <c>--config</c>; may be empty.</param>
     /// <param name="stateFolder">Absolute.</param>
@@ -40,12 +47,30 @@ public sealed record DaemonConfigSources(
         string? explicitPath, string stateFolder, Func<string, string?> environment)
     {
         if (string.IsNullOrEmpty(explicitPath)) explicitPath = environment(FileVariable);
-        var file = !string.IsNullOrEmpty(explicitPath) ? Path.GetFullPath(explicitPath)
-            : ContainerEnvironment.IsSet(environment) ? Path.Combine(stateFolder, FileName)
-            : stateFolder == StateFolder.SystemPath ? SystemFile
-            : GetUserConfigFolder(environment) is { } folder ? Path.Combine(folder, "weightswarm", FileName)
-            : "";
-        return Empty with { File = file, IsExplicit = !string.IsNullOrEmpty(explicitPath), Environment = environment };
+        var sources = Empty with { File = Path.Combine(stateFolder, FileName), Environment = environment };
+        if (!string.IsNullOrEmpty(explicitPath))
+            return sources with { File = Path.GetFullPath(explicitPath), IsExplicit = true };
+        if (ContainerEnvironment.IsSet(environment)) return sources;
+        if (stateFolder == StateFolder.SystemPath) return sources with { File = SystemFile };
+        if (GetUserConfigFolder(environment) is not { } folder) return sources;
+        var userFile = Path.Combine(folder, "weightswarm", FileName);
+        return userFile == sources.File || IsDefaultFolder(stateFolder, environment)
+            ? sources with { File = userFile } : sources with { SharedFile = userFile };
+    }
+
+    private static bool IsDefaultFolder(string stateFolder, Func<string, string?> environment)
+    {
+        try
+        {
+            return Normalise(stateFolder) == Normalise(StateFolder.GetDefaultPath(isRoot: false, environment));
+        }
+        catch (DaemonSetupException)
+        {
+            return false;
+        }
+
+        static string Normalise(string path) =>
+            LinuxFileSyscalls.RealPath(path) ?? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
     }
 
     // The XDG base directory specification requires relative paths to be ignored.

@@ -30,6 +30,7 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
     public void LogConfigFile()
     {
         if (AtStartup.HasFile) LogFile(AtStartup.Input.File);
+        if (AtStartup.SharedFile.Length > 0) LogFile(AtStartup.SharedFile);
     }
 
     /// <summary>Reloads all settings, logs the result and returns whether it succeeded.</summary>

@@ -16,12 +16,12 @@ public sealed record SettingValue(
 }
 
 /// <summary>
-/// A daemon's effective settings. Precedence is options, environment, file, defaults. All errors are collected in one
-/// pass; if there are any, the values must not be used. Immutable.
+/// A daemon's effective settings. Precedence is options, environment, file, shared file, defaults. All errors are
+/// collected in one pass; if there are any, the values must not be used. Immutable.
 /// </summary>
 public sealed class NodeSettings
 {
-    private readonly ConfigFile _file;
+    private readonly ConfigFile _file, _shared;
     private readonly List<SettingValue> _values = [];
     private readonly List<SettingError> _faults = [];
 
@@ -29,12 +29,11 @@ public sealed class NodeSettings
     {
         Input = input;
         _file = ConfigFile.Read(input.File, input.IsExplicit, draft);
-        _faults.AddRange(_file.Errors);
-        var named = _file.Entries.Where(IsKnown).ToLookup(entry => entry.Name);
-        CheckItems();
+        _shared = ConfigFile.Read(input.SharedFile, isRequired: false);
+        var (own, shared) = (ReadValues(_file), ReadValues(_shared));
         foreach (var setting in SettingTable.All)
         {
-            var written = named[setting.Name].Select(entry => FromFile(setting, entry)).OfType<SettingValue>().ToList();
+            var written = _file.Overrides(setting) ? own[setting] : shared[setting];
             if (setting.IsRepeated) _values.AddRange(written);
             else
             {
@@ -52,6 +51,9 @@ public sealed class NodeSettings
 
     /// <summary>Whether there is a configuration file.</summary>
     public bool HasFile => _file.Exists;
+
+    /// <summary>The path of the shared configuration file; empty unless one applies and exists.</summary>
+    public string SharedFile => _shared.Exists ? _shared.Path : "";
 
     /// <summary>The explicitly set values, in the order in which the settings are defined.</summary>
     public IReadOnlyList<SettingValue> Values => _values;
@@ -108,7 +110,7 @@ public sealed class NodeSettings
             if (donations.Exists(donation => donation.Path == DonationListParser.Normalise(folder)))
                 _values.RemoveAll(section.Contains);
         }
-        var item = _file.Items.Count(section => section.Name == sizes.Section);
+        var item = (_file.Overrides(sizes) ? _file : _shared).Items.Count(section => section.Name == sizes.Section);
         foreach (var (path, size) in donations)
         {
             if (ParseValue(sizes, item, [size], place) is not { } value) continue;
@@ -118,8 +120,19 @@ public sealed class NodeSettings
         }
     }
 
-    private SettingValue? FromFile(Setting setting, ConfigFileEntry entry) =>
-        ParseValue(setting, entry.Item, entry.Texts, _file.GetLocation(entry.Line));
+    private ILookup<Setting, SettingValue> ReadValues(ConfigFile file)
+    {
+        _faults.AddRange(file.Errors);
+        var named = file.Entries.Where(entry => IsKnown(file, entry)).ToLookup(entry => entry.Name);
+        CheckItems(file);
+        // An empty list gives a setting its default, whatever the shared file says.
+        var values =
+            from setting in SettingTable.All
+            from entry in named[setting.Name]
+            where !entry.Texts.IsEmpty || setting.IsRepeated
+            select ParseValue(setting, entry.Item, entry.Texts, file.GetLocation(entry.Line));
+        return values.OfType<SettingValue>().ToLookup(value => value.Setting);
+    }
 
     /// <summary>Parses a setting's values. If one is invalid, records an error and returns null.</summary>
     private SettingValue? ParseValue(Setting setting, int item, ImmutableArray<string> texts, SettingLocation place)
@@ -135,7 +148,7 @@ public sealed class NodeSettings
         return null;
     }
 
-    private bool IsKnown(ConfigFileEntry entry)
+    private bool IsKnown(ConfigFile file, ConfigFileEntry entry)
     {
         var setting = SettingTable.All.FirstOrDefault(setting => setting.Name == entry.Name);
         if (setting is not null && setting.IsRepeated == entry.Item >= 0) return true;
@@ -143,18 +156,18 @@ public sealed class NodeSettings
             : setting.IsRepeated ? $"this setting belongs under [[{setting.Section}]], with double brackets"
             : $"this setting belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingError(
-            _file.GetLocation(entry.Line), entry.Name,
+            file.GetLocation(entry.Line), entry.Name,
             string.Join(", ", entry.Texts.Select(UrlPasswordRedactor.Mask)), problem));
         return false;
     }
 
-    private void CheckItems()
+    private void CheckItems(ConfigFile file)
     {
-        foreach (var (name, item, line) in _file.Items)
+        foreach (var (name, item, line) in file.Items)
             foreach (var setting in SettingTable.All.Where(setting => setting.IsRequired && setting.Section == name))
-                if (!_file.Entries.Any(entry => entry.Name == setting.Name && entry.Item == item))
+                if (!file.Entries.Any(entry => entry.Name == setting.Name && entry.Item == item))
                     _faults.Add(new SettingError(
-                        _file.GetLocation(line), setting.Name, "",
+                        file.GetLocation(line), setting.Name, "",
                         $"this setting is missing: write {setting.Key} = \"{setting.Example}\" under [[{name}]]"));
     }
 }

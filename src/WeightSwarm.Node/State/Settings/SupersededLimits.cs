@@ -33,12 +33,13 @@ public static class SupersededLimits
         });
     }
 
-    /// <summary>Returns the limits that were changed in this configuration file; null if there is no list.</summary>
-    internal static ImmutableArray<Setting>? Read(string folder, string configFile)
+    /// <summary>Returns the limits that were changed in this daemon's files; null if there is no list.</summary>
+    internal static ImmutableArray<Setting>? Read(string folder, DaemonConfigSources sources)
     {
         if (BoundedFileReader.TryRead(Path.Combine(folder, FileName), MaxBytes) is not { } bytes) return null;
         var lines = Encoding.UTF8.GetString(bytes).Split('\n');
-        return Settings.RemoveAll(setting => !lines.Contains(FormatLine(setting, configFile)));
+        string[] files = sources.SharedFile.Length == 0 ? [sources.File] : [sources.File, sources.SharedFile];
+        return Settings.RemoveAll(setting => !files.Any(file => lines.Contains(FormatLine(setting, file))));
     }
 
     /// <summary>Durably deletes the list, which would otherwise undo a later <c>limits set</c>.</summary>

@@ -7,15 +7,14 @@ namespace WeightSwarm.Node.State.Settings;
 /// <summary>Changes one setting in valid TOML, and leaves all other text as it is.</summary>
 internal static partial class TomlEditor
 {
-    /// <summary>Returns the text with the setting's new values, which must be valid. No values remove it.</summary>
-    public static string Apply(string text, Setting setting, IReadOnlyList<string> values)
+    /// <summary>Returns the text with the setting's new values, which must be valid. Null removes it.</summary>
+    public static string Apply(string text, Setting setting, IReadOnlyList<string>? values)
     {
         var document = SyntaxParser.Parse(text);
         var newline = text.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n";
         var top = ListPairs("", document.KeyValues).ToList();
         var table = document.Tables.FirstOrDefault(table => ConfigFile.GetName(table.Name!) == setting.Section);
-        var items = string.Join(", ", values.Select(value => FormatValue(setting, value)));
-        var literal = values.Count == 0 ? null : setting.IsList ? $"[{items}]" : items;
+        var literal = values is null ? null : FormatValues(setting, values);
         var pairs = table is null ? top : [.. ListPairs(setting.Section, table.Items)];
         if (pairs.Find(each => each.Name == setting.Name).Pair is { } old) return Replace(text, old, literal, newline);
         if (literal is null) return text;
@@ -41,6 +40,13 @@ internal static partial class TomlEditor
                 text.Insert(text.IndexOf('\n', GetEnd(sibling)) + 1, $"{setting.Section}.{line}{newline}"),
             _ => $"{text}{(text.Length == 0 ? "" : newline)}[{setting.Section}]{newline}{line}{newline}",
         };
+    }
+
+    /// <summary>Returns what follows the equals sign.</summary>
+    public static string FormatValues(Setting setting, IReadOnlyList<string> values)
+    {
+        var items = string.Join(", ", values.Select(value => FormatValue(setting, value)));
+        return setting.IsList || values.Count != 1 ? $"[{items}]" : items;
     }
 
     private static string Replace(string text, KeyValueSyntax pair, string? literal, string newline)

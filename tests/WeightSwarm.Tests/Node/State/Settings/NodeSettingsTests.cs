@@ -198,7 +198,9 @@ public sealed class NodeSettingsTests : IDisposable
 
     [Theory]
     [InlineData(null, "", StateFolder.SystemPath, "/etc/weightswarm/weightswarm.toml", false)]
-    [InlineData(null, "", "/home/ann/state", "/home/ann/.config/weightswarm/weightswarm.toml", false)]
+    [InlineData(null, "", "/home/ann/state", "/home/ann/state/weightswarm.toml", false)]
+    [InlineData(
+        null, "", "/home/ann/.local/state/weightswarm/", "/home/ann/.config/weightswarm/weightswarm.toml", false)]
     [InlineData(null, "/v.toml", StateFolder.SystemPath, "/v.toml", true)]
     [InlineData("/o.toml", "/v.toml", StateFolder.SystemPath, "/o.toml", true)]
     public void FilePath_IsExplicitOrDependsOnStateFolder(
