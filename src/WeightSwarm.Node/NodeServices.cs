@@ -3,6 +3,7 @@ using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.Hosting.Driver;
+using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Lifecycle.Upgrades;
@@ -72,6 +73,7 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
+        .AddSingleton<IDiagnosticSource, BackedUpKeyList>()
         .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
         .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OriginRegistry>())

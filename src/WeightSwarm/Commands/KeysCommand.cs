@@ -15,16 +15,22 @@ internal static class KeysCommand
         {
             Description = $"The backup, or a folder for {BackupPath.DefaultName}",
         };
-        var replace = new Option<bool>("--replace") { Description = "Set aside the key that this node has now" };
+        var replace = new Option<bool>("--replace")
+        {
+            Description = "Set aside the key and the settings that this node has now",
+        };
         return new Command("keys", "Back up or restore this node: its keys, network and settings")
         {
             commandLine.Bind(
-                new Command("backup", "Save the keys, network and settings in a new, private file") { file },
+                new Command("backup", "Save the keys, network and settings in a private file, or update that file")
+                {
+                    file,
+                },
                 (parsed, session) => BackUpAsync(BackupPath.Resolve(parsed.GetRequiredValue(file)), session)),
             commandLine.Bind(
                 new Command("restore", "Bring back a node from its backup and its surviving disks") { file, replace },
                 (parsed, session) => new NodeRecovery(session)
-                    .RunAsync(BackupPath.Resolve(parsed.GetRequiredValue(file)), parsed.GetValue(replace))),
+                    .RunAsync(BackupPath.FindNewest(parsed.GetRequiredValue(file)), parsed.GetValue(replace))),
         };
     }
 
@@ -44,6 +50,7 @@ internal static class KeysCommand
         if (backup.Node is { } node)
             new ConfigurationBackup(session, output.Warnings.Add).Collect(node, await FindConfigurationAsync(session));
         backup.Write(path, session.SudoUser?.Id);
+        BackedUpKeyList.Add(session.DaemonFolder, backup);
         if (SecretFiles.IsOpen(path)) output.Warnings.Add($"the mode of {path} lets every user read it");
 
         output.NodeId = $"{backup.NodeId}";
@@ -53,20 +60,20 @@ internal static class KeysCommand
         {
             text.Line($"Saved {NodeRecovery.DescribeKeys(backup)}" +
                 $"{(output.HasSettings ? ", with its network and settings," : "")} in {path}.");
-            text.Line("Keep the file off this machine, and private: it is not encrypted. Make a new one after you " +
+            text.Line("Keep the file off this machine, and private: it is not encrypted. Repeat this after you " +
                 "change settings or create a network.");
             foreach (var warning in output.Warnings) text.Field("Warning", warning);
         });
     }
 
-    /// <summary>Returns the file that the running daemon was given; null if it is stopped or does not say.</summary>
-    private static async Task<string?> FindConfigurationAsync(CliSession session)
+    /// <summary>Returns the running daemon's settings; null if it is stopped or names no file.</summary>
+    private static async Task<SettingsReply?> FindConfigurationAsync(CliSession session)
     {
         try
         {
             using var daemon = await session.ConnectAsync();
-            var file = (await daemon.Client.ShowSettingsAsync(new(), daemon.Unary())).File;
-            return file.Length == 0 ? null : file;
+            var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
+            return settings.File.Length == 0 ? null : settings;
         }
         catch (Exception e) when (e is CliException or Grpc.Core.RpcException)
         {

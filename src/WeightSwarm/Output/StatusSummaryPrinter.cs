@@ -49,11 +49,10 @@ internal static class StatusSummaryPrinter
     {
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 }).ToList();
         // A founder who waits for the first member looks here to learn why nobody arrives.
-        if (reply.NodesKnown == 0 && notes.Find(t => t.Name == DiagnosticKinds.NoSpareNode.Name) is { } alone)
-        {
-            text.Field("Note", $"{alone.Text}. {alone.Remedy}");
-            notes.Remove(alone);
-        }
+        var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
+            || t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0);
+        foreach (var note in inFull) text.Field("Note", $"{note.Text}. {note.Remedy}");
+        notes.RemoveAll(inFull.Contains);
         var briefs = string.Join("; ", notes.Select(t => t.Brief).Distinct());
         if (notes.Count > 0) text.Field("Note", $"{briefs}: run `weightswarm status --wide` for details");
     }

@@ -1,3 +1,6 @@
+using WeightSwarm.Node.Lifecycle.Backups;
+using WeightSwarm.Platform.Linux;
+
 namespace WeightSwarm.Cli.Recovery;
 
 /// <summary>Interprets the path that a user gives for a backup.</summary>
@@ -14,5 +17,21 @@ internal static class BackupPath
         if (Path.GetDirectoryName(path) is var folder && !Directory.Exists(folder))
             throw CliException.Usage($"the folder {folder} does not exist: check that its disk is mounted");
         return path;
+    }
+
+    /// <summary>
+    /// Like <see cref="Resolve"/>, but in a folder prefers a newer backup of the same node. Version 0.4 asked for
+    /// another name for each.
+    /// </summary>
+    public static string FindNewest(string path)
+    {
+        var file = Resolve(path);
+        if (!Directory.Exists(path) || FileAccessCheck.IsReadDenied(path)) return file;
+        if (BackupFile.TryRead(file) is not { } newest) return file;
+        foreach (var other in Directory.GetFiles(Path.GetDirectoryName(file)!, "*.key"))
+            if (BackupFile.TryRead(other) is { Node: { } node } backup && node.CreatedMs > (newest.Node?.CreatedMs ?? 0)
+                && backup.DescribeLoss(newest) is null)
+                (file, newest) = (other, backup);
+        return file;
     }
 }

@@ -15,24 +15,37 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
 
     private bool IsService => session.DaemonFolder == StateFolder.SystemPath;
 
-    private string DefaultFile =>
-        DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment).File;
+    private DaemonConfigSources Sources =>
+        DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment);
 
-    /// <summary>Adds the files to a backup. <paramref name="daemonsFile"/> is the running daemon's.</summary>
-    public void Collect(NodeBackup backup, string? daemonsFile)
+    /// <summary>Adds the files to a backup. <paramref name="running"/> is null if the daemon is stopped.</summary>
+    public void Collect(NodeBackup backup, SettingsReply? running)
     {
         // A daemon must not make root copy a file that it could not read itself.
-        var user = UnixUser.Find(FileOwner.FindWriter(session.DaemonFolder).Id);
-        var file = daemonsFile ?? DefaultFile;
-        backup.Configuration = CliSession.IsRoot ? UnixUserImpersonation.Run(user, () => Read(file)) : Read(file);
+        backup.Configuration = UnixUserImpersonation.Run(
+            UnixUser.Find(FileOwner.FindWriter(session.DaemonFolder).Id),
+            () => ReadMerged(running?.File ?? Sources.File, running?.SharedFile ?? Sources.SharedFile));
         if (IsService) backup.Environment = Read(EnvironmentFile);
     }
 
-    /// <summary>Writes the backup's files. A different file that is there already is renamed.</summary>
-    public void Install(NodeBackup backup)
+    /// <summary>
+    /// Writes the backup's files. A different file that is there already is renamed. If the backup lacks a file, the
+    /// present one is kept unless <paramref name="clearsOthers"/> is set.
+    /// </summary>
+    public void Install(NodeBackup backup, bool clearsOthers)
     {
-        Install(DefaultFile, backup.Configuration);
-        if (IsService) Install(EnvironmentFile, backup.Environment);
+        Install(Sources.File, backup.Configuration, clearsOthers);
+        if (IsService) Install(EnvironmentFile, backup.Environment, clearsOthers);
+    }
+
+    private ByteString ReadMerged(string file, string sharedFile)
+    {
+        var (own, shared) = (Read(file), sharedFile.Length == 0 ? ByteString.Empty : Read(sharedFile));
+        if (own.IsEmpty || shared.IsEmpty) return own.IsEmpty ? shared : own;
+        if (ConfigFileMerger.Merge(own.ToStringUtf8(), shared.ToStringUtf8()) is { } merged)
+            return ByteString.CopyFromUtf8(merged);
+        warn($"the backup lacks {sharedFile}, because the configuration has errors: see `weightswarm config check`");
+        return own;
     }
 
     private ByteString Read(string path)
@@ -43,14 +56,14 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
         return ByteString.Empty;
     }
 
-    private void Install(string path, ByteString content)
+    private void Install(string path, ByteString content, bool clearsOthers)
     {
-        if (content.IsEmpty || BoundedFileReader.HasContent(path, content.Span)) return;
+        if (content.IsEmpty && !(clearsOthers && HasSettings(path))) return;
+        if (BoundedFileReader.HasContent(path, content.Span)) return;
         try
         {
-            var folder = Path.GetDirectoryName(path) ?? throw new IOException("HOME is not set");
+            var folder = Path.GetDirectoryName(path)!;
             if (FileChangeStamp.Read(path) is { Kind: not FileKind.File }) throw new IOException("it is not a file");
-            if (FindOtherReader(path) is { } other) throw new IOException($"the node in {other} uses it");
             var writer = FileOwner.FindWriter(SymlinkPathResolver.FindNearestExisting(folder));
             UnixUserImpersonation.Run(writer, () => Replace(path, content));
         }
@@ -62,22 +75,13 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
         }
     }
 
-    /// <summary>Returns the user's default state folder if it has another node that reads a file; else null.</summary>
-    private string? FindOtherReader(string path)
-    {
-        var environment = session.Terminal.Environment;
-        if (string.IsNullOrEmpty(environment("HOME"))) return null;
-        var folder = StateFolder.GetDefaultPath(isRoot: false, environment);
-        var hasOtherNode = folder != session.DaemonFolder && File.Exists(Path.Combine(folder, "node.key"));
-        return hasOtherNode && DaemonConfigSources.Resolve(null, folder, environment) is { IsExplicit: false } sources
-            && sources.File == path ? folder : null;
-    }
+    private static bool HasSettings(string path) =>
+        BoundedFileReader.ReadLines(path, MaxBytes).Any(line => line is not ([] or ['#' or '[', ..]));
 
     private bool Replace(string path, ByteString content)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var hasSettings = BoundedFileReader.ReadLines(path, MaxBytes).Any(line => line is not ([] or ['#' or '[', ..]));
-        if (hasSettings)
+        if (HasSettings(path))
         {
             var aside = $"{path}.replaced-{Guid.NewGuid():N}";
             File.Move(path, aside);

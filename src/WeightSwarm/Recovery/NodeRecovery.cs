@@ -36,14 +36,17 @@ internal sealed class NodeRecovery(CliSession session)
         var restorer = new NodeRestorer(session.DaemonFolder, backup, session.Terminal.Clock);
         if (ManagesService && !replace) RejectOtherKey(restorer, path);
         var wasRunning = ManagesService && await _service.StopAsync();
-        bool hadDatabase;
+        bool keepsSettings;
         try
         {
             using var state = AsDaemonUser(AcquireState);
             if (!replace) RejectOtherKey(restorer, path);
-            hadDatabase = AsDaemonUser(() => restorer.HasOwnDatabase);
-            if (!hadDatabase) await RestoreStateAsync(restorer, backup, state);
+            var hasDatabase = AsDaemonUser(() => restorer.HasOwnDatabase);
+            // An owner who only repairs a damaged key has to pass --replace too.
+            keepsSettings = hasDatabase && (!replace || restorer.HasOtherKey || backup.Node is null);
+            if (!keepsSettings) await RestoreStateAsync(restorer, backup, state, hasDatabase);
             using (BecomeDaemonUser()) restorer.InstallKeys(state);
+            BackedUpKeyList.Add(session.DaemonFolder, backup);
         }
         catch when (wasRunning)
         {
@@ -56,10 +59,10 @@ internal sealed class NodeRecovery(CliSession session)
         (_output.File, _output.NodeId) = (path, $"{backup.NodeId}");
         _output.FounderKeys = (uint)backup.Keys.Count - 1;
         _output.HasSettings = _node is not null;
-        return session.Print(_output, text => Write(text, backup, hadDatabase, wasRunning));
+        return session.Print(_output, text => Write(text, backup, keepsSettings, wasRunning));
     }
 
-    private async Task RestoreStateAsync(NodeRestorer restorer, BackupFile backup, StateFolder state)
+    private async Task RestoreStateAsync(NodeRestorer restorer, BackupFile backup, StateFolder state, bool hasDatabase)
     {
         var donations = await new SurvivingDisks(session, backup, _output.Warnings.Add).ChooseAsync();
         if (backup.Node is not { } node)
@@ -75,7 +78,7 @@ internal sealed class NodeRecovery(CliSession session)
                     donations.Remove(donation);
             await access.GrantOthersAsync(node);
         }
-        new ConfigurationBackup(session, _output.Warnings.Add).Install(node);
+        new ConfigurationBackup(session, _output.Warnings.Add).Install(node, clearsOthers: hasDatabase);
         using (BecomeDaemonUser())
         {
             _node = restorer.InstallState(node, donations);
@@ -118,10 +121,12 @@ internal sealed class NodeRecovery(CliSession session)
         using (BecomeDaemonUser()) return work();
     }
 
-    private void Write(TextOutput text, BackupFile backup, bool hadDatabase, bool isRunning)
+    private void Write(TextOutput text, BackupFile backup, bool keepsSettings, bool isRunning)
     {
-        text.Line($"Restored {DescribeKeys(backup)}.");
-        if (hadDatabase) text.Line("The node still has its own network and settings, so those were kept.");
+        text.Line($"Restored {DescribeKeys(backup)} from {_output.File}.");
+        var again = backup.Node is null ? "" : " To replace the settings too: " +
+            $"`weightswarm keys restore {ShellQuoting.Quote(_output.File)} --replace`";
+        if (keepsSettings) text.Line($"The node still has its own network and settings, so those were kept.{again}");
         else if (_node is null)
             text.Line(
                 "This backup has only keys, as those of version 0.3 do. It lacks the network, the name, limits, " +
@@ -142,7 +147,7 @@ internal sealed class NodeRecovery(CliSession session)
         foreach (var warning in _output.Warnings) text.Field("Note", warning);
         var how = ManagesService ? $" with {ServiceAdvice.Start(session.Machine)}" : "";
         if (!isRunning) text.Line($"Start the daemon{how}.");
-        if (_output.Donations.Count > 0)
+        if (_node is { KeptDatabase: false, Donations.Count: > 0 })
             text.Line("Copies count as missing until they have been read again. `weightswarm ls` shows the progress.");
     }
 }

@@ -45,7 +45,7 @@ internal sealed class RecoveryOfferStep(CliSession session, SetupPrompt prompt)
 
     private async Task RestoreAsync()
     {
-        var path = BackupPath.Resolve(await prompt.AskAsync("Path of the backup, or of its folder"));
+        var path = BackupPath.FindNewest(await prompt.AskAsync("Path of the backup, or of its folder"));
         try
         {
             await new NodeRecovery(session).RunAsync(path, replace: true);

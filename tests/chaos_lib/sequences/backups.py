@@ -31,7 +31,6 @@ class Backups:
         self._saved: dict[Machine, Settings] = {}
 
     def save(self, machine: Machine) -> None:
-        (machine.home / FILE_NAME).unlink(missing_ok=True)
         require(machine, "keys", "backup", machine.home / FILE_NAME)
         self._saved[machine] = self._read_settings(machine)
 

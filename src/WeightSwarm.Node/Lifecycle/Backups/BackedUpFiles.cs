@@ -9,12 +9,12 @@ internal static class BackedUpFiles
     private const string InPlace = "in-place";
     private const UnixFileMode Mode0600 = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    /// <summary>Those of the <see cref="Names"/> that do not describe local models.</summary>
+    public static ImmutableArray<string> Settings { get; } =
+        ["web.key", "dashboard-password.hash", "metrics-token.hash", "follow"];
+
     /// <summary>The files and folders, relative to the state folder.</summary>
-    public static ImmutableArray<string> Names { get; } =
-    [
-        "web.key", "dashboard-password.hash", "metrics-token.hash", "follow", "jobs/followed", "ollama", "adopted",
-        InPlace,
-    ];
+    public static ImmutableArray<string> Names { get; } = [.. Settings, "jobs/followed", "ollama", "adopted", InPlace];
 
     public static void Collect(string stateFolder, V1.NodeBackup backup)
     {
@@ -27,6 +27,13 @@ internal static class BackedUpFiles
         foreach (var (name, bytes) in backup.Files)
             AtomicFile.Write(Prepare(stateFolder, name), bytes.Span, Mode0600, replace: true);
         foreach (var (name, target) in backup.Links) File.CreateSymbolicLink(Prepare(stateFolder, name), target);
+    }
+
+    /// <inheritdoc cref="Install"/>
+    public static void InstallSettings(string stateFolder, V1.NodeBackup backup)
+    {
+        foreach (var (name, bytes) in backup.Files.Where(file => Settings.Contains(file.Key.Split('/')[0])))
+            AtomicFile.Write(Prepare(stateFolder, name), bytes.Span, Mode0600, replace: true);
     }
 
     private static void Collect(string stateFolder, string name, V1.NodeBackup backup)

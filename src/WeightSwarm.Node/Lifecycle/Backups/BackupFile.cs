@@ -35,15 +35,40 @@ public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? 
         throw CommandException.Usage(ErrorCode.BadBackup, problem);
     }
 
-    /// <summary>Writes a new file with mode 0600, for the user <paramref name="owner"/> if given.</summary>
-    /// <exception cref="IOException">The file exists, or the write failed.</exception>
-    public void Write(string path, uint? owner) => AtomicFile.Write(
-        path, Encoding.ASCII.GetBytes(Format()), UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: false,
-        file =>
+    /// <summary>Returns null unless the path is a readable file with an intact backup.</summary>
+    public static BackupFile? TryRead(string path) => Parse(ReadIfBackup(path));
+
+    /// <summary>
+    /// Atomically writes a file with mode 0600, for the user <paramref name="owner"/> if given. It replaces only a
+    /// backup that this one supersedes.
+    /// </summary>
+    /// <exception cref="CommandException">Something else is at that path.</exception>
+    /// <exception cref="IOException">The write failed.</exception>
+    public void Write(string path, uint? owner)
+    {
+        var exists = FileMetadata.Read(path) is not null;
+        if (exists && ExplainNotReplaceable(path) is { } reason)
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.Exists,
+                $"{path} exists and was kept, because {reason}. To use another name: " +
+                $"`weightswarm keys backup {ShellQuoting.Quote(FindOtherName(path))}`");
+        var mode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        AtomicFile.Write(path, Encoding.ASCII.GetBytes(Format()), mode, replace: exists, file =>
         {
             // This fails on FAT, whose owner is a mount option.
             if (owner is { } user) _ = LinuxFileSyscalls.ChangeOwner(file, user, FileOwner.SameGroup);
         });
+    }
+
+    /// <summary>Says why this backup cannot take the place of another; null if it can.</summary>
+    public string? DescribeLoss(BackupFile other)
+    {
+        if (other.NodeId != NodeId) return $"it is the backup of another node, {other.NodeId.ShortId}";
+        if (other.Keys.ExceptBy(Keys.Select(key => key.Id), key => key.Id).Any())
+            return "it has a founder's key that this node lacks";
+        return other.Node is not null && Node is null
+            ? "it has the network and the settings, which cannot be read from this node now" : null;
+    }
 
     /// <summary>Returns null if any part of the text is damaged or missing.</summary>
     internal static BackupFile? Parse(string text)
@@ -71,6 +96,31 @@ public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? 
         var keys = $"{Header}{Keys.Count}\n{string.Join('\n', Keys.Select(key => key.Pem))}\n";
         if (Node?.ToByteArray() is not { } bytes) return keys;
         return $"{keys}{PemEncoding.WriteString(NodeLabel, [.. SHA256.HashData(bytes), .. bytes])}\n";
+    }
+
+    private string? ExplainNotReplaceable(string path)
+    {
+        var text = ReadIfBackup(path);
+        return (Parse(text) ?? Parse(text.Split(NodeStart, 2)[0])) is { } old
+            ? DescribeLoss(old) : "it is not a backup that this user can read";
+    }
+
+    private string FindOtherName(string path)
+    {
+        var start = Path.Combine(Path.GetDirectoryName(path)!, $"weightswarm-backup-{NodeId.ShortId}");
+        for (var number = 1; ; number++)
+        {
+            var other = number == 1 ? $"{start}.key" : $"{start}-{number}.key";
+            if (FileMetadata.Read(other) is null || ExplainNotReplaceable(other) is null) return other;
+        }
+    }
+
+    // Anything else may be huge, so only its start is read.
+    private static string ReadIfBackup(string path)
+    {
+        var isBackup = FileMetadata.Read(path) is { Kind: FileKind.File }
+            && Encoding.ASCII.GetString(BoundedFileReader.ReadStart(path, Header.Length)) == Header;
+        return isBackup ? Encoding.ASCII.GetString(BoundedFileReader.TryRead(path, MaxChars) ?? []) : "";
     }
 
     private static BackedUpKey ParseKey(ReadOnlySpan<char> pem)

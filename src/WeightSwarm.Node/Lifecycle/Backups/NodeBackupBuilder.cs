@@ -16,14 +16,11 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
     // The .torrents of a terabyte take about 50 MB, and the whole backup is built in memory.
     private const long MaxMetadataBytes = 64 << 20;
 
-    /// <summary>Builds the backup that will be written to <paramref name="file"/>, which is only checked.</summary>
-    /// <exception cref="CommandException">The file exists, or this user may not read the keys.</exception>
+    /// <summary>Builds the backup that will be written to <paramref name="file"/>, which only errors name.</summary>
+    /// <exception cref="CommandException">This user may not read the keys.</exception>
     /// <exception cref="DaemonSetupException">A key is missing or invalid.</exception>
     public BackupFile Build(string file)
     {
-        if (FileMetadata.Read(file) is not null)
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Exists, $"{file} exists: choose another name");
         var own = Path.Combine(stateFolder, StateFolder.NodeKeyName);
         if (FileAccessCheck.IsReadDenied(own))
             throw new CommandException(

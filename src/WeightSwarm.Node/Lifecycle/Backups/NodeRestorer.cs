@@ -8,7 +8,8 @@ using WeightSwarm.Platform.Linux;
 namespace WeightSwarm.Node.Lifecycle.Backups;
 
 /// <summary>The result of a restore. The name and the network's name are empty if there is none.</summary>
-public sealed record RestoredNode(string Name, string Network, IReadOnlyList<Donation> Donations);
+/// <remarks><c>KeptDatabase</c> is whether only the settings were replaced.</remarks>
+public sealed record RestoredNode(string Name, string Network, IReadOnlyList<Donation> Donations, bool KeptDatabase);
 
 /// <summary>
 /// Rebuilds a node from a backup while its daemon is stopped. Whatever it replaces is renamed, never deleted. The
@@ -23,10 +24,7 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
     /// <summary>Whether the state folder has a key other than the backup's.</summary>
     public bool HasOtherKey => File.Exists(KeyPath) && !IsInstalled(KeyPath, backup.Keys[0]);
 
-    /// <summary>
-    /// Whether the state folder still has this node's database. That is newer than any backup, so only the keys are
-    /// restored.
-    /// </summary>
+    /// <summary>Whether the state folder has a database that this node has used.</summary>
     public bool HasOwnDatabase => new[] { DatabasePath, DatabasePath + CorruptDatabaseRecovery.CopySuffix }.Any(
         path => PortableDatabase.IsUsedBy(path, backup.NodeId, IsInstalled(KeyPath, backup.Keys[0])));
 
@@ -34,30 +32,40 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
 
     private string DatabasePath => Path.Combine(stateFolder, NodeStore.DatabaseName);
 
-    /// <summary>Replaces the database and the settings in the state folder with the backup's.</summary>
+    /// <summary>
+    /// Replaces the settings with the backup's. Also replaces the network and the catalogue, unless the node's own
+    /// database has all that the backup knows of them.
+    /// </summary>
     /// <param name="node">The backup's own <see cref="BackupFile.Node"/>.</param>
     /// <param name="donations">The quota in bytes of each surviving folder that is to be used again.</param>
     /// <exception cref="IOException">A write failed, or the backup is from a newer version.</exception>
     public RestoredNode InstallState(V1.NodeBackup node, IEnumerable<(SurvivingDonation Folder, long Quota)> donations)
     {
-        var draft = Path.Combine(stateFolder, "restored.db");
-        CorruptDatabaseRecovery.Delete(draft);
-        AtomicFile.Write(draft, node.Database.Span, Mode0600 | UnixFileMode.GroupRead, replace: false);
-        DatabaseIntegrityCheck.CheckAndGetVersion(draft);
-        SetAside(StateFolder.ListDatabaseFiles(stateFolder).Select(path => Path.GetFileName(path)));
-        SetAside(["jobs", .. BackedUpFiles.Names]);
+        var draft = WriteDraft(node);
+        var known = HasOwnDatabase ? SaveOwnDatabase() : null;
+        var isKept = known is not null && PortableDatabase.TryReplaceSettings(DatabasePath, draft);
         SupersededLimits.Delete(stateFolder);
-        BackedUpFiles.Install(stateFolder, node);
-        File.Move(draft, DatabasePath);
-        CorruptDatabaseRecovery.Delete(draft);
+        if (isKept)
+        {
+            SetAside(BackedUpFiles.Settings);
+            BackedUpFiles.InstallSettings(stateFolder, node);
+        }
+        else ReplaceState(node, draft);
+        ScratchFiles.DeleteFolder(Path.GetDirectoryName(draft)!);
 
         using var store = NodeStore.Open(stateFolder, time);
-        store.Membership.MarkRestored();
-        store.Values.CaughtUpAfterRestore.Save(0);
+        if (!isKept)
+        {
+            store.Membership.MarkRestored();
+            store.Values.CaughtUpAfterRestore.Save(0);
+            foreach (var donation in known ?? []) store.Donations.Save(donation);
+        }
         foreach (var (folder, quota) in donations)
-            store.Donations.Save(CreateDonation(folder.Marker.Donation, folder.Path, quota));
+            if (known?.Any(old => old.Id == folder.Marker.Donation || old.Path == folder.Path) != true)
+                store.Donations.Save(CreateDonation(folder.Marker.Donation, folder.Path, quota));
         if (node.Donations.TryGetValue("", out var defaultQuota)) RecreateDefaultFolder(store, defaultQuota);
-        return new RestoredNode(store.Values.Name.Get() ?? "", ReadNetworkName(store), store.Donations.List());
+        store.SaveBackup(CancellationToken.None);
+        return new RestoredNode(store.Values.Name.Get() ?? "", ReadNetworkName(store), store.Donations.List(), isKept);
     }
 
     /// <summary>Lets a node whose backup has no network rejoin the one that its donated disks name.</summary>
@@ -73,6 +81,37 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
     {
         foreach (var key in backup.Keys.Skip(1)) Install(state.GetFounderKeyPath(new NetworkId(key.Id.Hash)), key);
         Install(KeyPath, backup.Keys[0]);
+    }
+
+    /// <summary>Writes the backup's database to a scratch folder, migrates it, and returns its path.</summary>
+    private string WriteDraft(V1.NodeBackup node)
+    {
+        var folder = Path.Combine(stateFolder, "restoring");
+        if (Directory.Exists(folder)) ScratchFiles.DeleteFolder(folder);
+        Directory.CreateDirectory(folder, Mode0600 | UnixFileMode.UserExecute);
+        var draft = Path.Combine(folder, NodeStore.DatabaseName);
+        AtomicFile.Write(draft, node.Database.Span, Mode0600 | UnixFileMode.GroupRead, replace: false);
+        DatabaseIntegrityCheck.CheckAndGetVersion(draft);
+        NodeStore.Open(folder, time).Dispose();
+        return draft;
+    }
+
+    /// <summary>Migrates the node's database, sets a copy aside, and returns its donations.</summary>
+    private IReadOnlyList<Donation> SaveOwnDatabase()
+    {
+        using var store = NodeStore.Open(stateFolder, time);
+        var aside = Path.Combine(stateFolder, _replaced);
+        Directory.CreateDirectory(aside, Mode0600 | UnixFileMode.UserExecute);
+        PortableDatabase.Copy(DatabasePath, Path.Combine(aside, "before-restore.db"));
+        return store.Donations.List();
+    }
+
+    private void ReplaceState(V1.NodeBackup node, string draft)
+    {
+        SetAside(StateFolder.ListDatabaseFiles(stateFolder).Select(path => Path.GetFileName(path)));
+        SetAside(["jobs", .. BackedUpFiles.Names]);
+        BackedUpFiles.Install(stateFolder, node);
+        File.Move(draft, DatabasePath);
     }
 
     private void Install(string path, BackedUpKey key)
@@ -99,7 +138,7 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
     private void RecreateDefaultFolder(NodeStore store, long quota)
     {
         var path = DonationStructure.GetDefaultPath(stateFolder);
-        if (DonationStructure.IsDonation(path)) return;
+        if (DonationStructure.IsDonation(path) || store.Donations.List().Any(known => known.Path == path)) return;
         DiskFiles.CreateFolder(path);
         var donation = CreateDonation(Guid.NewGuid(), path, quota);
         if (DonationSetup.Create(donation, backup.NodeId, new LinuxVolumeInspector()) is null)

@@ -42,6 +42,7 @@ public static class DiagnosticKinds
         NotCounted = new("not-counted", Attention, "this node's copies do not count"),
         MembersWait = new("members-wait", Note, "some nodes' copies do not count"),
         SharedHome = new("shared-home", Note, "nodes that shared a home count as one"),
+        NoBackup = new("no-backup", Note, "the founder's key is in no backup"),
         NoSpareNode = new("no-spare-node", Attention, "no node could replace a lost copy"),
         FewCopies = new("few-copies", Note, "you accepted that the network is small"),
         SingleCopy = new("single-copy", Note, "you chose to keep one copy of each model"),

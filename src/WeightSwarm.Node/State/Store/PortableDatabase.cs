@@ -22,6 +22,15 @@ internal static class PortableDatabase
         "traffic_", "given_",
     ];
 
+    // What the owner chose, as opposed to what describes the node's network, home and models.
+    private static readonly string[] _settingTables = ["label", "limit_rule", "decline_rule", "receiver"];
+
+    private static readonly string[] _settingPrefixes =
+    [
+        ModelDeclineRuleStore.HashPrefix, PinnedModelStore.Prefix, StoredValues.CapKey, StoredValues.SingleCopyKey,
+        StoredValues.FewCopiesKey, StoredValues.BlockedKey, StoredValues.NameKey, StoredValues.SiteKey,
+    ];
+
     /// <summary>Copies a database, even while a daemon uses it, to a path that must not exist.</summary>
     /// <exception cref="NodeStoreException">The database cannot be read, or the copy cannot be written.</exception>
     public static void Copy(string database, string copy)
@@ -59,6 +68,27 @@ internal static class PortableDatabase
     }
 
     /// <summary>
+    /// Replaces the owner's settings with a backup's, in one transaction. Both databases must have the current schema.
+    /// Returns false, and changes nothing, if the backup has a later network, rule or catalogue entry.
+    /// </summary>
+    public static bool TryReplaceSettings(string path, string backup)
+    {
+        using var database = Database.Open(path);
+        database.Read(session => session.Execute("ATTACH $backup AS backup", ("$backup", backup)));
+        if (database.Read(IsBackupNewer)) return false;
+        database.Write(session =>
+        {
+            var isSetting = string.Join(" OR ", _settingPrefixes.Select(prefix => $"key GLOB '{prefix}*'"));
+            foreach (var (table, rows) in _settingTables.Select(table => (table, "true")).Append(("meta", isSetting)))
+            {
+                session.Execute($"DELETE FROM main.{table} WHERE {rows}");
+                session.Execute($"INSERT INTO main.{table} SELECT * FROM backup.{table} WHERE {rows}");
+            }
+        });
+        return true;
+    }
+
+    /// <summary>
     /// Whether a readable database shows that a node has used it: by one of the node's own announcements or, if the
     /// state folder has that node's key, by any network or donated folder.
     /// </summary>
@@ -78,4 +108,13 @@ internal static class PortableDatabase
             return false;
         }
     }
+
+    private static bool IsBackupNewer(SqlSession session) => session.Scalar(
+        """
+        SELECT CASE WHEN saved.network = own.network
+            THEN EXISTS (SELECT 1 FROM backup.record b LEFT JOIN main.record m USING (author, kind, subject)
+                WHERE m.seq IS NULL OR m.seq < b.seq)
+            ELSE saved.joined_ms > coalesce(own.joined_ms, 0) END
+        FROM backup.membership saved LEFT JOIN main.membership own
+        """) == 1;
 }

@@ -20,6 +20,17 @@ public sealed class NetworkRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
+    [RemedyFact("no-backup")]
+    public async Task NoBackup_BackUp()
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        var problem = await rig.WaitForAsync("no-backup");
+
+        await rig.RunAsync(problem.Command, ("FOLDER", rig.Swarm.At()));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
     [RemedyFact("no-donation")]
     [Trait("takes", "long")]
     public async Task NoDonation_Donate()

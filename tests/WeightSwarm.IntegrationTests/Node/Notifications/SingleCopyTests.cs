@@ -23,7 +23,7 @@ public sealed class SingleCopyTests
         await node.StopAsync();
         await node.RestartAsync();
 
-        await swarm.UntilAsync(async () => await ListAsync(node) is ["single-copy"], "only the note to be left");
+        await swarm.UntilAsync(async () => await ListAsync(node) is ["no-backup", "single-copy"], "only notes");
         Assert.True((await node.AskAsync("doctor")).GetProperty("all_well").GetBoolean());
         var health = await node.RunAsync("health");
         Assert.Equal(10, health.ExitCode);
@@ -47,7 +47,7 @@ public sealed class SingleCopyTests
         await using var swarm = await Swarm.StartAsync(nodes: 1);
         var node = swarm[0];
         await node.AskAsync("acknowledge", "single-copy");
-        Assert.Equal(["single-copy"], await ListAsync(node));
+        Assert.Equal(["no-backup", "single-copy"], await ListAsync(node));
 
         await swarm.AddNodesAsync(1);
         (await swarm[1].RunAsync("acknowledge", "single-copy")).Failed(5, "no-network", "weightswarm setup");

@@ -47,28 +47,6 @@ public sealed class NodeBackupTests
         await swarm.WaitForPeersAsync(fresh, others: 1);
     }
 
-    [Fact]
-    public async Task Drill_InASecondStateFolder_KeepsTheRealNodesSettings()
-    {
-        using var home = new WorkFolder();
-        var config = home.At(".config", "weightswarm", "weightswarm.toml");
-        Directory.CreateDirectory(Path.GetDirectoryName(config)!);
-        await File.WriteAllTextAsync(config, "[catalogue]\ndelete-withdrawn = true\n");
-        await using var real = await DaemonProcess.StartAsync(
-            home.At(".local", "state", "weightswarm"), new DaemonStart { Config = config });
-        await real.AskAsync("keys", "backup", home.At("backup.key"));
-        await File.WriteAllTextAsync(config, "");
-
-        (await RunResult.RunAsync("env",
-        [
-            "--unset=WEIGHTSWARM_CONFIG", "--unset=XDG_CONFIG_HOME", "--unset=XDG_STATE_HOME", $"HOME={home.At()}",
-            ProgramUnderTest.Path, "--state", home.At("spare"), "keys", "restore", home.At("backup.key"),
-        ])).Succeeded();
-
-        Assert.Empty(await File.ReadAllTextAsync(config));
-        Assert.NotEmpty(await File.ReadAllTextAsync(home.At("spare", "restored-weightswarm.toml")));
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
