@@ -25,7 +25,7 @@ namespace WeightSwarm.Control.Health;
 public sealed class ModelHealthHandler(
     ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
     TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
-    PortForwardingAdvice ports) : IControlHandler
+    PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement) : IControlHandler
 {
     private const string Basis =
         "counted: the node has hashed every piece and signed a statement that it has the copy, and no audit by " +
@@ -126,7 +126,7 @@ public sealed class ModelHealthHandler(
         reply.CutOff = !reach.Connectivity.HasPeers && reach.View.Nodes.Keys.Any(node => node != reach.View.Self);
         if (reply.CutOff || new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
             Add(NetworkDiagnostics.CreateIsolated(reach, portAdvice));
-        else if (!reach.Others.Any() && portAdvice.Length > 0)
+        else if (!reach.Others.Any() && portAdvice.Length > 0 && !acknowledgement.IsAccepted(reach))
             Add(NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice));
         Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
         if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))

@@ -27,14 +27,6 @@ internal static class LossProbabilityFormatter
         return model.LossWithinAYear < 0.5 ? "possible" : "likely";
     }
 
-    /// <summary>Describes the estimate of a fragile model: a figure, or a bound if the lifetime is assumed.</summary>
-    public static string DescribeFragile(ModelHealth model, LifetimeInfo? lifetime)
-    {
-        var bound = model.LossWithinAYear > 0.5 ? "over 1 in 2" : "over 1 in 20";
-        var chance = lifetime is { Measured: true } ? Format(model.LossWithinAYear) : bound;
-        return $"Until then, the chance of loss within a year is {chance}";
-    }
-
     /// <summary>Formats a probability (0 to 1) with at most two significant digits, the estimate's precision.</summary>
     public static string Format(double chance) =>
         chance < MinProbability ? "less than 1 in 1,000,000,000"

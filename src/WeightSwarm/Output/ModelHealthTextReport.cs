@@ -37,12 +37,17 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (models.Count > 0) WriteTable(text, models);
-        var remarks = models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
+        // Each model's remark already asks for a second node, and `status` has the details.
+        var problems = reply.Troubles.Where(problem =>
+            text.IsWide || models.Count == 0 || problem.Name != DiagnosticKinds.NoSpareNode.Name).ToList();
+        var isBrief = models.Count == 1 && text.IsTerminal && !text.IsWide;
+        var remarks = models
+            .SelectMany(model => GetRemarks(model, isBrief, problems.Count > 0).Select(remark => (model, remark)))
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
         WriteNotes(text, remarks, "remark", remark => text.Line($"{FormatNames([.. remark])}: {remark.Key}"));
-        SpaceShortfallReport.WriteText(text, reply.SpaceNeededBytes);
-        WriteNetworkProblems(text);
+        if (models.Count != 1 || text.IsWide) SpaceShortfallReport.WriteText(text, reply.SpaceNeededBytes);
+        WriteNetworkProblems(text, isBrief ? problems.Take(1) : problems);
         WriteNotes(
             text, models.FindAll(model => model.Missing is not null), "incomplete model",
             model => MissingFilesFormatter.WriteLine(text, model.Name, model.Revision, model.Missing));
@@ -55,7 +60,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             text.Line($"Not shown: {Plural.Format(reply.WatchedByOthers, "model")} whose copies only other nodes " +
                 "track.");
         if (text.IsWide) WriteBasis(text);
-        else if (reply.Lifetime is { } lifetime && models.Exists(model => model.HasLossWithinAYear))
+        else if (models.Count > 1 && reply.Lifetime is { } lifetime && models.Exists(model => model.HasLossWithinAYear))
         {
             text.Line();
             text.Line(LossProbabilityFormatter.DescribeBasis(lifetime));
@@ -90,14 +95,14 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (shown < notes.Count) text.Line($"And {Plural.Format(notes.Count - shown, $"more {noun}")}.");
     }
 
-    private void WriteNetworkProblems(TextOutput text)
+    private void WriteNetworkProblems(TextOutput text, IEnumerable<TroubleInfo> problems)
     {
         // The remark on a model that cannot be restored has already named its holders.
         var holders = UnreachableNodeFormatter.ListWithoutPath(reply.Models.Where(m => m.SlicesUnreachable == 0));
         if (holders.Count > 0)
             text.Line($"This node cannot reach {UnreachableNodeFormatter.FormatHolders(holders)}: the ports " +
                 "are closed on both sides, and no other node connects them.");
-        foreach (var problem in reply.Troubles)
+        foreach (var problem in problems)
         {
             text.Line();
             text.Line($"{problem.Text}. {problem.Remedy}.");
@@ -126,16 +131,14 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var incomplete = reply.Models.Count(model => model.Missing is not null);
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
-        var fragile = reply.Models.Count(LossProbabilityFormatter.IsFragile);
+        var isFragile = reply.Models.Any(LossProbabilityFormatter.IsFragile);
         var summary = (all, unsafeCount) switch
         {
             (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
             (0, _) when reply.CutOff => "No models are known yet.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
-            (1, 0) when fragile > 0 => "The model meets its target, but needs more nodes to last.",
-            (_, 0) when fragile == all => $"All {all} models meet their target, but need more nodes to last.",
-            (_, 0) when fragile > 0 => $"All {all} models meet their target, but {fragile} " +
-                $"{(fragile == 1 ? "needs" : "need")} more nodes to last.",
+            (1, 0) when isFragile => "The model meets its target.",
+            (_, 0) when isFragile => $"All {all} models meet their target.",
             (1, 0) => $"The model {(reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
@@ -180,16 +183,31 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         return table;
     }
 
-    /// <summary>Returns a model's problems with their remedies; none if it is safe and can run.</summary>
-    private IEnumerable<string> GetRemarks(ModelHealth model)
+    /// <summary>
+    /// Returns a model's problems with their remedies; none if it is safe and can run. A brief report has one next
+    /// step for the copies, which is to fix the network's problem if there is one.
+    /// </summary>
+    private IEnumerable<string> GetRemarks(ModelHealth model, bool isBrief, bool hasNetworkProblem)
     {
+        var copies = GetRemarksOnCopies(model, showsOnline: !isBrief);
+        if (isBrief) copies = copies.Take(hasNetworkProblem && model.Online > 0 ? 0 : 1);
+        return copies.Concat(GetRemarksOnFiles(model));
+    }
+
+    private IEnumerable<string> GetRemarksOnCopies(ModelHealth model, bool showsOnline)
+    {
+        var isShort = model.Counted < model.TargetCopies + model.Leaving;
         if (UnreachableNodeFormatter.ExplainUnrestorable(model) is { } unrestorable) yield return unrestorable;
-        else if (model.Online < model.Counted)
+        else if (model.Online < model.Counted && (showsOnline || !isShort))
             yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
                 + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "");
-        if (model.Counted < model.TargetCopies + model.Leaving) yield return DescribeShortfall(model);
+        if (isShort) yield return DescribeShortfall(model);
         else if (LossProbabilityFormatter.IsFragile(model)) yield return DescribeFragile(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
+    }
+
+    private IEnumerable<string> GetRemarksOnFiles(ModelHealth model)
+    {
         // In a long list, one remark with a placeholder stands for all such models.
         var (name, revision) = reply.Models.Count > MaxShortList
             ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
@@ -224,11 +242,11 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private string DescribeFragile(ModelHealth model)
     {
         var name = reply.Models.Count > MaxShortList ? "MODEL" : ShellQuoting.Quote(GetName(model));
-        var remedy = !model.HasSpareNode ? $"but no extra node to replace one: {Invite}"
-            : "and room for another: the founder can run " +
+        if (model.HasSpareNode)
+            return "another copy would help it to last, and there is room: the founder can run " +
                 $"`weightswarm network set --model {name} --copies {model.Counted + 1}`";
-        return $"{model.Counted} of {model.TargetCopies} copies, {remedy}. " +
-            LossProbabilityFormatter.DescribeFragile(model, reply.Lifetime);
+        if (model.Counted == 1) return $"one failed disk loses it, so it needs a second node: {Invite}";
+        return $"{(model.Counted == 2 ? "a third" : "one more")} node could replace a lost copy: {Invite}";
     }
 
     private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)

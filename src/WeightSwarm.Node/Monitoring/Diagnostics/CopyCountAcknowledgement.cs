@@ -53,6 +53,10 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
     private readonly StoredValue<string?> _singleCopy = store.Values.SingleCopyNetwork;
     private readonly StoredValue<FewCopiesAcknowledgement?> _fewCopies = store.Values.FewCopies;
 
+    /// <summary>Whether the owner has accepted a single copy, or few, in the current network.</summary>
+    public bool IsAccepted(PeerReachability reach) =>
+        Find(reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger))) is { IsLapsed: false };
+
     /// <exception cref="CommandException">The node has no network, or is not alone in it.</exception>
     public async Task AcknowledgeSingleCopyAsync(CancellationToken cancellation)
     {

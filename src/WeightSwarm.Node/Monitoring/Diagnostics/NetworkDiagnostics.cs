@@ -54,6 +54,11 @@ public sealed class NetworkDiagnostics(
         var subnet = SharedSubnetCheck.Check(view, reach.Now, isFounder);
         if (subnet is not null) yield return subnet;
         if (isIdle || HasSpareNode(view, reach.Now)) yield break;
+        if (accepted is null && subnet is null && MeetsTarget(view, reach.Now, alerts))
+        {
+            yield return CreateSpareNodeNote(view.Policy.Copies);
+            yield break;
+        }
         // After a weekend off, a member that is only asleep may seem to be past its grace period.
         var isUnsure = !reach.Connectivity.HasPeers && !reach.Others.All(alerts.IsOverdue);
         var spare = CreateNoSpareNode(reach, portAdvice).WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);
@@ -65,6 +70,20 @@ public sealed class NetworkDiagnostics(
             Remedy = subnet.Remedy,
         };
     }
+
+    /// <summary>Whether the nodes can hold the whole target, and that survives the loss of one of them.</summary>
+    private static bool MeetsTarget(SwarmView view, Instant now, AlertEvaluator alerts) =>
+        view.Policy.Copies > 1 && CountStoring(view, now) == view.Policy.Copies
+        && !view.Watched.Any(alerts.HasFailedCopy);
+
+    private static Diagnostic CreateSpareNodeNote(int copies) => new(
+        DiagnosticKinds.NoSpareNode with
+        {
+            Severity = Severity.Note,
+            Brief = $"{(copies == 2 ? "a third" : "one more")} node could replace a lost copy",
+        },
+        "", $"The nodes can hold the {copies} copies of each model, but if one leaves, no other can take over",
+        InviteRemedy);
 
     private static Diagnostic? CheckStandings(PeerReachability reach)
     {

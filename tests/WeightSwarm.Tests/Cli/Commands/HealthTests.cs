@@ -100,12 +100,11 @@ public class HealthTests
         health.LossWithinAYear = 0.75;
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("The model meets its target, but needs more nodes to last.\n", result.Out);
+        Assert.StartsWith("The model meets its target.\n", result.Out);
         Assert.Matches("safe +if 3 nodes leave ", result.Out);
         Assert.Contains(
-            "\norg/model: 3 of 3 copies, but no extra node to replace one: invite one with `weightswarm invite`. " +
-            "Until then, the chance " +
-            "of loss within a year is over 1 in 2\n", result.Out, StringComparison.Ordinal);
+            "\norg/model: one more node could replace a lost copy: invite one with `weightswarm invite`\n",
+            result.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health", "--json");
         Assert.Contains("\"risk\": \"safe\"", json.Out, StringComparison.Ordinal);
     }
@@ -117,8 +116,28 @@ public class HealthTests
         (health.LossWithinAYear, health.HasSpareNode) = (0.3, true);
         var reply = new HealthReply { Models = { health }, Lifetime = new() { Days = 360, Measured = true } };
         Assert.Contains(
-            "`weightswarm network set --model org/model --copies 4`. Until then, the chance of loss within a year is " +
-            "30 in 100\n", (await FakeDaemon.Run(reply, "health")).Out, StringComparison.Ordinal);
+            "`weightswarm network set --model org/model --copies 4`\n",
+            (await FakeDaemon.Run(reply, "health")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void OneModel_GetsAVerdictATableAndOneNextStep()
+    {
+        var health = Samples.Health("org/model", "critical", 1);
+        (health.LossWithinAYear, health.Whole, health.Online) = (0.9, 0, 1);
+        var reply = new HealthReply
+        {
+            Models = { health },
+            SpaceNeededBytes = 1000,
+            Lifetime = new() { Days = 180 },
+            Troubles = { new TroubleInfo { Name = "no-spare-node", Text = "Alone", Remedy = "Invite" } },
+        };
+        using var terminal = new StringWriter();
+
+        new ModelHealthTextReport(reply, TimeProvider.System)
+            .Write(new TextOutput(terminal, TimeProvider.System, colour: false, 200));
+
+        Assert.Matches(@"^The model is not safe.\n\nMODEL.*\n.*\n\n.*`weightswarm invite`\n$", terminal.ToString());
     }
 
     [Fact]

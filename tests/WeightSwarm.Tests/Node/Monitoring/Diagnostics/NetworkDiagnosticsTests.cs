@@ -45,6 +45,16 @@ public sealed class NetworkDiagnosticsTests
     }
 
     [Fact]
+    public void TwoFriendsWithTwoCopies_GetANote_UntilACopyFails()
+    {
+        var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 2).Holds(1, 0);
+        var note = Assert.Single(Check(swarm.SeenBy(1))).Kind;
+        Assert.Equal((Severity.Note, "a third node could replace a lost copy"), (note.Severity, note.Brief));
+        swarm.HoldsAway(2, awayMs: 1_000, 0);
+        Assert.Equal(Severity.Attention, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
+    }
+
+    [Fact]
     public void SpareNode_InSameSubnet_DoesNotCount()
     {
         var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Subnet).Node(1, subnet: "v4:10.0.1.0/24")
