@@ -35,14 +35,26 @@ internal static class BlockedDrainExplainer
     /// <param name="slices">The slices that this node is to hand over.</param>
     /// <param name="handovers">The commands that started this, if they accept a deadline.</param>
     /// <param name="now">The current time.</param>
-    public static List<string> Build(
+    private static List<string> Build(
         SwarmView view, List<(Hash256, int)> slices, List<string> handovers, Instant now)
     {
         if (slices.Count == 0 || ModelBlockingDrain.Find(view, slices, now) is not [_, ..] obstacles) return [];
         var advice = BlockedHandoverAdvice.Explain(obstacles, now);
-        advice.AddRange(BlockedHandoverAdvice.SuggestTargets(view, obstacles, minCopies: 1));
-        if (handovers.Count > 0)
-            advice.Add(RiskyRemedy.SetDeadline(handovers, ModelBlockingDrain.CountFewestOtherCopies(view, slices)));
+        if (handovers.Count == 0) return advice;
+        // A lower target would end the wait too, but would then rate the fewer copies as safe, and never replace them.
+        var copies = ModelBlockingDrain.CountFewestOtherCopies(view, slices);
+        var canImprove = copies < obstacles.Min(obstacle => obstacle.ReachableTarget);
+        advice.Add(RiskyRemedy.SetDeadline(handovers, copies)
+            + (canImprove ? ", so first let the other nodes finish copying" : ""));
+        return advice;
+    }
+
+    /// <summary>Returns advice on handing over one model's slices; empty if that can finish.</summary>
+    public static List<string> BuildForModel(SwarmView view, List<(Hash256, int)> slices, Instant now)
+    {
+        var obstacles = ModelBlockingDrain.Find(view, slices, now);
+        var advice = BlockedHandoverAdvice.Explain(obstacles, now);
+        advice.AddRange(BlockedHandoverAdvice.SuggestTargets(view, obstacles));
         return advice;
     }
 

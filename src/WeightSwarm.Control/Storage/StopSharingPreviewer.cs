@@ -54,8 +54,8 @@ public sealed class StopSharingPreviewer(
             (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
         }
         if (!deletes)
-            reply.Advice.AddRange(BlockedDrainExplainer.Build(
-                view, [.. slices.Distinct().Select(slice => (entry.ModelId, slice))], handovers: [], clock.Now));
+            reply.Advice.AddRange(BlockedDrainExplainer.BuildForModel(
+                view, [.. slices.Distinct().Select(slice => (entry.ModelId, slice))], clock.Now));
         // An offline holder may return, so it is no reason to give the model up.
         reply.LastCopy = localModels.SelectMany(local => local.Verified.Slices).Any(
             slice => !model.Holders.Any(holder => holder.Node != view.Self && holder.Verified.Contains(slice)));

@@ -49,12 +49,13 @@ public sealed class UnshareTests
     [Fact]
     public async Task Unshare_WithTooFewNodes_SaysSoAtOnce_AndItsRemedySparesOtherModels()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3);
         await swarm.DonateAsync(1, "50MB");
+        await swarm.DonateAsync(2, "50MB");
         foreach (var (seed, name) in new[] { Model, "org/other" }.Index())
         {
             await swarm.AddAsync(0, ModelFolder.Create(swarm.At($"{seed}"), seed, shards: 1, ModelFolder.MiB), name);
-            await swarm.WaitUntilHeldAsync(swarm[1], name);
+            await swarm.WaitForCopiesAsync(swarm[1], name, 3);
         }
 
         var output = await UnshareAsTextAsync(swarm[1]);
@@ -66,7 +67,7 @@ public sealed class UnshareTests
             async () => (await swarm[1].AskAsync("donations")).GetProperty("trash").GetArrayLength() > 0,
             "the handover to finish", Model);
         var other = (await swarm[0].RunAsync("health", "org/other")).Json.GetProperty("models")[0];
-        Assert.Equal(2, other.GetProperty("target_copies").GetInt32());
+        Assert.Equal(3, other.GetProperty("target_copies").GetInt32());
     }
 
     [Fact]

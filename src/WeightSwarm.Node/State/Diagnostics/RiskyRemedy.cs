@@ -48,11 +48,11 @@ public static class RiskyRemedy
             : $"That can leave some data with {Plural.Format(otherCopies, "copy", "copies")}");
     }
 
-    /// <summary>Suggests lowering the targets of one or more models, and of no others.</summary>
-    public static string LowerTargets(IReadOnlyList<(Hash256 Model, int Copies)> targets)
+    /// <summary>Suggests lowering the targets of some models, given their quoted names or ids in hex.</summary>
+    public static string LowerTargets(IReadOnlyList<(string Model, int Copies)> targets)
     {
         var commands = string.Join(" and ", targets.Select(
-            target => $"`weightswarm network set --model {Shorten($"{target.Model}")} --copies {target.Copies}`"));
+            target => $"`weightswarm network set --model {Shorten(target.Model)} --copies {target.Copies}`"));
         var subject = targets.Count == 1 ? "that model" : "those models";
         return $"To accept fewer copies, the founder can run {commands}. " +
             DescribeTarget(subject, targets.Min(target => target.Copies));
@@ -84,9 +84,8 @@ public static class RiskyRemedy
         $"{string.Join(' ', nodes.Select(node => node.ShortId))}`. If they still share a home, its copies would " +
         "then count as several, although they can be lost together";
 
-    private static string DescribeTarget(string subject, int copies) => copies == 1
-        ? $"The network then keeps only 1 copy of {subject}, so one failed disk can lose a model"
-        : $"The network then keeps only {copies} copies of {subject}";
+    private static string DescribeTarget(string subject, int copies) =>
+        $"The network then keeps only {copies} copies of {subject}";
 
     private static string Shorten(string model) =>
         model.Length > IdLength && model.All(char.IsAsciiHexDigit) ? model[..IdLength] : model;

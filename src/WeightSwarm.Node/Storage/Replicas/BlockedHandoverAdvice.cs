@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
@@ -31,14 +33,13 @@ public static class BlockedHandoverAdvice
     }
 
     /// <summary>
-    /// Suggests the lower targets with which the handovers can finish, but none below <paramref name="minCopies"/>.
+    /// Suggests the lower targets with which the handovers can finish, but never a single copy.
     /// Never affects a catalogued model that is not among the obstacles.
     /// </summary>
-    public static List<string> SuggestTargets(
-        SwarmView view, IReadOnlyList<ModelBlockingDrain> obstacles, int minCopies)
+    public static List<string> SuggestTargets(SwarmView view, IReadOnlyList<ModelBlockingDrain> obstacles)
     {
         List<string> advice = [];
-        var left = obstacles.Where(o => o.ReachableTarget >= minCopies).ToList();
+        var left = obstacles.Where(o => o.ReachableTarget > 1).ToList();
         var byDefault = left.FindAll(o => o.Entry.Copies == 0);
         var isDefaultTooHigh = byDefault.Count == view.Models.Count(model => model.Entry.Copies == 0)
             && byDefault.TrueForAll(o => o.ReachableTarget == byDefault[0].ReachableTarget);
@@ -50,10 +51,17 @@ public static class BlockedHandoverAdvice
         }
         if (left.Count > 0)
             advice.Add(RiskyRemedy.LowerTargets(
-                [.. left.Take(MaxCommands).Select(o => (o.Entry.ModelId, o.ReachableTarget))]));
+                [.. left.Take(MaxCommands).Select(o => (GetUniqueName(view, o.Entry), o.ReachableTarget))]));
         if (left.Count > MaxCommands)
             advice.Add($"The commands for {Plural.Format(left.Count - MaxCommands, "more model")} are shown next");
         return advice;
+    }
+
+    private static string GetUniqueName(SwarmView view, CatalogueEntry entry)
+    {
+        var namesakes = view.Models.Count(
+            model => model.Entry.Model.Equals(entry.Model, StringComparison.OrdinalIgnoreCase));
+        return namesakes == 1 ? ShellQuoting.Quote(entry.Model) : $"{entry.ModelId}";
     }
 
     private static string FormatNames(IEnumerable<ModelBlockingDrain> obstacles) =>

@@ -78,7 +78,7 @@ internal sealed class FollowedModelHandover(
         var hosted = blocked.Where(model => !view.Find(model.Entry.ModelId)!.Origin.HasChanged).ToList();
         return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null : new(
             string.Join(". ", BlockedHandoverAdvice.Explain(hosted, now)),
-            BlockedHandoverAdvice.SuggestTargets(view, hosted, minCopies: 2));
+            BlockedHandoverAdvice.SuggestTargets(view, hosted));
     }
 
     /// <summary>Whether a trashed slice still has its target of copies on other nodes that are online.</summary>

@@ -48,8 +48,9 @@ public sealed partial class FullNetworkTests
         var advice = (await swarm[1].AskAsync("drain")).GetProperty("advice").ToString();
 
         Assert.Contains($"cannot finish handing over {Old}", advice, StringComparison.Ordinal);
-        await swarm[0].AskAsync(SetCopies().Match(advice).Value.Split(' '));
+        await swarm[1].AskAsync([.. SetDeadline().Match(advice).Value.Split(' '), "1s"]);
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the drain to finish", Old);
+        Assert.Equal(3, (await Swarm.GetHealthAsync(swarm[0], Old)).GetProperty("target_copies").GetInt32());
     }
 
     [Fact]
@@ -69,6 +70,6 @@ public sealed partial class FullNetworkTests
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the shrink to finish", Old);
     }
 
-    [GeneratedRegex(@"network set --model \w+ --copies \d+")]
-    private static partial Regex SetCopies();
+    [GeneratedRegex("drain --deadline(?= 1h)")]
+    private static partial Regex SetDeadline();
 }

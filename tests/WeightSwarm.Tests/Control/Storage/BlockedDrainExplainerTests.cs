@@ -19,7 +19,7 @@ public sealed class BlockedDrainExplainerTests
 
     private static SwarmFixture CreateCatalogue(int models)
     {
-        var swarm = new SwarmFixture().WithCopies(2).Nodes(1, 2);
+        var swarm = new SwarmFixture().WithCopies(3).Nodes(1, 3);
         for (var model = 0; model < models; model++)
             swarm.With(SwarmFixture.Model(model, slices: 1)).Holding(1, [0], [], model);
         return swarm;
@@ -28,13 +28,27 @@ public sealed class BlockedDrainExplainerTests
     private static string Explain(SwarmView view) =>
         string.Join('\n', BlockedDrainExplainer.Build(view, SwarmFixture.Now));
 
+    private static string SuggestTargets(SwarmView view) => string.Join(
+        '\n', BlockedDrainExplainer.BuildForModel(view, [.. ModelBlockingDrain.ListDonated(view)], SwarmFixture.Now));
+
+    [Fact]
+    public void Drain_OffersOneWayToFinish_WhichKeepsTheTargets()
+    {
+        var advice = Explain(CreateCatalogue(5).SeenBy(1));
+
+        Assert.Equal(
+            ["weightswarm invite", "weightswarm drain --deadline 1h"],
+            advice.Split('`').Where((_, index) => index % 2 == 1));
+        Assert.EndsWith("first let the other nodes finish copying", advice, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void TooFewHomes_AreReported_BeforeTheyHaveCopiedAnything()
     {
-        Assert.Contains("--copies 2`", Explain(CreateSwarm(3).Nodes(2, 3).SeenBy(1)), StringComparison.Ordinal);
-        Assert.Contains(
-            "--copies 1`", Explain(CreateSwarm(2).Node(2, subnet: "a").Node(3, subnet: "a").SeenBy(1)),
-            StringComparison.Ordinal);
+        Assert.Contains("--copies 2`", SuggestTargets(CreateSwarm(3).Nodes(2, 3).SeenBy(1)), StringComparison.Ordinal);
+        var oneHome = SuggestTargets(CreateSwarm(2).Node(2, subnet: "a").Node(3, subnet: "a").SeenBy(1));
+        Assert.Contains("too few nodes", oneHome, StringComparison.Ordinal);
+        Assert.DoesNotContain("--copies", oneHome, StringComparison.Ordinal);
         Assert.Empty(Explain(CreateSwarm(3).Nodes(2, 4).SeenBy(1)));
     }
 
@@ -45,18 +59,18 @@ public sealed class BlockedDrainExplainerTests
     {
         var view = CreateCatalogue(blocked).With(SwarmFixture.Model(blocked, slices: 1)).SeenBy(1);
 
-        var advice = Explain(view);
+        var advice = SuggestTargets(view);
 
         Assert.DoesNotContain("network set --copies", advice, StringComparison.Ordinal);
-        Assert.Matches("(?s)`weightswarm invite`.*--model [0-9a-f]{12} --copies 1`.*one failed disk", advice);
+        Assert.Matches("(?s)`weightswarm invite`.*--model [^ ]+/[^ ]+ --copies 2`.*only 2 copies", advice);
         Assert.Equal(blocked > 10, advice.Contains("2 more models", StringComparison.Ordinal));
     }
 
     [Fact]
     public void DefaultTarget_IsSuggested_OnlyIfItBlocksManyModelsAndAllOfThem()
     {
-        Assert.DoesNotContain("set --copies", Explain(CreateCatalogue(2).SeenBy(1)), StringComparison.Ordinal);
-        Assert.Matches("set --copies 1`.*including those added later", Explain(CreateCatalogue(12).SeenBy(1)));
+        Assert.DoesNotContain("set --copies", SuggestTargets(CreateCatalogue(2).SeenBy(1)), StringComparison.Ordinal);
+        Assert.Matches("set --copies 2`.*including those added later", SuggestTargets(CreateCatalogue(12).SeenBy(1)));
     }
 
     [Theory]
