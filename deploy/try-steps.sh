@@ -69,6 +69,9 @@ check_room() {
   needed=$((4 * (bytes + bytes / 20) + reserve))
   [ "$free" -ge "$needed" ] || fail "the volume of $temporary has $(human_bytes "$free") free, and this needs" \
     "$(human_bytes "$needed"), the reserve of a volume included: set TMPDIR to a larger one"
+  quota=$((bytes + bytes / 10 + 64000000))
+  # Leave room for the user's other models, and for restoring them.
+  [ "$keep" = no ] || quota=$((quota + (free - needed) / (2 * donors)))
 }
 
 start_daemons() {
@@ -102,7 +105,7 @@ create_network() {
 sees_all() { [ "$(cli "$1" status | field .nodes_online)" -ge $((nodes - 1)) ]; }
 
 donate_everywhere() {
-  local quota=$((bytes + bytes / 10 + 64000000)) node
+  local node
   title "Donating $(human_bytes $quota) on each of $donors nodes"
   for node in $(seq $donors); do cli "$node" donate "$quota" "$temporary/donation$node" >/dev/null; done
 }
@@ -264,13 +267,17 @@ stop_daemons() {
 finish() {
   local code=$1
   trap - EXIT
-  trap '' INT TERM
+  trap '' INT TERM HUP
   set +e
   [ "$code" -eq 0 ] || [ "$code" -eq 130 ] || [ "$code" -eq 143 ] || show_logs
   stop_daemons
   rm -rf "$temporary"
-  if [ "$code" -eq 0 ]; then printf '\nIt works: preserved, lost, repaired, restored.\n'
-  else say "deploy/try failed"
-  fi
+  case $code:$keep in
+    0:no)
+      printf '\nIt works: preserved, lost, repaired, restored.\n'
+      printf 'To explore it with a model of your own: %q --keep [FOLDER]\n' "$0" ;;
+    0:yes | 130:* | 143:*) printf '\nStopped the daemons, and deleted %s.\n' "$temporary" ;;
+    *) say "deploy/try failed" ;;
+  esac
   exit "$code"
 }
