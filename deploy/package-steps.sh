@@ -59,7 +59,7 @@ write_docs() {
     cat - "$libtorrent_source"/{LICENSE,deps/try_signal/LICENSE} >"$1/libtorrent-copyright.txt"
 }
 
-# install_program TREE: puts the program, its command and its licences into a root file system.
+# install_program TREE: puts the program, its command, its manual and its licences into a root file system.
 install_program() {
   mkdir -p "$1"/usr/{bin,lib}
   cp --recursive "$program" "$1/usr/lib/weightswarm"
@@ -67,6 +67,9 @@ install_program() {
   rm -f "$1"/usr/lib/weightswarm/lib{ssl,crypto}.so.3
   ln -s ../lib/weightswarm/weightswarm "$1/usr/bin/weightswarm"
   write_docs "$1/usr/share/doc/weightswarm"
+  # In the repository's layout, so that the manual's links work.
+  (cd "$root" && cp --recursive --parents --no-preserve=mode README.md docs deploy/{compose.yaml,alerts.yml} \
+    protos/json.md "$1/usr/share/doc/weightswarm/")
 }
 
 make_deb() {

@@ -56,6 +56,9 @@ internal static class ManualPage
         .TP
         .I /etc/default/weightswarm
         options for the system service, such as \fBWEIGHTSWARM_OPTIONS="\-\-gossip\-port 7000"\fR
+        .TP
+        .I /usr/share/doc/weightswarm/README.md
+        the first page of the manual
         .SH SEE ALSO
         .BR systemctl (1),
         .BR journalctl (1)
