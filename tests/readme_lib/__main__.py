@@ -1,24 +1,11 @@
 """Types README's commands into a login shell and checks their results. Arguments: README HUB-FOLDER LOGIN-COMMAND..."""
 
-import http.cookiejar
 import pathlib
-import re
 import sys
-import urllib.request
 
 from . import hub
+from .checks import ANSWERS, check, failures, finish, follow_link, read_commands, strip_comment
 from .terminal import Terminal
-
-# The user publishes what is offered, and presses Enter at every other question.
-ANSWERS = {
-    r"\[sudo\] password for \w+:": "volunteer",
-    r"(Publish it|Share it|Follow and publish)\? \[y/N\]": "y",
-    r"Share which\? \[.*\]": "all",
-    r"\[(Y/n|y/N)\]": "",
-    r"to start a network:": "",
-    r"press Enter for none:": "",
-    r"(new network|'none') \[[^\]]+\]:": "",
-}
 
 # Patterns that the output of each command must match. README has exactly these commands, in any order.
 EXPECTED = {
@@ -39,35 +26,6 @@ EXPECTED = {
 
 # `health` reports the single copy with its exit code too.
 EXIT_CODES = {"weightswarm health": 10}
-
-failures: list[str] = []
-
-def read_lines(readme: pathlib.Path) -> list[str]:
-    """Returns the lines of the shell blocks, except the repository's scripts, which need the SDK."""
-    blocks = re.findall(r"(?ms)^```sh\n(.*?)^```", readme.read_text())
-    return [line for block in blocks for line in block.splitlines() if not line.startswith("./")]
-
-def strip_comment(line: str) -> str:
-    return line.partition("#")[0].strip()
-
-def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
-    """Types a line and returns its output. Records a failure unless the exit code and the patterns match."""
-    actual, output = terminal.run(line)
-    if actual != code:
-        failures.append(f"'{line}' exited with {actual}, not {code}")
-    for pattern in patterns:
-        if not re.search(pattern, output):
-            failures.append(f"the output of '{line}' does not match {pattern}")
-    return output
-
-def follow_link(output: str) -> None:
-    """Opens the dashboard with the printed link."""
-    link = next(line for line in output.splitlines() if line.startswith("http://"))
-    browser = urllib.request.build_opener(
-        urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
-    with browser.open(link, timeout=60) as page:
-        if page.status != 200:
-            failures.append(f"{link} returned {page.status}")
 
 def check_results(terminal: Terminal) -> None:
     check(terminal, "! id -nG | grep weightswarm  # the login is older than the membership")
@@ -96,7 +54,8 @@ def check_results(terminal: Terminal) -> None:
 
 def main() -> None:
     readme, model, *login = sys.argv[1:]
-    lines = read_lines(pathlib.Path(readme))
+    # tests/tutorial types the commands that run from the source folder.
+    lines = [line for line in read_commands(pathlib.Path(readme)) if not line.startswith("./")]
     if different := {strip_comment(line) for line in lines} ^ EXPECTED.keys():
         sys.exit(f"README and EXPECTED in {__file__} differ in: {sorted(different)}")
     terminal = Terminal(login, ANSWERS)
@@ -111,8 +70,6 @@ def main() -> None:
             check(terminal, "weightswarm status", r"sudo weightswarm setup", code=4)
             check(terminal, "sudo weightswarm status", r"sudo weightswarm setup")
     check_results(terminal)
-    print()
-    if failures:
-        sys.exit("\n".join(f"FAILED: {failure}" for failure in failures))
+    finish()
 
 main()

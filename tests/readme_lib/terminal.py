@@ -4,6 +4,7 @@ import os
 import pty
 import re
 import select
+import signal
 import sys
 import termios
 
@@ -21,8 +22,10 @@ class Terminal:
         child, self._master = pty.fork()
         if child == 0:
             termios.tcsetwinsize(0, (24, 80))
+            # A test that runs in the background ignores Ctrl-C, and the shell would inherit that.
+            signal.signal(signal.SIGINT, signal.SIG_DFL)
             os.execvpe(login[0], login, {"PATH": os.environ["PATH"], "TERM": "xterm"})
-        self._read_until(re.compile(r"\$ \Z"))
+        self._read_until(re.compile(r"[$#] \Z"))
         self.run("PS1='<exit $?>$ '")
 
     def run(self, command: str) -> tuple[int, str]:
@@ -30,6 +33,16 @@ class Terminal:
         self._type(command)
         prompt = self._read_until(PROMPT)
         return int(prompt[1]), prompt.string[:prompt.start()].partition("\n")[2]
+
+    def start(self, command: str, ready: str) -> str:
+        """Starts a command that keeps running, and returns what it showed until the pattern `ready`."""
+        self._type(command)
+        return self._read_until(re.compile(ready)).string
+
+    def interrupt(self) -> int:
+        """Presses Ctrl-C, and returns the exit code of the running command."""
+        os.write(self._master, b"\x03")
+        return int(self._read_until(PROMPT)[1])
 
     def _type(self, line: str) -> None:
         os.write(self._master, line.encode() + b"\r")

@@ -1,0 +1,67 @@
+"""What the tests that type the manual have in common."""
+
+import http.cookiejar
+import pathlib
+import re
+import sys
+import time
+import urllib.request
+
+from .terminal import Terminal
+
+# The user publishes what is offered, and presses Enter at every other question.
+ANSWERS = {
+    r"\[sudo\] password for \w+:": "volunteer",
+    r"(Publish it|Share it|Follow and publish)\? \[y/N\]": "y",
+    r"Share which\? \[.*\]": "all",
+    r"\[(Y/n|y/N)\]": "",
+    r"to start a network:": "",
+    r"press Enter for none:": "",
+    r"(new network|'none') \[[^\]]+\]:": "",
+}
+
+failures: list[str] = []
+
+def read_commands(page: pathlib.Path) -> list[str]:
+    """Returns the lines of a page's shell blocks, and the typed lines of its transcripts."""
+    lines: list[str] = []
+    for kind, block in re.findall(r"(?ms)^```(sh|console)\n(.*?)^```", page.read_text()):
+        lines += block.splitlines() if kind == "sh" else re.findall(r"(?m)^\$ (.*)", block)
+    return lines
+
+def strip_comment(line: str) -> str:
+    return line.partition("#")[0].strip()
+
+def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
+    """Types a line and returns its output. Records a failure unless the exit code and the patterns match."""
+    actual, output = terminal.run(line)
+    if actual != code:
+        failures.append(f"'{line}' exited with {actual}, not {code}")
+    for pattern in patterns:
+        if not re.search(pattern, output):
+            failures.append(f"the output of '{line}' does not match {pattern}")
+    return output
+
+def follow_link(output: str) -> None:
+    """Opens the dashboard with the printed link."""
+    link = next(line for line in output.splitlines() if line.startswith("http://"))
+    browser = urllib.request.build_opener(
+        urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
+    with browser.open(link, timeout=60) as page:
+        if page.status != 200:
+            failures.append(f"{link} returned {page.status}")
+
+def wait_for(terminal: Terminal, line: str, pattern: str) -> str:
+    """Repeats a command for up to five minutes, until its output matches, and returns that output."""
+    deadline = time.monotonic() + 300
+    while not re.search(pattern, output := terminal.run(line)[1]):
+        if time.monotonic() > deadline:
+            failures.append(f"the output of '{line}' never matched {pattern}")
+            finish()
+        time.sleep(3)
+    return output
+
+def finish() -> None:
+    print()
+    if failures:
+        sys.exit("\n".join(f"FAILED: {failure}" for failure in failures))

@@ -1,0 +1,69 @@
+"""Two friends follow the manual. Arguments: SOURCE-FOLDER HUB-FOLDER, and a process id in each of their machines."""
+
+import pathlib
+import re
+import sys
+import textwrap
+
+from . import hub
+from .checks import ANSWERS, check, failures, finish, read_commands, strip_comment, wait_for
+from .terminal import Terminal
+
+INSTALL = "sudo apt install ./out/weightswarm_*.deb"
+
+# The commands of getting-started.md in their order, each with a pattern for its output.
+EXPECTED = {
+    INSTALL: r"sudo weightswarm setup",
+    "sudo weightswarm setup": r"public, permanently",
+    "sudo weightswarm keys backup /media/stick": r"1 founder's key",
+    "weightswarm add ORG/MODEL": r"Added ORG/MODEL@",
+    "weightswarm restore ORG/MODEL ~/models/ORG/MODEL": r"all\s+verified",
+    "weightswarm network set --copies 2": r"2",
+    "weightswarm invite": r"(?m)^wsw1\w+$",
+}
+
+def log_in(process: str, answers: dict[str, str]) -> Terminal:
+    namespaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"]
+    return Terminal(["nsenter", "--target", process, *namespaces, "/bin/su", "--pty", "--login", "volunteer"], answers)
+
+def run_without_root(readme: pathlib.Path, process: str) -> None:
+    daemon, setup = (line for line in read_commands(readme) if line.startswith("./out/"))
+    first, second = log_in(process, {}), log_in(process, ANSWERS)
+    first.start(daemon, "listening on")
+    check(second, setup, r"Donated: .* in\s+/home/volunteer/")
+    if first.interrupt() != 0:
+        failures.append("Ctrl-C did not stop the daemon cleanly")
+    check(second, "rm -r ~/.local/state/weightswarm")
+
+def check_transcript(page: pathlib.Path, command: str, output: str) -> None:
+    """Compares the output with the page's, apart from spacing, sizes and the lines that the page omits."""
+    shown = page.read_text().partition(f"$ {command}\n")[2].partition("```")[0]
+    pattern = r"\s*".join(".*" if word == "..." else re.escape(word) for word in shown.split())
+    if not re.fullmatch(re.sub(r"\d+\\\.\d", "[0-9.]+", pattern), output.strip(), re.DOTALL):
+        failures.append(f"the output of '{command}' is not what {page.name} shows")
+
+def main() -> None:
+    root, model, founders_process, friends_process = sys.argv[1:]
+    page = pathlib.Path(root, "docs/getting-started.md")
+    # The options for scripts are an alternative to the questions.
+    commands = {strip_comment(line) for line in read_commands(page) if "--create" not in line}
+    if different := commands ^ {*EXPECTED, "weightswarm health", "weightswarm status"}:
+        sys.exit(f"{page.name} and EXPECTED in {__file__} differ in: {sorted(different)}")
+    run_without_root(pathlib.Path(root, "README.md"), founders_process)
+
+    founder = log_in(founders_process, ANSWERS)
+    check(founder, f"export HF_ENDPOINT={hub.start('ORG/MODEL', pathlib.Path(model))}")
+    outputs = {command: check(founder, command, pattern) for command, pattern in EXPECTED.items()}
+    check(founder, "diff --recursive /srv/hub ~/models/ORG/MODEL")
+    check(founder, "weightswarm health", r"1 of 2 +critical", code=10)
+
+    mailed = textwrap.fill(re.findall(r"wsw1\w+", outputs["weightswarm invite"])[0], 72)
+    friend = log_in(friends_process, ANSWERS | {"to start a network:": mailed})
+    check(friend, INSTALL)
+    check(friend, "sudo weightswarm setup", r"my-network")
+    for terminal in founder, friend:
+        check_transcript(page, "weightswarm health", wait_for(terminal, "weightswarm health", r"2 of 2 +safe"))
+        check_transcript(page, "weightswarm status", wait_for(terminal, "weightswarm status", r"^No problems"))
+    finish()
+
+main()
