@@ -31,7 +31,8 @@ var terminal = new Terminal
 };
 return await new CommandLine(terminal, HostMachine.Current, DaemonHost.RunAsync).RunAsync(args, stop.Token);
 
-TextWriter CreateWriter(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream, utf8) { AutoFlush = true });
+TextWriter CreateWriter(Stream stream) =>
+    TextWriter.Synchronized(new StreamWriter(stream, utf8, bufferSize: 16 << 10) { AutoFlush = true });
 
 // An unpacked archive is run by its path. Under `dotnet`, the process is not the program.
 static string? FindProgramPath() => Path.GetFileName(Environment.ProcessPath) == "weightswarm"

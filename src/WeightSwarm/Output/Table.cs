@@ -35,7 +35,7 @@ internal sealed class Table(params string[] headings)
     public void Add(params TableCell[] cells)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, Columns.Count);
-        _rows.Add([.. cells.Select(cell => cell with { Text = PlainText.ToPrintable(cell.Text) })]);
+        _rows.Add(Array.ConvertAll(cells, cell => cell with { Text = PlainText.ToPrintable(cell.Text) }));
     }
 }
 

@@ -41,7 +41,7 @@ internal sealed class TableLayout
     /// <summary>Returns the lines, headings first. The last column is not padded.</summary>
     public IEnumerable<IReadOnlyList<TableCell>> GetLines() => _widths is null
         ? _table.Rows.SelectMany(BuildBlock)
-        : _table.Rows.SelectMany(row => WrapRow(row, _widths))
+        : _table.Rows.SelectMany(row => _width == int.MaxValue ? [BuildLine(row, _widths)] : WrapRow(row, _widths))
             .Prepend(BuildLine([.. _shown.Select(i => _table.Columns[i].Heading)], _widths));
 
     /// <summary>Returns the width of a column's widest cell, ignoring cells wider than the limit.</summary>
@@ -84,17 +84,19 @@ internal sealed class TableLayout
         }
     }
 
-    private TableCell[] BuildLine(TableCell[] cells, int[] widths) => [.. cells.SelectMany((cell, i) =>
-        Pad(cell, widths[i], _table.Columns[_shown[i]].IsRightAligned, isLast: i == cells.Length - 1))];
-
-    private static IEnumerable<TableCell> Pad(TableCell cell, int width, bool isRight, bool isLast)
+    private List<TableCell> BuildLine(TableCell[] cells, int[] widths)
     {
-        var padding = new string(' ', Math.Max(0, width - TextWrapper.GetWidth(cell.Text)));
-        if (isRight) yield return padding;
-        yield return cell;
-        if (isLast) yield break;
-        if (!isRight) yield return padding;
-        yield return Gap;
+        List<TableCell> line = new(2 * cells.Length);
+        var spaces = 0;
+        for (var i = 0; i < cells.Length; i++)
+        {
+            var padding = Math.Max(0, widths[i] - TextWrapper.GetWidth(cells[i].Text));
+            var before = _table.Columns[_shown[i]].IsRightAligned ? padding : 0;
+            line.Add(new string(' ', spaces + before));
+            line.Add(cells[i]);
+            spaces = padding - before + Gap.Length;
+        }
+        return line;
     }
 
     /// <summary>Formats a row too wide for the terminal as its name followed by labelled values.</summary>

@@ -15,6 +15,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
 
     // Minimum wrap width, so that words are not split into single letters.
     private const int MinWrapWidth = 10;
+    private const int MaxBufferedChars = 16_000;
 
     private readonly List<string> _hiddenColumns = [];
 
@@ -101,8 +102,14 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
     /// <summary>Writes a line of cells without wrapping.</summary>
     public void Write(IEnumerable<TableCell> cells)
     {
-        // Every write to the destination is a system call.
         var plain = new StringBuilder();
+        AppendLine(plain, cells);
+        destination.Write(plain.ToString());
+    }
+
+    // Every write to the destination is a system call, so only coloured text is written at once.
+    private void AppendLine(StringBuilder plain, IEnumerable<TableCell> cells)
+    {
         foreach (var cell in cells)
         {
             var text = PlainText.ToPrintable(cell.Text);
@@ -115,13 +122,21 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
             plain.Clear();
             Coloured.Write(text, cell.Style);
         }
-        destination.WriteLine(plain.ToString());
+        plain.Append(destination.NewLine);
     }
 
     public void Table(Table table)
     {
         var layout = new TableLayout(ShowsDetails ? table : table.WithoutDetails(), IsWide ? int.MaxValue : width);
-        foreach (var line in layout.GetLines()) Write(line);
+        var plain = new StringBuilder();
+        foreach (var line in layout.GetLines())
+        {
+            AppendLine(plain, line);
+            if (plain.Length < MaxBufferedChars) continue;
+            destination.Write(plain.ToString());
+            plain.Clear();
+        }
+        destination.Write(plain.ToString());
         _hiddenColumns.AddRange(layout.HiddenHeadings.Except(_hiddenColumns));
     }
 

@@ -15,7 +15,8 @@ public static partial class PlainText
 
     /// <summary>Replaces the characters that are not printable. Every output applies this to all its text.</summary>
     public static string ToPrintable(string text, char replacement = '\uFFFD') =>
-        text.All(IsPrintable) ? text : string.Concat(text.Select(c => IsPrintable(c) ? c : replacement));
+        !text.AsSpan().ContainsAnyExceptInRange(' ', '~') || text.All(IsPrintable) ? text
+            : string.Concat(text.Select(c => IsPrintable(c) ? c : replacement));
 
     /// <summary>
     /// Makes another member's text safe to include in a message, keeping its length. Apply it where the text is
