@@ -24,7 +24,7 @@ internal static class ModelReplyMapper
         Core.Content.Models.ModelFileSetCompleteness.Selection => "selection",
         Core.Content.Models.ModelFileSetCompleteness.Unconfirmed => "unconfirmed",
         // Version 0.1 marked a selection in its revision only.
-        _ => GitCommitProofVerifier.GetCommitId(entry.Revision) is { } commit && commit != entry.Revision
+        _ => entry.Revision.Contains('+') && GitCommitProofVerifier.GetCommitId(entry.Revision) is not null
             ? "selection" : "",
     };
 

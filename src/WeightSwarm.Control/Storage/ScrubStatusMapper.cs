@@ -34,9 +34,13 @@ public sealed class ScrubStatusMapper(IStoredModelSource models, ScrubProgressTr
                 folder.OldestMs = Math.Min(
                     folder.OldestMs ?? long.MaxValue, Math.Max(read.VerifiedMs, read.ReadMs ?? 0));
         });
-        return folders.Values.Select(folder => Map(folder.Model, folder.OldestMs ?? 0))
-            .GroupBy(info => info.InfoHashV2, (_, infos) => infos.Aggregate(Combine))
-            .OrderBy(info => info.Name, StringComparer.Ordinal);
+        Dictionary<Hash256, ModelReadInfo> infos = new(folders.Count);
+        foreach (var (key, folder) in folders)
+        {
+            var info = Map(folder.Model, folder.OldestMs ?? 0);
+            infos[key.Model] = infos.TryGetValue(key.Model, out var other) ? Combine(other, info) : info;
+        }
+        return infos.Values.OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
     private sealed record FolderScrubStatus(StoredModel Model)

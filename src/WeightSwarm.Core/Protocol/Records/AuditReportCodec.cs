@@ -82,6 +82,8 @@ public static class AuditReportCodec
     public static long GetPassedMs(Record report, ReplicaKey copy, TimingProfile timings)
     {
         var name = ComputeCopyId(copy.Holder, copy.Model);
+        var names = report.GetDerived(each => each.GetBody(V1.AuditReport.Parser).Passes.Select(p => p.Copy).ToArray());
+        if (!names.AsSpan().Contains(name)) return 0;
         foreach (var pass in report.GetBody(V1.AuditReport.Parser).Passes)
             if (pass.Copy == name && RecordBodyCodec.HasSlice(pass.Slices, copy.Slice))
                 return report.IssuedMs - (pass.Ago + 1) * timings.AuditMs / PartsPerPeriod;

@@ -41,8 +41,13 @@ public sealed class AuditFreshnessEvaluator(
 {
     // A pass within the last two periods belongs to a round that started less than three periods ago.
     private const int EpochsBack = 3;
+    private const int MaxNodesToScan = 16;
 
     private readonly AuditSchedule _schedule = new(view, now);
+
+    // With few nodes, reading all their reports is cheaper than finding a replica's auditors.
+    private readonly Lazy<Record[]?> _allReports = new(() =>
+        view.Nodes.Count > MaxNodesToScan ? null : [.. view.Nodes.Keys.Select(findReport).OfType<Record>()]);
 
     /// <summary>Returns a replica's audit status.</summary>
     public ReplicaAuditStatus GetAuditStatus(ReplicaKey copy)
@@ -58,7 +63,11 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     /// <summary>Whether a replica counts as verified: it is this node's own or recently passed an audit.</summary>
-    public bool IsVerified(ReplicaKey copy) => GetAuditStatus(copy) <= ReplicaAuditStatus.Audited;
+    public bool IsVerified(ReplicaKey copy) =>
+        MayHavePassed(copy) && GetAuditStatus(copy) <= ReplicaAuditStatus.Audited;
+
+    private bool MayHavePassed(ReplicaKey copy) => copy.Holder == view.Self || tracker.Get(copy).PassedMs > 0
+        || _allReports.Value?.Any(each => AuditReportCodec.GetPassedMs(each, copy, view.Policy.Timings) > 0) != false;
 
     /// <summary>
     /// Whether a replica has not passed an audit for 1.75 audit periods, which is long enough for all its auditors to
@@ -85,7 +94,7 @@ public sealed class AuditFreshnessEvaluator(
     private int CountMinVerified(ModelReplicaCounter counter)
     {
         var min = int.MaxValue;
-        for (var slice = 0; slice < counter.Model.Entry.Slices; slice++)
+        for (var slice = 0; slice < counter.Model.Entry.Slices && min > 0; slice++)
         {
             counter.Count(slice, withOwnClaim: true);
             var verified = 0;

@@ -55,6 +55,7 @@ public sealed class ModelDurabilityEstimator(
     /// </summary>
     private static double ComputeHazard(List<bool[]> ranges, Func<int, double> loss)
     {
+        if (ranges is [var only]) return ToHazard(loss(only.AsSpan().Count(true)));
         var best = new double[ranges.Count + 1];
         // For each holder, the range from which it holds every one up to the current.
         var heldFrom = new int[ranges[0].Length];

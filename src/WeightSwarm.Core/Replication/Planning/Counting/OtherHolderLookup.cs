@@ -47,9 +47,15 @@ public static class OtherHolderLookup
             && slices.Any(slice => view.GetAvailability(model.Entry.ModelId, holder, slice) >= atLeast));
 
     /// <summary>Counts a slice's replicas on other nodes, at most one per failure domain.</summary>
-    public static int CountOtherCopies(this SwarmView view, ModelView model, int slice, ReplicaAvailability atLeast) =>
-        FailureDomains.PickIndependent(
-            view, view.GetOtherHolders(model, [slice], atLeast).Select(holder => view.Nodes[holder.Node])).Count();
+    public static int CountOtherCopies(this SwarmView view, ModelView model, int slice, ReplicaAvailability atLeast)
+    {
+        List<NodeView> nodes = [];
+        foreach (var holder in model.Holders)
+            if (holder.Node != view.Self && view.GetAvailability(model.Entry.ModelId, holder, slice) >= atLeast
+                && view.Nodes[holder.Node] is { IsCounted: true } node)
+                nodes.Add(node);
+        return nodes.Count <= 1 ? nodes.Count : FailureDomains.PickIndependent(view, nodes).Count();
+    }
 
     /// <summary>Returns the slices that fewer than <paramref name="holders"/> other nodes have.</summary>
     public static SliceSet GetSlicesWithFewerHolders(
@@ -74,10 +80,24 @@ public static class OtherHolderLookup
     public static int CountLastOnlineCopies(
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0)
     {
-        var online = held.ToImmutableSortedDictionary(own => own.Key, own =>
-            view.Find(own.Key)?.Holders.FirstOrDefault(h => h.Node == view.Self) is { Unavailable.IsEmpty: false } self
-                ? SliceSet.Create(own.Value.Slices.Except(self.Unavailable.Slices)) : own.Value);
-        return view.FindLastCopies(online, others).Count();
+        var count = 0;
+        foreach (var model in view.Models)
+            if (held.TryGetValue(model.Entry.ModelId, out var own) && HasLastOnlineCopy(view, model, own, others))
+                count++;
+        return count;
+    }
+
+    private static bool HasLastOnlineCopy(SwarmView view, ModelView model, SliceSet own, int others)
+    {
+        if (model.Holders.BinarySearch(view.Self) is { } self) own = own.Except(self.Unavailable);
+        foreach (var (first, count) in ColocatedSliceRange.Split(model, view))
+        {
+            if (view.CountOtherCopies(model, first, ReplicaAvailability.Readable) > others) continue;
+            for (var slice = first; slice < first + count; slice++)
+                if (own.Contains(slice))
+                    return true;
+        }
+        return false;
     }
 
     private static SliceSet SelectSlices(SwarmView view, ModelView model, Func<int, bool> matches) =>

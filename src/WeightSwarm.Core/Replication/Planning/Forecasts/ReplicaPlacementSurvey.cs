@@ -13,6 +13,14 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
 {
     private readonly PlannerNodeTable _nodes = new(view, now);
 
+    // The nodes that may keep a copy, in the order in which they take their failure domains.
+    private readonly (NodeView Node, ImmutableArray<string> Domains)[] _keepers =
+    [
+        .. view.Nodes.Values
+            .Where(node => node.IsCounted && !node.Draining && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs)
+            .OrderBy(node => node.CountsLast).Select(node => (node, FailureDomains.FromNode(node, view.Policy))),
+    ];
+
     /// <summary>
     /// Splits a model into ranges of consecutive slices, and returns for each range whether each of the model's holders
     /// has a replica of it that counts.
@@ -34,25 +42,24 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
     public int CountPossibleCopies(ModelView model, int max)
     {
         var (size, paths) = (Math.Max(1, model.Entry.Bytes), ConnectivityFlags.None);
-        var stored = new SortedDictionary<NodeId, long>();
-        foreach (var holder in model.Holders.Where(holder => !holder.Verified.IsEmpty))
-        {
-            paths |= connectivity.GetPaths(holder.Node);
-            stored[holder.Node] = ModelFetchProgress.GetBytes(model.Entry, holder.Verified.Slices);
-        }
+        foreach (var holder in model.Holders)
+            if (!holder.Verified.IsEmpty)
+                paths |= connectivity.GetPaths(holder.Node);
         // A fetch has reserved its space.
         var claimed = model.Claims.Where(c => c.Slice < model.Entry.Slices && !model.IsStoredOn(c.Node, c.Slice))
             .ToLookup(claim => claim.Node, claim => model.Entry.GetSliceBytes(claim.Slice));
         long bytes = 0;
-        foreach (var node in FailureDomains.PickIndependent(view, view.Nodes.Values.Where(node => GetRoom(node) > 0)))
-            if ((bytes += GetRoom(node)) / size >= max)
+        var taken = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var (node, domains) in _keepers)
+            if (GetRoom(node) is > 0 and var room && FailureDomains.TryOccupy(taken, domains)
+                && (bytes += room) / size >= max)
                 return max;
         return (int)(bytes / size);
 
         long GetRoom(NodeView node)
         {
-            if (node.Draining || node.GetAbsentMs(now) > view.Policy.Timings.GraceMs) return 0;
-            var held = stored.GetValueOrDefault(node.Id);
+            var held = model.Holders.BinarySearch(node.Id) is { } holder
+                ? ModelFetchProgress.GetBytes(model.Entry, holder.Verified.Slices) : 0;
             return node.AcceptsNothingNew || node.Declines.FindMatchingRule(model.Entry) is not null
                 || held == 0 && !connectivity.CanConnect(node.Id, paths)
                 ? held : Math.Min(size, held + claimed[node.Id].Sum() + Math.Min(size, node.FreeBytes));
