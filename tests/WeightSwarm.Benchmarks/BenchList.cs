@@ -162,8 +162,8 @@ internal static class BenchList
               --target DIR      folder to download to (the temporary folder)
             {Json}
             """, SpeedBench.Run),
-        ["terabytes"] = new("a donation of terabytes or of 2,000 models, compared with libtorrent", $"""
-              --only LIST       stages to run: sizes, parts, models (all)
+        ["terabytes"] = new("a donation of terabytes or of thousands of models, compared with libtorrent", $"""
+              --only LIST       stages to run: sizes, parts, models, network, drain (all)
               --small TB        sizes: the node's first size, in sparse files (2)
               --large TB        sizes: its second size, at which it also fetches and seeds (20)
               --ask SECONDS     sizes: time for a peer to get one piece of every model (120)
@@ -171,6 +171,8 @@ internal static class BenchList
               --part SIZE       sizes, parts: size of that part; the folder needs 12 times as much (1G)
               --models N        models: number of small models (2000)
               --seconds N       models: duration of the idle measurement (60)
+              --catalogue N     network, drain: models on three connected nodes, beside a tenth of that (10000)
+              --pace NAME       network, drain: real, with which a drain waits about an hour, or drill (real)
               --rest SECONDS    wait before memory at rest is read (45)
               --cut SECONDS     fails if a start or a fetch takes longer (1800)
             {Folder}

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Terabytes;
@@ -27,10 +28,15 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     private string? _founderState;
     private DaemonProcess? _daemon;
     private long _emptyStateBytes;
+    private double _earlierCpuSeconds;
+    private int _earlierBans;
 
     public IReadOnlyList<PlantedModel> Models => _models;
     public long PlantedBytes => _models.Sum(model => model.Entry.Bytes);
     public PeerProcess Process => Daemon.Process;
+
+    /// <summary>The CPU time of all runs of the daemon, except for their shutdowns.</summary>
+    public double CpuSeconds => _earlierCpuSeconds + (_daemon?.Process.GetCpuSeconds() ?? 0);
 
     /// <summary>The BitTorrent port of the running daemon.</summary>
     public int Port => (int)GetStatus().Ports.Torrent;
@@ -39,10 +45,10 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     private DaemonProcess Daemon => _daemon ?? throw new InvalidOperationException($"no daemon runs on {state}");
 
     /// <summary>Starts the daemon in a new network. It keeps one copy, so no node fetches unless asked to.</summary>
-    public async Task CreateNetworkAsync()
+    public async Task CreateNetworkAsync(string pace = "real")
     {
         await StartAsync();
-        Run("network", "create", "bench", "--copies", "1", "--domains", "node");
+        Run("network", "create", "bench", "--copies", "1", "--domains", "node", "--pace", pace);
         Donate();
     }
 
@@ -56,11 +62,11 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     }
 
     /// <summary>Stops the daemon and adds models to the catalogue and to its donation.</summary>
-    public async Task PlantAsync(IEnumerable<SparseModel> models, FileOrigin? origin)
+    public async Task PlantAsync(IEnumerable<SparseModel> models, FileOrigin? origin, bool areCatalogued = false)
     {
         await StopAsync();
         if (_models.Count == 0) _emptyStateBytes = MeasureStateBytes();
-        _models.AddRange(ModelPlanter.Plant(state, FounderState, models, origin));
+        _models.AddRange(ModelPlanter.Plant(state, areCatalogued ? null : FounderState, models, origin));
     }
 
     /// <summary>Starts or restarts the daemon. Returns when it holds all planted bytes and has settled.</summary>
@@ -86,6 +92,40 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
         return new StartCost(answerSeconds, Process.GetCpuSeconds());
     }
 
+    /// <summary>Replaces the state folder with a backup of the keys, and starts as after a dead system disk.</summary>
+    public async Task RecoverAsync()
+    {
+        Run("keys", "backup", $"{state}-backup");
+        _earlierBans = await StopAndCountBansAsync();
+        Directory.Delete(state, recursive: true);
+        Run("keys", "restore", $"{state}-backup", "--replace");
+        await StartAsync();
+    }
+
+    /// <summary>Counts the peers that the node has banned, from its database, which keeps bans for a day.</summary>
+    public async Task<int> StopAndCountBansAsync()
+    {
+        await StopAsync();
+        if (!Directory.Exists(state)) return _earlierBans;
+        using var database = Database.Open(Path.Combine(state, NodeStore.DatabaseName));
+        return _earlierBans + database.Read(session => session.Query("SELECT 1 FROM ban", _ => 1)).Count;
+    }
+
+    /// <summary>Counts the models for which the daemon has written what recovery needs to the donation.</summary>
+    public int CountDescribed() =>
+        Directory.EnumerateFiles($"{state}-donation", "signed-entry.pb", SearchOption.AllDirectories).Count();
+
+    /// <summary>Counts the models of which <c>health</c> counts exactly so many copies.</summary>
+    public int CountModels(int copies) =>
+        Daemon.Control.Health(new HealthRequest()).Models.Count(model => model.Counted == copies);
+
+    public int CountConnected() => Daemon.Control.Peers(new PeersRequest()).Peers.Count(peer => peer.Connected);
+
+    public int CountLogLines(string text) =>
+        _daemon?.Process.Lines.Count(line => line.Contains(text, StringComparison.Ordinal)) ?? 0;
+
+    public void Drain() => Run("drain");
+
     /// <summary>Makes the daemon fetch the first slice of each model in turn, by reading from its endpoint.</summary>
     public async Task FetchFirstSlicesAsync(IEnumerable<PlantedModel> models)
     {
@@ -109,8 +149,8 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     public double MeasureCommand(string command, int rounds)
     {
         var daemonBefore = Process.GetCpuSeconds();
-        var own = Enumerable.Range(0, rounds)
-            .Sum(_ => Command.Measure(DaemonProcess.Executable, "--state", state, command).CpuSeconds);
+        var own = Enumerable.Range(0, rounds).Sum(
+            _ => Command.Measure(DaemonProcess.Executable, ["--state", state, .. command.Split(' ')]).CpuSeconds);
         return (own + Process.GetCpuSeconds() - daemonBefore) / rounds;
     }
 
@@ -126,6 +166,7 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     private async Task StopAsync()
     {
         if (_daemon is null) return;
+        _earlierCpuSeconds = CpuSeconds;
         await _daemon.StopAsync();
         await _daemon.DisposeAsync();
         _daemon = null;

@@ -17,6 +17,17 @@ internal sealed class FigureTable
             + (libtorrent is null ? "" : $"; libtorrent {Format(libtorrent, unit)}"));
     }
 
+    /// <summary>Whether a figure from <see cref="Judge"/> has missed its limit.</summary>
+    public bool HasMissed { get; private set; }
+
+    /// <summary>Adds a figure with a verdict. One that could not be measured has missed its limit.</summary>
+    public void Judge(string name, string unit, double? ours, double max)
+    {
+        var isMet = ours <= max;
+        HasMissed |= !isMet;
+        Add(name, unit, ours, target: $"at most {Format(max, unit)}: {(isMet ? "met" : "MISSED")}");
+    }
+
     public void Print()
     {
         var width = _figures.Max(figure => figure.Name.Length);

@@ -12,11 +12,11 @@ internal sealed record PlantedModel(CatalogueEntry Entry, string Torrent, string
 internal static class ModelPlanter
 {
     /// <param name="state">The state folder of a network member with one donation.</param>
-    /// <param name="founderState">The state folder with the founder's key, which signs the catalogue entries.</param>
+    /// <param name="founderState">The state folder with the founder's key; null if the models are catalogued.</param>
     /// <param name="models">Enumerated once, so that only one model's hashes are in memory at a time.</param>
     /// <param name="origin">The server that the entries name as their origin; null for none.</param>
     public static List<PlantedModel> Plant(
-        string state, string founderState, IEnumerable<SparseModel> models, FileOrigin? origin)
+        string state, string? founderState, IEnumerable<SparseModel> models, FileOrigin? origin)
     {
         List<PlantedModel> planted = [];
         using (var store = NodeStore.Open(state, TimeProvider.System))
@@ -32,7 +32,7 @@ internal static class ModelPlanter
                 var entry = model.Entry with { Origin = origin?.GetUrl(Path.Combine(folder, model.TorrentName)) ?? "" };
                 planted.Add(new PlantedModel(entry, Path.Combine(state, "content", hash[..2], hash), folder));
             }
-            AddToCatalogue(store, founderState, planted);
+            if (founderState is not null) AddToCatalogue(store, founderState, planted);
         }
         MarkVerified(state, planted);
         return planted;

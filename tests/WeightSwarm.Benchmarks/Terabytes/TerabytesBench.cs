@@ -15,14 +15,14 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
 
     // The shards of a typical model with 8 billion parameters, 16 GB in total.
     private static readonly long[] _shards = [4700 * Mebibyte, 4700 * Mebibyte, 4700 * Mebibyte, 1100 * Mebibyte];
-    private static readonly string[] _stages = ["sizes", "parts", "models"];
+    private static readonly string[] _stages = ["sizes", "parts", "models", "network", "drain"];
     private static readonly TimeSpan _samplePeriod = TimeSpan.FromMilliseconds(20);
 
     public static int Run(string[] arguments)
     {
         var given = new BenchOptions(
             arguments, "small", "large", "models", "file", "part", "rest", "seconds", "ask", "cut", "only", "folder",
-            "json");
+            "json", "catalogue", "pace");
         var (options, table) = (TerabytesOptions.Parse(given), new FigureTable());
         var stages = given.GetText("only", string.Join(',', _stages)).Split(',');
         if (stages.Except(_stages).FirstOrDefault() is { } unknown)
@@ -41,7 +41,7 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
         table.Print();
         if (given.GetText("json", "") is { Length: > 0 } path)
             Report.Save(path, "terabytes", new { Options = options, table.Figures });
-        return 0;
+        return table.HasMissed ? 1 : 0;
     }
 
     private static async Task RunAsync(TerabytesOptions options, string[] stages, string root, FigureTable table)
@@ -51,6 +51,8 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
         if (stages.Contains("sizes")) await bench.MeasureSizesAsync();
         if (stages.Contains("parts")) await bench.MeasurePartsAsync();
         if (stages.Contains("models")) await bench.MeasureModelsAsync();
+        if (stages.Contains("network") || stages.Contains("drain"))
+            await ThreeNodeBench.RunAsync(options, stages, root, table);
     }
 
     /// <summary>Grows one node to the small size and then to the large one, where it is also put under load.</summary>
