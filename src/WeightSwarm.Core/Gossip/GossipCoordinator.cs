@@ -46,7 +46,8 @@ internal sealed class GossipCoordinator
         Addresses = new PeerAddressDirectory(self, records, members, outbox, random, secret);
         Reachability = new InboundReachabilityTracker(_sessions, outbox);
         _pinger = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
-        _sender = new RecordSender(records, outbox);
+        records.Census.Self = self;
+        _sender = new RecordSender(records, _sessions, outbox);
         _broadcast = new PlumtreeBroadcaster(_sessions, records, services.Buckets, _sender, outbox);
         _neighbours = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
         _anchors = new AnchorPeerTracker(_sessions, Admission, outbox);
@@ -71,6 +72,7 @@ internal sealed class GossipCoordinator
             {
                 IsOutbound = s.Outbound,
                 IsRelayed = s.IsRelayed,
+                ScalesLimits = s.ScalesLimits,
                 Lan = s.Lan,
                 Session = s.Id,
                 MayBeProxied = s.MayBeProxied,
@@ -81,11 +83,14 @@ internal sealed class GossipCoordinator
     /// <summary>Whether a stream to the peer has completed the handshake.</summary>
     public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
 
+    /// <summary>Whether a peer is connected, and <see cref="ConnectedPeerInfo.ScalesLimits"/>.</summary>
+    public bool ScalesLimits(NodeId peer) => _sessions.FindByPeer(peer) is { ScalesLimits: true };
+
     /// <summary>Whether an extra reconciliation is scheduled with any peer, ahead of the periodic one.</summary>
     public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
     /// <inheritdoc cref="PlumtreeBroadcaster.NextDueMs"/>
-    public long NextBroadcastMs => _broadcast.NextDueMs;
+    public long NextBroadcastMs => Math.Min(_broadcast.NextDueMs, _sender.NextDueMs);
 
     /// <summary>
     /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Set
@@ -180,7 +185,9 @@ internal sealed class GossipCoordinator
     public void UpdateBroadcast(Instant now)
     {
         _broadcast.SendAnnouncements(now);
-        foreach (var id in _broadcast.GraftMissing(now))
+        _sender.SendWithheld(now);
+        _broadcast.GraftMissing(now);
+        foreach (var id in _broadcast.TakeBrokenPromises(now))
             if (_sessions.Find(id) is { } session && Admission.CheckBrokenPromise(session, now) is { } violation)
                 Penalise(session, violation, now);
     }
@@ -200,7 +207,11 @@ internal sealed class GossipCoordinator
     public void UnlinkBuckets() => _bucketNeighbours.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
-    public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
+    public void Publish(Record record, Instant now)
+    {
+        _sender.OnPublished(record, now);
+        _broadcast.Forward(record, from: null, now);
+    }
 
     /// <summary>
     /// Reconciles after the network rules arrive or change, to get records that were rejected before.
@@ -338,6 +349,7 @@ internal sealed class GossipCoordinator
         Handshake.SendHello(session);
         if (!ResolveDuplicateStream(session)) return null;
         session.KeepsCatalogue = hello.KeepsCatalogue;
+        session.ScalesLimits = hello.ScalesLimits;
         _sessions.MarkEstablished(session);
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
         session.Liveness = _services.Liveness.GetNode(session.Peer);
@@ -386,11 +398,13 @@ internal sealed class GossipCoordinator
             if (pushed.Record is { } record)
             {
                 _broadcast.OnRecordArrived(record);
+                if (pushed.Verdict is null) session.ReconcileState.HasDroppedRecords = true;
                 if (pushed.IsNew)
                 {
                     if (session.Active) _broadcast.MakeEager(session);
                     yield return new NewlyAcceptedRecord(record, session.Remote.Address);
                     if (_broadcast.IsOldRecord(record, now)) _antiEntropy.OnOldRecord(session, now);
+                    if (record.Kind == RecordKind.Entry) _antiEntropy.OnNewEntry(now);
                     // Records from nodes over their address range's limit are not broadcast, only reconciled.
                     if (_services.Members.IsAdmitted(record.Author)) _broadcast.Forward(record, session.Id, now);
                 }

@@ -5,6 +5,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Gossip.Exchange;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
@@ -48,6 +49,8 @@ internal sealed class GossipSession(
     public bool IsEstablished { get; set => field = neighbours.Track(field, value); }
     /// <summary>Whether the peer keeps network rules and catalogue entries after expiry; 0.1 daemons do not.</summary>
     public bool KeepsCatalogue { get; set; }
+    /// <inheritdoc cref="ConnectedPeerInfo.ScalesLimits"/>
+    public bool ScalesLimits { get; set; }
     /// <summary>
     /// When the peer was last heard from, and whether it is suspected of being offline. Shared with the failure
     /// detector; null until the handshake.
@@ -69,6 +72,9 @@ internal sealed class GossipSession(
     public bool ForBucket { get; set => field = neighbours.Track(field, value); }
 
     public SessionRateLimiter Budget { get; } = new();
+    public BroadcastBudget Sent { get; } = new();
+    /// <summary>This node's records that wait for the peer's fixed limits, by kind; null for none.</summary>
+    public SortedDictionary<RecordKind, WithheldRecords>? Withheld { get; set; }
     public StreamPingState Pings { get; } = new();
     public BroadcastLinkState Tree { get; } = new();
     public PeerReconciliationState ReconcileState { get; } = new();

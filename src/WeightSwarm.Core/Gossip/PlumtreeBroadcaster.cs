@@ -23,6 +23,10 @@ internal sealed class PlumtreeBroadcaster(
     private const int MaxMissing = 1 << 14, MaxAnnouncers = 8;
 
     private readonly SortedDictionary<ulong, MissingRecord> _missing = [];
+
+    // Requested records that are late. On a slow line, thousands of them take many times the retry delay.
+    private readonly SortedDictionary<ulong, (long DueMs, List<SessionId> From)> _late = [];
+    private long _lateDueMs = long.MaxValue;
     private long _announceDueMs = long.MaxValue, _announcedMs = long.MinValue, _graftDueMs = long.MaxValue;
 
     /// <summary>An announced record that has not arrived: when to request it, and from whom.</summary>
@@ -55,7 +59,7 @@ internal sealed class PlumtreeBroadcaster(
             // until it is pruned, because a peer that receives the record here first prunes its other link.
             session.Tree.Eager |= from is null;
             if (from is not null && IsOldRecord(record, now)) AnnounceOld(session, record, now);
-            else if (session.Tree.Eager) outbox.Push(session.Id, record);
+            else if (session.Tree.Eager) sender.Broadcast(session, record, now);
             else Announce(session, record, now);
         }
     }
@@ -67,7 +71,11 @@ internal sealed class PlumtreeBroadcaster(
     public bool IsOldRecord(Record record, Instant now) => record.IssuedMs + Timings.ClockSkewMs < now.UnixMs;
 
     /// <summary>Cancels any pending request for a record that has arrived, new or not.</summary>
-    public void OnRecordArrived(Record record) => _missing.Remove(record.Id.Prefix);
+    public void OnRecordArrived(Record record)
+    {
+        _missing.Remove(record.Id.Prefix);
+        _late.Remove(record.Id.Prefix);
+    }
 
     public ProtocolViolationReport? OnIHave(GossipSession session, V1.IHave have, Instant now)
     {
@@ -165,15 +173,13 @@ internal sealed class PlumtreeBroadcaster(
     }
 
     /// <summary>Requests each missing record from its announcers in turn, until it arrives or none are left.</summary>
-    /// <returns>The sessions that failed to deliver a requested record, once per record.</returns>
-    public IReadOnlyList<SessionId> GraftMissing(Instant now)
+    public void GraftMissing(Instant now)
     {
-        if (_graftDueMs > now.MonotonicMs) return [];
+        if (_graftDueMs > now.MonotonicMs) return;
         SortedDictionary<SessionId, V1.Graft> grafts = [];
-        List<SessionId> failed = [];
         foreach (var (id, missing) in _missing.Where(m => m.Value.DueMs <= now.MonotonicMs).Take(MaxIds).ToList())
         {
-            if (missing.RequestedFrom is { } asked) failed.Add(asked);
+            if (missing.RequestedFrom is { } asked) MarkLate(id, asked, now);
             missing.From.RemoveAll(from => sessions.Find(from) is null);
             if (missing.From.Count == 0)
             {
@@ -194,7 +200,25 @@ internal sealed class PlumtreeBroadcaster(
             outbox.Send(from, new V1.Frame { Graft = graft });
         }
         _graftDueMs = _missing.Count == 0 ? long.MaxValue : _missing.Values.Min(m => m.DueMs);
-        return failed;
+    }
+
+    /// <summary>Returns the sessions that have not delivered a requested record in time, once per record.</summary>
+    public IReadOnlyList<SessionId> TakeBrokenPromises(Instant now)
+    {
+        // A flood of ids must not fill the memory before it is judged.
+        var dueMs = _late.Count > MaxMissing ? long.MaxValue : now.MonotonicMs;
+        if (_lateDueMs > dueMs) return [];
+        var broken = _late.Where(late => late.Value.DueMs <= dueMs).ToList();
+        foreach (var (id, _) in broken) _late.Remove(id);
+        _lateDueMs = _late.Count == 0 ? long.MaxValue : _late.Values.Min(late => late.DueMs);
+        return [.. broken.SelectMany(late => late.Value.From)];
+    }
+
+    private void MarkLate(ulong id, SessionId asked, Instant now)
+    {
+        if (!_late.TryGetValue(id, out var late)) _late[id] = late = (now.MonotonicMs + 2 * Timings.ProbeMs, []);
+        late.From.Add(asked);
+        _lateDueMs = Math.Min(_lateDueMs, late.DueMs);
     }
 
     /// <summary>Announces an old record's id, or schedules a reconciliation instead if there is a backlog.</summary>
@@ -210,6 +234,7 @@ internal sealed class PlumtreeBroadcaster(
     /// </summary>
     private void Announce(GossipSession session, Record record, Instant now)
     {
+        if (!sender.TryAnnounce(session, record, now)) return;
         session.Tree.PendingAnnouncements.Add(record.Id.Prefix);
         if (_announceDueMs == long.MaxValue)
             _announceDueMs = Math.Max(now.MonotonicMs, PeriodicSchedule.GetNextDueMs(_announcedMs, Timings.AnnounceMs));

@@ -25,9 +25,8 @@ internal readonly record struct PushedRecordResult(
         if (records.Read(envelope) is not { } record)
             return new PushedRecordResult(
                 null, null, CreateRejection(ProtocolViolation.Malformed, AddRecordResult.Malformed));
-        if (!admission.Allows(record, now))
-            // A forwarding peer's token bucket differs from ours, so only the author is penalised.
-            return new PushedRecordResult(record, null, record.Author != from.Peer ? null
+        if (!admission.Allows(record, now) && records.Find(record.Id) is null)
+            return new PushedRecordResult(record, null, MayBeHonest(record, from, records) ? null
                 : new ProtocolViolationReport(
                     ProtocolViolation.OverBudget, $"exceeded the per-author rate limit for {record.Kind} records"));
         var equivocators = records.Equivocators.Count;
@@ -36,6 +35,17 @@ internal readonly record struct PushedRecordResult(
         var pushed = new PushedRecordResult(record, verdict, ToViolation(verdict), equivocates);
         if (pushed.IsNew) admission.Credit(from, record, now);
         return pushed;
+    }
+
+    /// <summary>Whether an honest peer may send a record over its author's limit. The stream's limits remain.</summary>
+    private static bool MayBeHonest(Record record, GossipSession from, GossipRecordSet records)
+    {
+        // A forwarding peer's token bucket differs from ours.
+        if (record.Author != from.Peer) return true;
+        // Reconciliation may deliver a record before its model's entry.
+        if (RecordCensus.IsPerModel(record.Kind) && from.Budget.WasPushRequested) return true;
+        // Older daemons sign every holding again at each start.
+        return record.Kind == RecordKind.Holding && records.Census.IsAboutCatalogue(record);
     }
 
     private static ProtocolViolationReport? ToViolation(AddRecordResult verdict) => verdict switch

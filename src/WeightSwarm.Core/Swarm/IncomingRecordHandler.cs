@@ -117,8 +117,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Kind == RecordKind.Claim && !RecordBodyCodec.ReadClaim(record).Cancelled)
             parts.Replication.WithdrawStaleClaim(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
         else if (record.Kind == RecordKind.Holding)
-            parts.Replication.RestoreHolding(
-                RecordBodyCodec.GetModel(record), (long)RecordBodyCodec.ReadHolding(record).AwaySinceMs);
+            parts.Replication.RestoreHolding(RecordBodyCodec.GetModel(record), RecordBodyCodec.ReadHolding(record));
         else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodyCodec.ReadReleaseIntent(record).Cancelled)
             parts.Releases.WithdrawStaleIntent(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
     }

@@ -13,6 +13,9 @@ internal sealed class RecordLeaseRenewer(
     GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
     ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor health)
 {
+    // All pages at once would empty an older daemon's bucket, and it would then penalise even their duplicates.
+    private const int MaxRenewed = (LeaseRenewalCodec.MaxPages - 1) * LeaseRenewalCodec.MaxListed;
+
     private long _renewedMs = long.MinValue;
     private bool _forceRenewal;
 
@@ -39,15 +42,14 @@ internal sealed class RecordLeaseRenewer(
             // Clones would overwrite each other's renewals, expiring the records that depend on them.
             _forceRenewal = false;
             node.Republish();
-            replication.Republish();
+            replication.Republish(isCloned: true);
             return;
         }
         (_renewedMs, _forceRenewal) = (now.MonotonicMs, false);
         List<Record> current = [];
         // Renew only records published by this run, or earlier ones that it has not replaced yet.
         if (node.GetCurrentRecord() is { } own) current.Add(own);
-        current.AddRange(replication.GetCurrentHoldings(
-            LeaseRenewalCodec.MaxPages * LeaseRenewalCodec.MaxListed - current.Count, !health.HasRecovered));
+        current.AddRange(replication.GetCurrentHoldings(MaxRenewed - current.Count, !health.HasRecovered));
         Publish(current);
     }
 

@@ -73,7 +73,7 @@ internal sealed class SwarmComponents
     public void Republish()
     {
         Node.Republish();
-        Replication.Republish();
+        Replication.Republish(Clones.IsCloned(Time.Now));
         Audits.Republish();
         Locations.Republish();
     }

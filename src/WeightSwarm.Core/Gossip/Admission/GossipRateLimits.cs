@@ -1,12 +1,14 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
 /// Rate limits on what each peer sends unrequested, and on the records that each node signs. Bursts allow for
 /// legitimate spikes, as when a third of the network fails or a node republishes thousands of holdings. Rates scale
-/// with the <see cref="TimingProfile"/>, because faster timers produce more traffic.
+/// with the <see cref="TimingProfile"/>, because faster timers produce more traffic. What an honest node sends
+/// grows with the catalogue, which only curators can extend, and so do the limits.
 /// </summary>
 internal sealed record GossipRateLimits
 {
@@ -17,6 +19,7 @@ internal sealed record GossipRateLimits
     public const int MaxOutstanding = 16 * ReconcileLimits.MaxPushPerStep;
 
     private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
+    private const long MaxStreamSlices = 1 << 15, MaxAuthorSlices = 1 << 20;
 
     /// <summary>Rate limit for records received from an overlay neighbour.</summary>
     public required TokenBucketRate Records { get; init; }
@@ -46,6 +49,8 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate Promises { get; init; }
     /// <summary>Rate limit per author for the kinds of record that exist once per model, slice or node.</summary>
     public required TokenBucketRate HighVolumeKind { get; init; }
+    /// <summary>Rate limit per author and kind for the records about catalogued models.</summary>
+    public required TokenBucketRate CataloguedKind { get; init; }
     /// <summary>Rate limit per author for rarely published kinds of record, such as node records.</summary>
     public required TokenBucketRate LowVolumeKind { get; init; }
     /// <summary>
@@ -54,26 +59,36 @@ internal sealed record GossipRateLimits
     /// </summary>
     public required TokenBucketRate UnknownAuthors { get; init; }
 
-    public static GossipRateLimits Create(TimingProfile timings)
+    /// <summary>Returns the limits for a catalogue of this many slices. Every version allows those for none.</summary>
+    public static GossipRateLimits Create(TimingProfile timings, long slices = 0)
     {
+        // Older daemons send an entry and a holding for every model at once.
+        var extra = 2 * Math.Min(slices, MaxStreamSlices);
+        slices = Math.Min(slices, MaxAuthorSlices);
         var speedup = Math.Max(1, TimingProfile.Real.TickMs / timings.TickMs);
         return new GossipRateLimits
         {
-            Records = new TokenBucketRate(4096, 200 * One).Scale(speedup),
+            Records = new TokenBucketRate(4096 + extra, 200 * One).Scale(speedup),
             NonNeighbourRecords = new TokenBucketRate(512, 20 * One).Scale(speedup),
-            RecordBytes = new TokenBucketRate(4 << 20, 32_000 * One).Scale(speedup),
-            Announced = new TokenBucketRate(8192, 400 * One).Scale(speedup),
-            Requested = new TokenBucketRate(MaxOutstanding, 200 * One).Scale(speedup),
-            Reconciled = new TokenBucketRate(Rounds, PerMs(Rounds, timings.ReconcileMs)),
+            RecordBytes = new TokenBucketRate((4 << 20) + 512 * extra, 32_000 * One).Scale(speedup),
+            Announced = new TokenBucketRate(8192 + extra, 400 * One).Scale(speedup),
+            Requested = new TokenBucketRate(MaxOutstanding + extra, 200 * One).Scale(speedup),
+            Reconciled = new TokenBucketRate(Rounds + extra / 128, PerMs(Rounds, timings.ReconcileMs)),
             ReconciledBuckets = new TokenBucketRate(4 * Rounds, PerMs(4 * Rounds, timings.ReconcileMs)),
             Contents = new TokenBucketRate(4096, 32 * One).Scale(speedup),
             Control = new TokenBucketRate(256, 4 * One).Scale(speedup),
             Promises = new TokenBucketRate(1024, 10 * One).Scale(speedup),
             HighVolumeKind = GetHighVolumeRate(timings),
+            CataloguedKind = new TokenBucketRate(4096 + 4 * slices, PerMs(16 + slices / 64, timings.HoldingGapMs)),
             LowVolumeKind = new TokenBucketRate(16, PerMs(1, timings.HoldingGapMs)),
             UnknownAuthors = new TokenBucketRate(1 << 18, 500 * One),
         };
     }
+
+    /// <summary>Returns the limit per author that does not depend on the catalogue.</summary>
+    public TokenBucketRate GetFixedRate(RecordKind kind) =>
+        kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent or RecordKind.Observation
+            or RecordKind.AuditReport ? HighVolumeKind : LowVolumeKind;
 
     public static TokenBucketRate GetHighVolumeRate(TimingProfile timings) =>
         new(4096, PerMs(16, timings.HoldingGapMs));

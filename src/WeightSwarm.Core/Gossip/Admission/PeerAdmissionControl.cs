@@ -34,6 +34,7 @@ internal sealed class PeerAdmissionControl(
         SplitMix64.Mix(BinaryPrimitives.ReadUInt64BigEndian(secret.Span) ^ 0x65766963745F7631);
     private GossipRateLimits _limits = GossipRateLimits.Create(TimingProfile.Real);
     private TimingProfile _limitsTimings = TimingProfile.Real;
+    private long _limitsSlices;
 
     /// <summary>Violation counts for all peers since startup.</summary>
     public IReadOnlyDictionary<ProtocolViolation, long> Violations => _violations;
@@ -101,8 +102,8 @@ internal sealed class PeerAdmissionControl(
             _scores.GetStatus(session.Peer, now.MonotonicMs) < PeerRestrictionLevel.Ignored;
     }
 
-    public bool Allows(Record record, Instant now) =>
-        _authors.Allows(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
+    public bool Allows(Record record, Instant now) => _authors.Allows(
+        record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs, records.Census.IsAboutCatalogue(record));
 
     /// <summary>
     /// Raises the score of the peer that first delivered a record, and counts the record against its author's rate
@@ -110,7 +111,8 @@ internal sealed class PeerAdmissionControl(
     /// </summary>
     public void Credit(GossipSession session, Record record, Instant now)
     {
-        _authors.Charge(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs);
+        var catalogued = records.Census.IsAboutCatalogue(record);
+        _authors.Charge(record, members.IsMember(record.Author), GetLimits(), now.MonotonicMs, catalogued);
         _scores.GetOrAdd(session.Peer, now.MonotonicMs).RecordDelivery(now.MonotonicMs);
         session.LastDeliveryMs = now.MonotonicMs;
     }
@@ -159,9 +161,9 @@ internal sealed class PeerAdmissionControl(
 
     private GossipRateLimits GetLimits()
     {
-        var timings = records.Timings;
-        if (!ReferenceEquals(_limitsTimings, timings))
-            (_limitsTimings, _limits) = (timings, GossipRateLimits.Create(timings));
+        var (timings, slices) = (records.Timings, records.Census.Slices);
+        if (!ReferenceEquals(_limitsTimings, timings) || slices != _limitsSlices)
+            (_limitsTimings, _limitsSlices, _limits) = (timings, slices, GossipRateLimits.Create(timings, slices));
         return _limits;
     }
 }

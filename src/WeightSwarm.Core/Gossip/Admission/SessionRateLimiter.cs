@@ -14,6 +14,9 @@ internal sealed class SessionRateLimiter
     private TokenBucket _reconciled, _reconciledBuckets;
     private long _recordAllowance, _byteAllowance;
 
+    /// <summary>Whether the latest push was within the amount that this node had requested.</summary>
+    public bool WasPushRequested { get; private set; }
+
     public static int GetMaxBytes(V1.Frame.KindOneofCase kind) =>
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
             ? GossipRateLimits.BulkFrameBytes : GossipRateLimits.FrameBytes;
@@ -54,6 +57,7 @@ internal sealed class SessionRateLimiter
     private bool TryChargePush(int records, int bytes, bool linked, GossipRateLimits limits, long nowMs)
     {
         var (freeRecords, freeBytes) = (Math.Min(records, _recordAllowance), Math.Min(bytes, _byteAllowance));
+        WasPushRequested = freeRecords == records;
         _recordAllowance -= freeRecords;
         _byteAllowance -= freeBytes;
         var rate = linked ? limits.Records : limits.NonNeighbourRecords;

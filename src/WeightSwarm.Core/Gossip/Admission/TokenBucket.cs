@@ -26,6 +26,9 @@ public struct TokenBucket
         return true;
     }
 
+    /// <summary>Gives back tokens that were taken.</summary>
+    public void Refund(long tokens) => _spentMicro = Math.Max(0, _spentMicro - tokens * Micro);
+
     /// <summary>Whether the given number of tokens is available.</summary>
     public bool Has(TokenBucketRate rate, long tokens, long nowMs)
     {

@@ -74,6 +74,14 @@ internal sealed class AntiEntropy(
     public void OnOldRecord(GossipSession session, Instant now) =>
         (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
+    /// <summary>Asks again for the records that may have been dropped for lack of a catalogue entry.</summary>
+    public void OnNewEntry(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.ReconcileState.HasDroppedRecords)
+                session.ReconcileState.ResumeSoon(Timings, now);
+    }
+
     /// <summary>Handles a peer's reconciliation message for <see cref="MainScope"/>.</summary>
     public ProtocolViolationReport? OnReconcile(GossipSession session, V1.Reconcile message, Instant now)
     {
@@ -86,8 +94,8 @@ internal sealed class AntiEntropy(
             exchange.End(session, message);
             return null;
         }
-        state.LastMs = session.UsedMs = now.MonotonicMs;
-        state.RepeatScheduled = false;
+        session.UsedMs = now.MonotonicMs;
+        state.Postpone(Timings, now);
         var step = GetReconciler(session, now).Handle(message);
         if (exchange.Execute(session, message, step, now) is { } violation) return violation;
         if (step.Outcome == ReconcileOutcome.OutOfRounds) state.RepeatSoon(Timings, now);

@@ -8,6 +8,9 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// <summary>The state of reconciling gossip records with one peer. Times are monotonic.</summary>
 internal sealed class PeerReconciliationState
 {
+    private long? _resumeAtMs;
+    private long _resumedMs = long.MinValue;
+
     /// <summary>Reconciles the records that this node compares with every peer. Created on first use.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
 
@@ -25,6 +28,9 @@ internal sealed class PeerReconciliationState
     /// <summary>When this peer started waiting for its turn; null if it is not waiting.</summary>
     public long? WaitingSinceMs { get; set; }
 
+    /// <summary>Whether one of the peer's records was over its author's limit, which a new entry may lift.</summary>
+    public bool HasDroppedRecords { get; set; }
+
     public bool IsOpen => Reconciler is { IsOpen: true } ||
         ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true });
 
@@ -39,7 +45,30 @@ internal sealed class PeerReconciliationState
 
     public void Wait(Instant now) => WaitingSinceMs ??= now.MonotonicMs;
 
-    public void Start(Instant now) => (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, null);
+    /// <summary>
+    /// Schedules a reconciliation for records that a limit held back. There are at most ten of these in a period, and
+    /// one that is already running is no substitute.
+    /// </summary>
+    public void ResumeSoon(TimingProfile timings, Instant now)
+    {
+        if (_resumeAtMs is not null) return;
+        _resumeAtMs = PeriodicSchedule.GetNextDueMs(_resumedMs, timings.ReconcileMs / 10);
+        Postpone(timings, now);
+    }
+
+    /// <summary>Moves the next reconciliation to a period from now, or less after <see cref="ResumeSoon"/>.</summary>
+    public void Postpone(TimingProfile timings, Instant now)
+    {
+        RepeatScheduled = _resumeAtMs is not null;
+        LastMs = _resumeAtMs is { } atMs
+            ? Math.Max(atMs, now.MonotonicMs + 2 * timings.GraftMs) - timings.ReconcileMs : now.MonotonicMs;
+    }
+
+    public void Start(Instant now)
+    {
+        if (_resumeAtMs is not null) (_resumeAtMs, _resumedMs, HasDroppedRecords) = (null, now.MonotonicMs, false);
+        (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, null);
+    }
 
     /// <summary>Discards the state of every scope, so that reconciliation with this peer starts from scratch.</summary>
     public void Reset() => (Reconciler, ByBucket) = (null, null);

@@ -1,5 +1,7 @@
 using Google.Protobuf;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
@@ -8,19 +10,93 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
 /// Sends a peer the records that it requested or lacks, and requests those that this node lacks. Peers accept an
-/// expired record only if they already have its lease renewal, so the renewal is sent first, once.
+/// expired record only if they already have its lease renewal, so the renewal is sent first, once. Every record
+/// leaves through this class, which keeps within the peer's limits and leaves the excess to a later reconciliation.
 /// </summary>
-internal sealed class RecordSender(GossipRecordSet records, CoreOutbox outbox)
+internal sealed class RecordSender(GossipRecordSet records, GossipSessionTable sessions, CoreOutbox outbox)
 {
     private const int MaxWanted = 1024;
 
-    public void Push(GossipSession session, IEnumerable<Record> toPush, Instant now)
+    // A stream's send queue has 8 MiB, and both ends may be reconciling.
+    private const int MaxReplyBytes = 3 << 20;
+
+    private readonly SortedDictionary<RecordKind, FixedLimitPacer> _pacers = [];
+    private (TimingProfile? Timings, GossipRateLimits? Limits) _cached;
+
+    /// <summary>The monotonic time at which <see cref="SendWithheld"/> is due. May be early but never late.</summary>
+    public long NextDueMs { get; private set; } = long.MaxValue;
+
+    private GossipRateLimits Limits
+    {
+        get
+        {
+            if (!ReferenceEquals(_cached.Timings, records.Timings))
+                _cached = (records.Timings, GossipRateLimits.Create(records.Timings));
+            return _cached.Limits!;
+        }
+    }
+
+    public void OnPublished(Record record, Instant now) =>
+        FindPacer(record)?.OnPublished(Limits.GetFixedRate(record.Kind), now.MonotonicMs);
+
+    /// <summary>Sends a new record that the peer has not requested.</summary>
+    public void Broadcast(GossipSession session, Record record, Instant now)
+    {
+        if (Withholds(session, record, now)) return;
+        if (session.Sent.TryPush(record, Limits, now.MonotonicMs)) outbox.Push(session.Id, record);
+        else session.ReconcileState.ResumeSoon(records.Timings, now);
+    }
+
+    /// <summary>Returns whether a record's id may be announced, and otherwise leaves it to reconciliation.</summary>
+    public bool TryAnnounce(GossipSession session, Record record, Instant now)
+    {
+        // To an older daemon, every record that takes more than a quarter of a second is a broken promise.
+        var limit = session.ScalesLimits ? Limits.Announced : Limits.Promises;
+        if (session.Sent.TryAnnounce(record, limit, now.MonotonicMs)) return true;
+        session.ReconcileState.ResumeSoon(records.Timings, now);
+        return false;
+    }
+
+    /// <summary>Sends records that the peer has requested or lacks.</summary>
+    public void Push(GossipSession session, IEnumerable<Record> toPush, Instant now) =>
+        Send(session, toPush.Where(record => !Withholds(session, record, now)), now);
+
+    public void SendWithheld(Instant now)
+    {
+        if (now.MonotonicMs < NextDueMs) return;
+        foreach (var (kind, pacer) in _pacers)
+            if (pacer.TakeDue(Limits.GetFixedRate(kind), now.MonotonicMs) is var (session, record))
+                Send(session, [record], now);
+        NextDueMs = _pacers.Values.Min(pacer => pacer.NextDueMs);
+    }
+
+    private bool Withholds(GossipSession session, Record record, Instant now)
+    {
+        if (session.ScalesLimits || FindPacer(record) is not { } pacer) return false;
+        if (pacer.TrySend(session, record, Limits.GetFixedRate(record.Kind), now.MonotonicMs)) return false;
+        NextDueMs = Math.Min(NextDueMs, pacer.NextDueMs);
+        return true;
+    }
+
+    private FixedLimitPacer? FindPacer(Record record)
+    {
+        if (!RecordCensus.IsPerModel(record.Kind) || record.Author != records.Census.Self) return null;
+        return _pacers.GetValueOrDefault(record.Kind) ?? (_pacers[record.Kind] = new(record.Kind, records, sessions));
+    }
+
+    private void Send(GossipSession session, IEnumerable<Record> toPush, Instant now)
     {
         // Forget sent renewals after a while, so that a lost one is resent in the next reconciliation.
         if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Timings.ReconcileMs / 2)
             session.Renewals = null;
+        var bytes = 0;
         foreach (var record in toPush)
         {
+            if ((bytes += record.Bytes.Length) > MaxReplyBytes)
+            {
+                session.ReconcileState.ResumeSoon(records.Timings, now);
+                return;
+            }
             if (LeaseRenewalCodec.IsRequiredFor(record, now)) PushRenewals(session, records.FindRenewals(record), now);
             if (record.Kind != RecordKind.Renewal || !WasSentAhead(session, record)) outbox.Push(session.Id, record);
         }

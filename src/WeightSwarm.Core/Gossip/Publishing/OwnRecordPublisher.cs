@@ -32,6 +32,18 @@ internal sealed class OwnRecordPublisher(
         gossip.Publish(record, clock.Now);
     }
 
+    /// <summary>
+    /// Finds this node's record with exactly this body, and the time since it was signed or renewed. Returns null if
+    /// there is none, or if its lease could end before the next renewal.
+    /// </summary>
+    public (Record Record, long AgeMs)? FindUnchanged(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body)
+    {
+        if (Find(kind, subject) is not { } record || !record.Body.SequenceEqual(body.ToByteArray())) return null;
+        var leftMs = records.FindRenewals(record).Append(record).Max(r => r.IssuedMs + r.TtlMs) - clock.Now.UnixMs;
+        var ageMs = records.Timings.LeaseTtlMs - leftMs;
+        return ageMs >= 0 && leftMs > records.Timings.LeaseRenewMs ? (record, ageMs) : null;
+    }
+
     /// <summary>Republishes an earlier record's content with the current time.</summary>
     public void Republish(Record record) => Publish(signer.Reissue(record, clock.Now, TrustsClock));
 

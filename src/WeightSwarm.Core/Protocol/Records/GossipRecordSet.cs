@@ -43,6 +43,7 @@ public sealed class GossipRecordSet
         _table = new RecordTable(salt);
         _expiries = new RecordExpiryCalculator(_table);
         Indexes = new ReconciliationIndexes(_table);
+        Census = new RecordCensus(salt);
     }
 
     /// <summary>The network whose records these are.</summary>
@@ -66,6 +67,7 @@ public sealed class GossipRecordSet
     /// <summary>The records to compare with every peer: all, or in sharded mode those that all nodes keep.</summary>
     internal RecordReconciliationIndex Index => Indexes.Main;
     internal ReconciliationIndexes Indexes { get; }
+    internal RecordCensus Census { get; }
 
     internal ProposalLimiter Proposals { get; } = new();
     /// <summary>Whether the node keeps the records of only some buckets.</summary>
@@ -247,6 +249,7 @@ public sealed class GossipRecordSet
         var old = _table.Put(record, _expiries.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
         if (old is not null) Forget(old);
         Indexes.Add(record);
+        Census.Add(record);
         if (record.Kind == RecordKind.Renewal) _expiries.Update(record, old, ClockSkewMs, AdjustToPeers(now));
         if (record.Kind == RecordKind.Charter)
         {
@@ -269,6 +272,7 @@ public sealed class GossipRecordSet
     private void Forget(Record old)
     {
         Indexes.Remove(old);
+        Census.Remove(old);
         if (old.Kind == RecordKind.Proposal) Proposals.Remove(old);
     }
 }

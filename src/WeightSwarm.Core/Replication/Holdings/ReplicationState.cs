@@ -22,6 +22,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     private readonly ActiveFetchTracker _fetches = new(outbox, publisher);
     private readonly ReplicationPlanner _planner = new();
     private long? _oldestPublishedMs;
+    // Whether every holding is marked as dirty, so that thousands of requests to republish cost one pass.
+    private bool _areAllDirty;
     // No record is due before this time. Reset by any change to the held or fetching slices.
     private long _idleUntilMs = long.MinValue;
 
@@ -37,7 +39,15 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         /// <summary>Whether the previous run advertised the model, which has not been loaded from disk yet.</summary>
         public bool IsAwaitingRecovery { get; set; }
         public bool Dirty { get; set; }
+
+        /// <summary>Whether the holding must be signed again even if it is unchanged.</summary>
+        public bool NeedsNewLease { get; set; }
+
+        /// <summary>When the holding's lease started, which may be in an earlier run.</summary>
         public long PublishedMs { get; set; } = long.MinValue;
+
+        /// <summary>The earliest time at which a change is published.</summary>
+        public long NextChangeMs { get; set; }
 
         /// <summary>Id of the holding record that was last published for the model.</summary>
         public Hash256 PublishedId { get; set; }
@@ -169,6 +179,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         foreach (var (model, held) in _held)
         {
             var wanted = slices.GetValueOrDefault(model, SliceSet.Empty);
+            // After a restart, a drain's requests arrive only when the models have been loaded.
+            if (Draining && wanted.IsEmpty && !held.InPlace) continue;
             if (held.Releasing.Equals(wanted)) continue;
             held.Releasing = wanted;
             held.Dirty = true;
@@ -275,7 +287,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         foreach (var held in _held.Values)
             if (isRecovering && held.IsAwaitingRecovery) waits = true;
             else if (held.Dirty && held.IsFirstReport) return now.MonotonicMs;
-            else if (held.Dirty) due = Math.Min(due, held.PublishedMs + timings.HoldingGapMs);
+            else if (held.Dirty) due = Math.Min(due, held.NextChangeMs);
         due = Math.Min(due, _fetches.GetProgressDueMs(timings));
         if (!waits) _idleUntilMs = due;
         return due;
@@ -308,29 +320,33 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         _fetches.WithdrawStaleClaims(timings);
         if (now.MonotonicMs < _idleUntilMs) return;
         foreach (var (model, held) in _held)
-            if (!(isRecovering && held.IsAwaitingRecovery) && IsDue(held, timings, now))
+            if (!(isRecovering && held.IsAwaitingRecovery) && IsDue(held, now))
                 PublishHolding(model, held, timings, now);
         _fetches.PublishProgress(timings, now);
     }
 
     /// <summary>
     /// Records that the previous run advertised a model, so that its record is replaced even if no slices are found.
-    /// <paramref name="awaySinceMs"/> is when, according to that record, slices became unavailable.
     /// </summary>
-    public void RestoreHolding(Hash256 model, long awaySinceMs)
+    public void RestoreHolding(Hash256 model, V1.Holding holding)
     {
         var isKnown = _held.ContainsKey(model);
         var held = GetOrAddHeld(model);
-        held.AwaySinceMs = awaySinceMs;
+        held.AwaySinceMs = (long)holding.AwaySinceMs;
+        if (!isKnown) held.Releasing = SliceSet.FromBitmap(holding.Releasing.Span, 8 * holding.Releasing.Length);
         // If recovery finds nothing, publish an empty holding then instead of waiting for the lease to expire.
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
-    /// <summary>Publishes every holding record again, superseding whatever peers have under this node's key.</summary>
-    public void Republish()
+    /// <summary>
+    /// Replaces every holding under this node's key that is wrong or about to expire. With
+    /// <paramref name="isCloned"/>, replaces the others too, because the clone may overwrite their renewals.
+    /// </summary>
+    public void Republish(bool isCloned)
     {
-        foreach (var held in _held.Values) held.Dirty = true;
-        _idleUntilMs = long.MinValue;
+        if (_areAllDirty && !isCloned) return;
+        foreach (var held in _held.Values) (held.Dirty, held.NeedsNewLease) = (true, held.NeedsNewLease || isCloned);
+        (_idleUntilMs, _areAllDirty) = (long.MinValue, true);
     }
 
     public void RepublishIfHeld(Hash256 model)
@@ -338,14 +354,14 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         if (HeldSlices.ContainsKey(model)) GetOrAddHeld(model).Dirty = true;
     }
 
-    /// <summary>When this run published its oldest holding record that is still current (monotonic).</summary>
+    /// <summary>The start of the oldest lease of a holding that this run has confirmed (monotonic).</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
     /// Returns up to <paramref name="max"/> holding records whose leases can be renewed, and schedules the rest to be
-    /// published again. Records from before this run are returned only during startup, because another node with this
-    /// node's key may have signed them.
+    /// published again. Records that this run has not confirmed are returned only during startup, because another node
+    /// with this node's key may have signed them. The oldest come first, since they depend on their renewal.
     /// </summary>
     public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {
@@ -354,16 +370,19 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         {
             var isPublished = held.PublishedMs != long.MinValue;
             if (!isPublished && !(isRecovering && held.IsAwaitingRecovery)) continue;
-            if (current.Count < max && publisher.Find(RecordKind.Holding, model.ToArray()) is { } record &&
+            if (publisher.Find(RecordKind.Holding, model.ToArray()) is { } record &&
                 (!isPublished || record.Id == held.PublishedId))
                 current.Add(record);
             else (held.Dirty, _idleUntilMs) = (true, long.MinValue);
         }
-        return current;
+        current.Sort(static (a, b) => (a.Seq, a.Id).CompareTo((b.Seq, b.Id)));
+        foreach (var held in current.Skip(max).Select(record => GetOrAddHeld(RecordBodyCodec.GetModel(record))))
+            held.Dirty = held.NeedsNewLease = true;
+        return [.. current.Take(max)];
     }
 
-    private static bool IsDue(StoredSlicesOfModel held, TimingProfile timings, Instant now) =>
-        held.Dirty && (held.IsFirstReport || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
+    private static bool IsDue(StoredSlicesOfModel held, Instant now) =>
+        held.Dirty && (held.IsFirstReport || now.MonotonicMs >= held.NextChangeMs);
 
     private LocalPlannerInput CreatePlannerInput(SwarmView view, bool quiet, Instant now)
     {
@@ -401,8 +420,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
     private void PublishHolding(Hash256 model, StoredSlicesOfModel held, TimingProfile timings, Instant now)
     {
-        held.Dirty = held.IsAwaitingRecovery = false;
-        held.PublishedMs = now.MonotonicMs;
+        held.Dirty = held.IsAwaitingRecovery = _areAllDirty = false;
+        if (held.Slices.IsEmpty) held.Releasing = SliceSet.Empty;
         held.IsPublishedEmpty = held.Slices.IsEmpty;
         _oldestPublishedMs = null;
         var body = new V1.Holding
@@ -414,7 +433,11 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             Away = Google.Protobuf.ByteString.CopyFrom(held.Away.ToBitmap()),
             AwaySinceMs = held.Away.IsEmpty ? 0 : (ulong)held.AwaySinceMs,
         };
-        held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs).Id;
+        var unchanged = held.NeedsNewLease ? null : publisher.FindUnchanged(RecordKind.Holding, model.ToArray(), body);
+        var (record, ageMs) =
+            unchanged ?? (publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs), 0);
+        (held.PublishedId, held.PublishedMs, held.NeedsNewLease) = (record.Id, now.MonotonicMs - ageMs, false);
+        held.NextChangeMs = now.MonotonicMs + (unchanged is null ? timings.HoldingGapMs : 0);
     }
 
     private void SetSlices(Hash256 model, StoredSlicesOfModel held, SliceSet slices)

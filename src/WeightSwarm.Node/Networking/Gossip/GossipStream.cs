@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Grpc.Core;
+using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Platform.Threading;
 using WeightSwarm.V1;
@@ -34,6 +35,8 @@ internal sealed class GossipStream(
     private readonly Channel<(Frame Frame, int Bytes)> _outgoing = Channel.CreateBounded<(Frame, int)>(
         new BoundedChannelOptions(MaxQueuedFrames) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
 
+    private readonly Lock _requestLock = new();
+    private TokenBucket _requests;
     private long _queued, _unhandledBytes;
     private volatile bool _closing, _slow, _helloSent, _helloReceived;
 
@@ -49,6 +52,12 @@ internal sealed class GossipStream(
 
     /// <summary>Whether both sides have sent their hello frame; until then the peer may be a non-member.</summary>
     public bool IsEstablished => _helloSent && _helloReceived && !_closing;
+
+    /// <summary>Counts a request for metadata or a proof; false if it has to wait.</summary>
+    public bool TryChargeRequest(TokenBucketRate rate, long nowMs)
+    {
+        lock (_requestLock) return _requests.TryTake(rate, 1, nowMs);
+    }
 
     /// <summary>Queues a frame. Ends the stream if the queue is full; does nothing once it has ended.</summary>
     public void Send(Frame frame)

@@ -2,8 +2,11 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -13,8 +16,12 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// and routes frames.
 /// </summary>
 public sealed partial class GossipStreamTable(
-    SwarmHandle swarm, GossipDialer dialer, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
+    SwarmHandle swarm, GossipDialer dialer, Clock clock, ILogger<GossipStreamTable> log) : IHostedService, IDisposable
 {
+    // A peer allows 4,096 and then 32 a second, and penalises more. The rest is for tunnels.
+    private static readonly TokenBucketRate _requestRate = new(Burst: 3072, MilliPerSecond: 28_000);
+    private static readonly TimeSpan _requestWait = TimeSpan.FromMilliseconds(50);
+
     private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
     private readonly CancellationTokenSource _stopping = new();
     private long _lastId, _generation;
@@ -103,6 +110,14 @@ public sealed partial class GossipStreamTable(
     internal void ReportViolation(GossipStream stream, ProtocolViolation violation, string detail) =>
         swarm.Post(
             new CoreInput.ProtocolViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
+
+    /// <summary>Waits until a peer's rate limit allows one more request for metadata or a proof.</summary>
+    internal async Task WaitToRequestAsync(NodeId peer, CancellationToken cancellation)
+    {
+        var rate = _requestRate.Scale(TimingProfile.Real.TickMs / swarm.Timings.TickMs);
+        while (Established.FirstOrDefault(s => s.Peer == peer)?.TryChargeRequest(rate, clock.Now.MonotonicMs) == false)
+            await Task.Delay(_requestWait, clock.Time, cancellation);
+    }
 
     /// <summary>Sends a frame to a peer; false if the peer has no established stream.</summary>
     internal bool SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);

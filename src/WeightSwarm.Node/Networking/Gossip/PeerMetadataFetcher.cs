@@ -78,6 +78,7 @@ public sealed class PeerMetadataFetcher(
     private async Task<ContentPart?> RequestPartAsync(
         NodeId peer, Hash256 hash, long offset, CancellationToken cancellation)
     {
+        await streams.WaitToRequestAsync(peer, cancellation);
         var response = server.WaitAsync(peer, hash, offset, _partTimeout, cancellation);
         var get = new ContentGet { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
         return streams.SendTo(peer, new Frame { ContentGet = get }) ? await response : null;

@@ -31,6 +31,7 @@ internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStrea
     {
         var started = clock.Time.GetTimestamp();
         if (!await EnsureConnectedAsync(peer, timeout, cancellation)) return (null, timeout);
+        await streams.WaitToRequestAsync(peer, cancellation);
         var remaining = timeout - clock.Time.GetElapsedTime(started);
         if (remaining <= TimeSpan.Zero) return (null, timeout);
         // Register before sending, because the answer may arrive immediately.

@@ -78,7 +78,7 @@ internal sealed class MixedSwarm
         }
     }
 
-    private void Handle(Node node, CoreInput input)
+    public void Handle(Node node, CoreInput input)
     {
         foreach (var output in node.Core.Handle(input, _now))
             if (output is CoreOutput.SendFrameRequest send && node.Streams.TryGetValue(send.Session, out var stream))
