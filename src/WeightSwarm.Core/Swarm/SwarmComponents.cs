@@ -54,7 +54,7 @@ internal sealed class SwarmComponents
         Replication = new ReplicationState(Outbox, Publisher);
         Releases = new ReleaseManager(
             Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
-            new SurplusTimers(Outbox, dependencies.SurplusTimers));
+            new SurplusTimers(Outbox, dependencies.SurplusTimers), new ReleasePacer(Gossip.ScalesLimits));
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Timed = new TimedAuditScheduler(Self, Outbox, dependencies.Secret);

@@ -7,6 +7,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Gossip;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Core.Replication.Holdings;
@@ -139,6 +140,7 @@ public sealed class SwarmCore
                 _parts.Cache.OnProofReceived(proof, View, now);
                 _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
+            case CoreInput.FullProofEnded ended: _parts.Releases.OnFullProofEnded(ended.Copy); break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
             case CoreInput.TimedAuditEnded ended: _audits.OnEnded(ended, now); break;
             case CoreInput.DownloadProofChallengeEnded ended:
@@ -285,6 +287,8 @@ public sealed class SwarmCore
     public ImmutableArray<ReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
     /// <summary>Returns the Unix time at which this node announced a pending deletion of a slice, or 0.</summary>
     public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
+    /// <inheritdoc cref="SwarmViewBuilder.IsHandingOver"/>
+    public bool IsHandingOver(ReplicaKey copy) => _parts.Views.IsHandingOver(copy);
 
     /// <summary>All unexpired records known to this node. Sorts them on every call.</summary>
     public IEnumerable<Record> Records => _parts.Records.Records;

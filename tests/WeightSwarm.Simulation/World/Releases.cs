@@ -37,6 +37,17 @@ internal sealed class Releases(SimWorld world)
         });
     }
 
+    /// <summary>Ends a full proof quickly. The later challenge decides whether the holder has the slice.</summary>
+    public void ProveEveryPiece(SimNode challenger, CoreOutput.StartFullProofRequest request)
+    {
+        var incarnation = challenger.Incarnation;
+        world.In(ProofMs, () =>
+        {
+            if (challenger.Incarnation == incarnation)
+                challenger.Handle(new CoreInput.FullProofEnded(request.Copy), EventKind.Proof);
+        });
+    }
+
     /// <summary>Releases a slice and checks I1 and I2: a proven release must leave the replica target met.</summary>
     public void Release(SimNode node, CoreOutput.TrashSliceRequest release)
     {

@@ -357,6 +357,7 @@ internal sealed class SimNode
             case CoreOutput.StartFetchRequest start: Transfers.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetchRequest stop: Transfers.Stop(stop.Model, stop.Slice); break;
             case CoreOutput.PossessionChallengeRequest request: _world.Releases.Challenge(this, request); break;
+            case CoreOutput.StartFullProofRequest request: _world.Releases.ProveEveryPiece(this, request); break;
             case CoreOutput.AuditChallengeRequest request: _world.Audits.Challenge(this, request); break;
             case CoreOutput.TimedAuditRequest request: _world.Audits.ChallengeTimed(this, request); break;
             case CoreOutput.DownloadProofChallengeRequest request: _world.Progress.Challenge(this, request); break;

@@ -16,6 +16,9 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// </summary>
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
+    private static readonly Comparer<ModelView> _byModelId =
+        Comparer<ModelView>.Create((a, b) => a.Entry.ModelId.CompareTo(b.Entry.ModelId));
+
     private readonly SortedDictionary<Hash256, GossipedModelRecords> _models = [];
     private readonly FetchClaimTracker _claims = new(self);
     private ImmutableSortedDictionary<ReplicaKey, long> _failedAudits =
@@ -25,6 +28,11 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private NodeId _founder;
     private CuratorStorageBudgetChecker? _curation;
     private IReadOnlySet<int>? _watched;
+
+    // The models of the latest view, or default if the list may have changed, and those of them that are stale.
+    private ImmutableArray<ModelView> _built;
+    private readonly List<GossipedModelRecords> _stale = [];
+    private bool _hasCachedViews;
 
     /// <inheritdoc cref="SwarmView.Version"/>
     public long Version { get; private set; }
@@ -129,7 +137,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Nodes = nodes,
             OverLimit = Members.OverLimit,
             StandingElsewhere = Members.EstimateStandingElsewhere(),
-            Models = [.. _models.Values.Select(GetView).OfType<ModelView>()],
+            Models = BuildModels(),
             FailedAudits = _failedAudits,
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
@@ -159,7 +167,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// <summary>Restricts tracking to the models in these buckets; null means all models.</summary>
     internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
     {
-        _watched = buckets;
+        (_watched, _built) = (buckets, default);
         Version++;
     }
 
@@ -198,6 +206,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
         _models.TryGetValue(model, out var records) ? records.Entries.Values : [];
 
+    /// <summary>Whether a node has announced the release of a slice, or has it in its trash.</summary>
+    internal bool IsHandingOver(ReplicaKey copy) => _models.TryGetValue(copy.Model, out var records)
+        && records.Holdings.TryGetValue(copy.Holder, out var holding) && !Members.Roster.IsBlocked(copy.Holder)
+        && (records.Intents.ContainsKey((copy.Slice, copy.Holder))
+            || SliceSet.FromBitmap(holding.Releasing.Span, 8 * holding.Releasing.Length).Contains(copy.Slice)
+            || SliceSet.FromBitmap(holding.Trash.Span, 8 * holding.Trash.Length).Contains(copy.Slice));
+
     internal IEnumerable<CatalogueEntry> ListWithdrawn() => _models.Keys
         .Where(model => GetEntries(model).Any(authored => !authored.Entry.Active))
         .Select(model => FindDecidingEntry(model)?.Entry).OfType<CatalogueEntry>().Where(entry => !entry.Active);
@@ -221,14 +236,31 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// </summary>
     private void InvalidateBudgets()
     {
-        _curation = null;
+        (_curation, _built) = (null, default);
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
     private void InvalidateEntries()
     {
-        _curation = null;
+        (_curation, _built) = (null, default);
+        if (!_hasCachedViews) return;
         foreach (var records in _models.Values) records.View = null;
+        _hasCachedViews = false;
+    }
+
+    /// <summary>Lists the catalogued models. Unless an entry has changed, only the stale ones are visited.</summary>
+    private ImmutableArray<ModelView> BuildModels()
+    {
+        if (_built.IsDefault) _built = [.. _models.Values.Select(GetView).OfType<ModelView>()];
+        else if (_stale.Count > 0)
+        {
+            var patched = _built.ToBuilder();
+            foreach (var view in _stale.Select(GetView)) patched[_built.BinarySearch(view!, _byModelId)] = view!;
+            _built = patched.MoveToImmutable();
+        }
+        _stale.Clear();
+        _hasCachedViews = true;
+        return _built;
     }
 
     private void ApplyHolding(Record record, Instant now)
@@ -266,6 +298,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     private void Invalidate(GossipedModelRecords records)
     {
+        if (records.View is not null) _stale.Add(records);
         records.View = null;
         Version++;
     }

@@ -244,6 +244,9 @@ public abstract record CoreInput
         NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, StorageChallengeOutcome Outcome, long TicketMs)
         : CoreInput;
 
+    /// <summary>A <see cref="CoreOutput.StartFullProofRequest"/> has ended, successfully or not.</summary>
+    public sealed record FullProofEnded(ReplicaKey Copy) : CoreInput;
+
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
     public sealed record AuditEnded(ReplicaKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;

@@ -63,7 +63,7 @@ public abstract record CoreOutput
         public bool NeedsEveryPiece { get; init; }
     }
 
-    /// <summary>Start having a node prove every piece of a slice, which takes minutes. Nothing is reported.</summary>
+    /// <summary>Have a node prove every piece of a slice, which may take minutes. Its end is reported.</summary>
     public sealed record StartFullProofRequest(ReplicaKey Copy) : CoreOutput;
 
     /// <summary>

@@ -59,6 +59,12 @@ internal sealed record ReleaseInput
     public int Neighbours { get; init; }
     /// <summary>Whether this node has few enough deletions in progress to start another.</summary>
     public bool MayAnnounce { get; init; } = true;
+    /// <summary>Whether the holders have few enough challenges to answer to be sent another.</summary>
+    public bool MayChallenge { get; init; } = true;
+    /// <summary>Whether a holder is still proving every piece, so that a missing proof is not its failure.</summary>
+    public bool IsFullProofRunning { get; init; }
+    /// <summary>Whether this is one of many releases for the owner, which one interruption hits together.</summary>
+    public bool IsLargeHandover { get; init; }
 
     /// <summary>
     /// Returns how many replicas must exist elsewhere before this one is deleted; normally the target. Deleting a

@@ -32,9 +32,12 @@ public sealed record ReleaseStatus(
 /// </summary>
 internal sealed class ReleaseManager(
     CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret,
-    SplitMix64 random, OwnRecordPublisher publisher, SurplusTimers surplus)
+    SplitMix64 random, OwnRecordPublisher publisher, SurplusTimers surplus, ReleasePacer pacer)
 {
-    /// <summary>Maximum number of replica deletions announced at a time, to limit the damage of a mistake.</summary>
+    /// <summary>
+    /// Maximum number of replica deletions announced at a time, to limit the damage of a mistake. When the owner needs
+    /// the space, the <see cref="ReleasePacer"/> allows more.
+    /// </summary>
     public const int MaxPending = 32;
 
     /// <summary>How many of the <see cref="MaxPending"/> announced deletions may be of surplus replicas.</summary>
@@ -45,10 +48,16 @@ internal sealed class ReleaseManager(
     private readonly ReleaseSelector _selector =
         new(replication, new SpaceRebalancer(outbox, replication, secret, random), surplus, random);
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
-    private int _pending, _pendingTrims;
+
+    // The releases in these two phases, by the time at which the phase ends.
+    private readonly SortedSet<(long DueMs, Hash256 Model, int Slice)> _announced = [], _collecting = [];
+    private ReleaseConditions _conditions;
+    private int _pendingTrims;
+
+    private int Pending => _announced.Count + _collecting.Count;
 
     /// <summary>Whether there is work between planner passes. Deletions that are not announced yet have none.</summary>
-    public bool IsBusy => _pending > 0 || _staleIntents.Count > 0;
+    public bool IsBusy => Pending > 0 || _staleIntents.Count > 0;
 
     /// <summary>Whether time alone can change the outcome of <see cref="Plan"/>.</summary>
     public bool NeedsPlanning => IsBusy || _releases.Count > 0 || _demands.Length > 0 || _selector.IsWaiting;
@@ -126,22 +135,28 @@ internal sealed class ReleaseManager(
 
     /// <summary>
     /// Advances replica deletions, safest first, because only a limited number may be announced at a time. Between
-    /// planner passes, only announced deletions advance, so that thousands of waiting ones are not examined every
-    /// second.
+    /// planner passes, only the announced deletions that are next in turn advance, unless the conditions have changed,
+    /// so that thousands of waiting ones are not examined every second.
     /// </summary>
     public void Update(SwarmView view, ReleaseConditions conditions, bool planned, Instant now)
     {
         PublishWithdrawals(view.Policy.Timings);
-        if (_releases.Count == 0 || !planned && _pending == 0) return;
+        if (_releases.Count == 0) pacer.Clear();
+        if (_releases.Count == 0 || !planned && Pending == 0) return;
         var finder = _selector.CreateFinder(view, now);
-        var order = _releases.Values.Where(r => planned || r.IsPending)
+        if (Pending > MaxPending) StartDueChallenges(finder, conditions, now);
+        var next = _collecting.Concat(_announced.Take(conditions == _conditions ? MaxPending : int.MaxValue))
+            .Select(each => (each.Model, each.Slice)).Order().Select(key => _releases[key]);
+        _conditions = conditions;
+        var order = (planned ? _releases.Values : next)
             .Select(r => (Release: r, Input: ReadInput(finder, r)))
             .OrderByDescending(r => r.Input is { } input
                 ? ReleaseProcedure.CountAvailable(input) - input.GetRequiredReplicas(r.Release.Reason)
                 : int.MinValue);
-        foreach (var (attempt, input) in order.ToList())
-            Advance(attempt, CompleteInput(attempt, input, conditions, now), view, now);
+        foreach (var (attempt, input) in order.ToList()) Advance(attempt, input, view, conditions, now);
     }
+
+    public void OnFullProofEnded(ReplicaKey copy) => pacer.OnFullProofEnded(copy);
 
     /// <summary>
     /// Records whether another node proved that it stores a slice. Proofs expire quickly, so this also advances the
@@ -153,13 +168,26 @@ internal sealed class ReleaseManager(
         var key = (proof.Model, proof.Slice);
         if (view is null) return;
         _selector.Rebalancer.OnProofReceived(proof, view.Policy.Timings, now);
-        if (!_releases.TryGetValue(key, out var attempt)) return;
-        if (attempt.Phase != ReleasePhase.Collecting || proof.Nonce != DeriveNonce(attempt, proof.Holder))
-            return;
-        var received = ReleaseProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
-        _releases[key] = received;
-        var input = ReadInput(_selector.CreateFinder(view, now), received);
-        Advance(received, CompleteInput(received, input, conditions, now), view, now);
+        pacer.OnAnswered(new ReplicaKey(proof.Holder, proof.Model, proof.Slice));
+        var finder = _selector.CreateFinder(view, now);
+        if (_releases.TryGetValue(key, out var attempt) && attempt.Phase == ReleasePhase.Collecting
+            && proof.Nonce == DeriveNonce(attempt, proof.Holder))
+        {
+            var received = ReleaseProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
+            Advance(received, ReadInput(finder, received), view, conditions, now);
+        }
+        if (Pending > MaxPending) StartDueChallenges(finder, conditions, now);
+    }
+
+    /// <summary>Advances the releases whose wait is over, oldest first, until the holders are busy.</summary>
+    private void StartDueChallenges(PeerReplicaFinder finder, ReleaseConditions conditions, Instant now)
+    {
+        while (_announced.Count > 0 && _announced.Min is var first && first.DueMs <= now.MonotonicMs)
+        {
+            var attempt = _releases[(first.Model, first.Slice)];
+            Advance(attempt, ReadInput(finder, attempt), finder.View, conditions, now);
+            if (_announced.Contains(first)) return;
+        }
     }
 
     private const string UnknownModelReason =
@@ -174,7 +202,7 @@ internal sealed class ReleaseManager(
     /// holders to ask for proof, and deletes the slice only once the deadline to free space has passed.
     /// </summary>
     private ReleaseInput CompleteInput(
-        ReleaseAttempt attempt, ReleaseInput? input, ReleaseConditions conditions, Instant now)
+        ReleaseAttempt attempt, ReleaseInput? input, ReleaseConditions conditions, TimingProfile timings, Instant now)
     {
         var candidate = _selector.Find(attempt.Model, attempt.Slice);
         var known = input ?? new ReleaseInput { Target = 1, Holders = [] };
@@ -188,23 +216,39 @@ internal sealed class ReleaseManager(
             BlockedReason = conditions.BlockedReason ?? (input is null ? UnknownModelReason : candidate?.BlockedReason),
             MonitorsUnreachable = conditions.MonitorsUnreachable,
             Neighbours = conditions.Neighbours,
-            MayAnnounce = _pending < MaxPending &&
-                (attempt.Reason != ReleaseReason.Trim || _pendingTrims < MaxTrims),
+            MayAnnounce = !attempt.IsPending && candidate is not null && MayAnnounce(candidate, known, timings, now),
+            MayChallenge = attempt.Phase == ReleasePhase.Announced && _collecting.Count < MaxPending
+                && pacer.MayChallenge(known, now.MonotonicMs),
+            IsFullProofRunning = pacer.IsProving(attempt, known),
+            IsLargeHandover = candidate is { IsOwnerRequested: true } && _releases.Count > MaxPending,
         };
     }
 
-    private void Advance(ReleaseAttempt attempt, ReleaseInput input, SwarmView view, Instant now)
+    private bool MayAnnounce(ReleaseCandidate candidate, ReleaseInput input, TimingProfile timings, Instant now)
+    {
+        if (Pending < MaxPending) return candidate.Reason != ReleaseReason.Trim || _pendingTrims < MaxTrims;
+        var isBacklogged = _announced.Count > 0 && _announced.Min.DueMs + timings.ClockSkewMs / 2 < now.MonotonicMs;
+        return candidate.IsOwnerRequested && !isBacklogged && pacer.MayAnnounce(input, timings, now.MonotonicMs);
+    }
+
+    private void Advance(
+        ReleaseAttempt attempt, ReleaseInput? seen, SwarmView view, ReleaseConditions conditions, Instant now)
     {
         var (key, timings) = ((attempt.Model, attempt.Slice), view.Policy.Timings);
+        var input = CompleteInput(attempt, seen, conditions, timings, now);
         var (next, action) = new ReleaseProcedure(view.Self, timings, random).Advance(attempt, input, now);
-        AdjustPendingCounts(attempt, -1);
-        AdjustPendingCounts(next, 1);
+        if ((next.Phase, next.DueMs) != (attempt.Phase, attempt.DueMs))
+        {
+            AdjustPendingCounts(attempt, -1);
+            AdjustPendingCounts(next, 1);
+        }
         _releases[key] = next;
         switch (action)
         {
             case ReleaseAction.Announce:
                 PublishIntent(next, timings, new V1.ReleaseIntent());
-                if (next.NeedsEveryPiece) StartFullProofs(next, input);
+                pacer.OnAnnounced(input, timings, now.MonotonicMs);
+                if (next.NeedsEveryPiece) StartFullProofs(next, input, view);
                 break;
             case ReleaseAction.Withdraw:
                 PublishIntent(next, timings, new V1.ReleaseIntent { Cancelled = true });
@@ -226,24 +270,33 @@ internal sealed class ReleaseManager(
     private void AdjustPendingCounts(ReleaseAttempt attempt, int by)
     {
         if (!attempt.IsPending) return;
-        _pending += by;
+        var phase = attempt.Phase == ReleasePhase.Announced ? _announced : _collecting;
+        if (by > 0) phase.Add((attempt.DueMs, attempt.Model, attempt.Slice));
+        else phase.Remove((attempt.DueMs, attempt.Model, attempt.Slice));
         if (attempt.Reason == ReleaseReason.Trim) _pendingTrims += by;
     }
 
     private void SendChallenges(ReleaseAttempt attempt, TimingProfile timings)
     {
         foreach (var holder in attempt.Challenged)
+        {
+            pacer.OnChallenged(new ReplicaKey(holder, attempt.Model, attempt.Slice), attempt.DueMs);
             outbox.Add(new CoreOutput.PossessionChallengeRequest(
                 holder, attempt.Model, attempt.Slice, DeriveNonce(attempt, holder), timings.ProofValidityMs)
             {
                 NeedsEveryPiece = attempt.NeedsEveryPiece,
             });
+        }
     }
 
-    private void StartFullProofs(ReleaseAttempt attempt, ReleaseInput input)
+    private void StartFullProofs(ReleaseAttempt attempt, ReleaseInput input, SwarmView view)
     {
+        var bytes = view.Find(attempt.Model)!.Entry.GetSliceBytes(attempt.Slice);
         foreach (var holder in input.Holders.Where(holder => holder.Counts).Take(ReleaseProcedure.MaxChallenged))
-            outbox.Add(new CoreOutput.StartFullProofRequest(new ReplicaKey(holder.Node, attempt.Model, attempt.Slice)));
+        {
+            var copy = new ReplicaKey(holder.Node, attempt.Model, attempt.Slice);
+            if (pacer.TryStartFullProof(copy, bytes)) outbox.Add(new CoreOutput.StartFullProofRequest(copy));
+        }
     }
 
     /// <summary>

@@ -47,6 +47,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     public const int MaxChallenged = 64;
 
     private const string MonitorsUnreachableText = "this node can reach fewer than half of the nodes that monitor it";
+    private const string BusyText = "waiting for this node's other deletions to finish";
 
     public ReleaseStep Advance(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
@@ -137,7 +138,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
         if (input.BlockedReason is { } why) return KeepWaiting(attempt, why);
         if (input.MonitorsUnreachable) return KeepWaiting(attempt, MonitorsUnreachableText);
         if (now.MonotonicMs < attempt.DueMs) return KeepWaiting(attempt, "waiting for this node's turn to delete");
-        if (!input.MayAnnounce) return KeepWaiting(attempt, "waiting for this node's other deletions to finish");
+        if (!input.MayAnnounce) return KeepWaiting(attempt, BusyText);
         var announced = attempt with
         {
             Phase = ReleasePhase.Announced,
@@ -155,17 +156,25 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
 
     private ReleaseStep AdvancePending(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
-        if (input.BlockedReason is { } why) return Withdraw(attempt, now, why);
-        if (input.MonitorsUnreachable) return Withdraw(attempt, now, MonitorsUnreachableText);
-        if (2 * input.Neighbours < attempt.NeighboursAtStart)
-            return Withdraw(
-                attempt, now, $"only {input.Neighbours} of {attempt.NeighboursAtStart} nodes are still connected");
+        if (FindInterruption(attempt, input) is { } why)
+            return input.IsLargeHandover ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
+        // The turn must come early enough for the proofs to end within the age that the next check allows.
+        if (attempt.Phase == ReleasePhase.Announced && now.MonotonicMs > attempt.DueMs + timings.ClockSkewMs)
+            return Requeue(attempt, now, BusyText);
         if (CheckClockJump(attempt, now) is { } clockJump) return Withdraw(attempt, now, clockJump);
         if (attempt.Phase == ReleasePhase.Announced)
-            return now.MonotonicMs < attempt.DueMs
+            return now.MonotonicMs < attempt.DueMs || !input.MayChallenge
                 ? new ReleaseStep(attempt, ReleaseAction.None)
                 : StartChallenges(attempt, input, now);
         return Decide(attempt, input, now);
+    }
+
+    private static string? FindInterruption(ReleaseAttempt attempt, ReleaseInput input)
+    {
+        if (input.BlockedReason is { } why) return why;
+        if (input.MonitorsUnreachable) return MonitorsUnreachableText;
+        return 2 * input.Neighbours < attempt.NeighboursAtStart
+            ? $"only {input.Neighbours} of {attempt.NeighboursAtStart} nodes are still connected" : null;
     }
 
     /// <summary>
@@ -210,7 +219,8 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
                 ReleaseAction.Complete);
         if (!attempt.Challenged.IsEmpty && now.MonotonicMs < attempt.DueMs)
             return new ReleaseStep(attempt, ReleaseAction.None);
-        return Withdraw(attempt, now, $"other nodes proved that they hold only {proven} of the {needed} copies needed");
+        var why = $"other nodes proved that they hold only {proven} of the {needed} copies needed";
+        return input.IsFullProofRunning ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
     }
 
     private ReleaseAttempt Exclude(ReleaseAttempt attempt, ReleaseInput input)
@@ -231,6 +241,13 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
             StatusText = why,
         },
         ReleaseAction.Withdraw);
+
+    /// <summary>Withdraws an intent for which no holder has failed a proof, without the long backoff.</summary>
+    private ReleaseStep Requeue(ReleaseAttempt attempt, Instant now, string why)
+    {
+        var step = Withdraw(attempt, now, why);
+        return step with { Attempt = step.Attempt with { DueMs = now.MonotonicMs + timings.PlanMs } };
+    }
 
     private static ReleaseStep KeepWaiting(ReleaseAttempt attempt, string why) =>
         new(attempt.StatusText == why ? attempt : attempt with { StatusText = why }, ReleaseAction.None);

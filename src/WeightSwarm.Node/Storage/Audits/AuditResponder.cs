@@ -1,6 +1,8 @@
 using System.Threading.Channels;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -15,7 +17,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// so a node behind NAT can respond too.
 /// </summary>
 internal sealed partial class AuditResponder(
-    SwarmHandle swarm, ReplicaTable table, SliceProver prover, NodeKey key, Clock clock,
+    SwarmHandle swarm, ReplicaTable table, SliceProver prover, NodeKey key, BandwidthLimiter bandwidth, Clock clock,
     ILogger<AuditResponder> log) : BackgroundLoop
 {
     private readonly Channel<Pending> _possession = Channel.CreateBounded<Pending>(256);
@@ -68,9 +70,10 @@ internal sealed partial class AuditResponder(
     private async Task<Answer?> AnswerAsync(PossessionChallenge challenge, NodeId peer, CancellationToken stopping)
     {
         // Read together, so that no deletion can start or end in between.
-        var (status, ticketMs) = await swarm.QueryAsync(
-            core => core is null
-                ? (null, 0) : (new SwarmStatus(core), core.GetReleaseTicketMs(challenge.Model, challenge.Slice)),
+        var (status, ticketMs, isHandover) = await swarm.QueryAsync(
+            core => core is null ? (null, 0, false) : (
+                new SwarmStatus(core), core.GetReleaseTicketMs(challenge.Model, challenge.Slice),
+                core.IsHandingOver(new ReplicaKey(peer, challenge.Model, challenge.Slice))),
             stopping);
         if (status?.Nodes.ContainsKey(peer) != true) return null;
         var (held, trash) = table.GetSliceState(challenge.Model, challenge.Slice);
@@ -79,7 +82,21 @@ internal sealed partial class AuditResponder(
         var state = proofs is null ? AnswerState.Busy
             : held && IsAdvertised(status, challenge.Model, challenge.Slice) ? AnswerState.Held
             : held || trash ? AnswerState.Trash : AnswerState.NotHeld;
+        if (isHandover && held && table.Models.TryGetValue(challenge.Model, out var replica)
+            && _limiter.TryRefundHandover(peer, challenge, replica.Entry.GetPieceRange(challenge.Slice).Count))
+            await WaitForUploadLimitAsync(challenge, stopping);
         return PossessionChallengeAnswer.Create(key, status.Network, challenge, state, proofs ?? [], ticketMs);
+    }
+
+    /// <summary>
+    /// Slows a handover's proofs to the owner's upload limit. The wait is short enough that the challenges which a
+    /// peer has open do not time out.
+    /// </summary>
+    private async Task WaitForUploadLimitAsync(PossessionChallenge challenge, CancellationToken stopping)
+    {
+        if (bandwidth.GetCurrentDecision().Limits.Up is not (> 0 and var limit)) return;
+        var leafMs = Math.Min(1000L * PieceLength.LeafBytes / limit, swarm.Timings.ProofValidityMs / 200);
+        await Task.Delay(TimeSpan.FromMilliseconds(challenge.Leaves * leafMs), clock.Time, stopping);
     }
 
     private async Task<Answer?> AnswerAsync(DownloadProofChallenge challenge, NodeId peer, CancellationToken stopping)

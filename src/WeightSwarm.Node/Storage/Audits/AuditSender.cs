@@ -18,13 +18,16 @@ internal sealed partial class AuditSender(
     PeerChallenger challenger, ICopyChallenger copies, SwarmHandle swarm, NodeStore store, CopyProofs proofs,
     Clock clock, ILogger<AuditSender> log) : BackgroundLoop
 {
-    private const int MaxConcurrent = 16, LeavesPerProof = 3;
+    private const int MaxConcurrent = 16, MaxAwaitedFullProofs = 256, LeavesPerProof = 3;
+
+    private static readonly TimeSpan _fullProofWait = TimeSpan.FromDays(1);
 
     private readonly Channel<Job> _audits = Channel.CreateUnbounded<Job>(), _proofs = Channel.CreateUnbounded<Job>();
     private readonly Channel<Job> _progress = Channel.CreateUnbounded<Job>(), _timed = Channel.CreateUnbounded<Job>();
+    private readonly Channel<Job> _fullProofs = Channel.CreateUnbounded<Job>();
 
     /// <summary>A challenge, and the outcome to report after an error on this node.</summary>
-    private sealed record Job(Func<CancellationToken, Task<CoreInput?>> RunAsync, CoreInput? Inconclusive);
+    private sealed record Job(Func<CancellationToken, Task<CoreInput>> RunAsync, CoreInput Inconclusive);
 
     /// <summary>Queues a scheduled audit of a replica. A failure is kept as evidence.</summary>
     public void Enqueue(CoreOutput.AuditChallengeRequest request) => _audits.Writer.TryWrite(new Job(
@@ -40,8 +43,8 @@ internal sealed partial class AuditSender(
         new CoreInput.PossessionChallengeEnded(
             request.Holder, request.Model, request.Slice, request.Nonce, StorageChallengeOutcome.Unknown, 0)));
 
-    public void Enqueue(CoreOutput.StartFullProofRequest request) => _proofs.Writer.TryWrite(new Job(
-        stopping => RunAsync(request, stopping), Inconclusive: null));
+    public void Enqueue(CoreOutput.StartFullProofRequest request) => _fullProofs.Writer.TryWrite(new Job(
+        stopping => RunAsync(request, stopping), new CoreInput.FullProofEnded(request.Copy)));
 
     public void Enqueue(CoreOutput.DownloadProofChallengeRequest request) => _progress.Writer.TryWrite(new Job(
         stopping => RunAsync(request, stopping),
@@ -52,13 +55,13 @@ internal sealed partial class AuditSender(
         new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, TimedAuditOutcome.Unknown)));
 
     protected override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(
-        [_audits, _proofs, _progress, _timed],
-        new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = stopping }, RunAllAsync);
+        [_audits, _proofs, _progress, _timed, _fullProofs],
+        new ParallelOptions { MaxDegreeOfParallelism = 5, CancellationToken = stopping }, RunAllAsync);
 
     private async ValueTask RunAllAsync(Channel<Job> queue, CancellationToken stopping)
     {
         // Checking a timed audit makes this node read as much data as the peer does.
-        var limit = queue == _timed ? 1 : MaxConcurrent;
+        var limit = queue == _timed ? 1 : queue == _fullProofs ? MaxAwaitedFullProofs : MaxConcurrent;
         await Parallel.ForEachAsync(
             queue.Reader.ReadAllAsync(stopping),
             new ParallelOptions { MaxDegreeOfParallelism = limit, CancellationToken = stopping },
@@ -69,10 +72,10 @@ internal sealed partial class AuditSender(
     {
         var outcome = job.Inconclusive;
         await TryRunAsync(Name, async () => outcome = await job.RunAsync(stopping), stopping);
-        if (outcome is not null) swarm.Post(outcome);
+        swarm.Post(outcome);
     }
 
-    private async Task<CoreInput?> RunAsync(CoreOutput.AuditChallengeRequest request, CancellationToken stopping)
+    private async Task<CoreInput> RunAsync(CoreOutput.AuditChallengeRequest request, CancellationToken stopping)
     {
         var copy = request.Copy;
         var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
@@ -83,7 +86,7 @@ internal sealed partial class AuditSender(
         return new CoreInput.AuditEnded(copy, request.Nonce, verdict.Outcome, verdict.Fault);
     }
 
-    private async Task<CoreInput?> RunAsync(CoreOutput.PossessionChallengeRequest request, CancellationToken stopping)
+    private async Task<CoreInput> RunAsync(CoreOutput.PossessionChallengeRequest request, CancellationToken stopping)
     {
         var copy = new ReplicaKey(request.Holder, request.Model, request.Slice);
         // The sample comes last, so that the answer has the holder's current ticket.
@@ -102,13 +105,13 @@ internal sealed partial class AuditSender(
             request.Holder, request.Model, request.Slice, request.Nonce, verdict.Outcome, verdict.TicketMs);
     }
 
-    private async Task<CoreInput?> RunAsync(CoreOutput.StartFullProofRequest request, CancellationToken stopping)
+    private async Task<CoreInput> RunAsync(CoreOutput.StartFullProofRequest request, CancellationToken stopping)
     {
-        await copies.ProvesEveryPieceAsync(request.Copy, wait: TimeSpan.Zero, stopping);
-        return null;
+        await copies.ProvesEveryPieceAsync(request.Copy, _fullProofWait, stopping);
+        return new CoreInput.FullProofEnded(request.Copy);
     }
 
-    private async Task<CoreInput?> RunAsync(
+    private async Task<CoreInput> RunAsync(
         CoreOutput.DownloadProofChallengeRequest request, CancellationToken stopping)
     {
         var claim = request.Claim;
@@ -120,7 +123,7 @@ internal sealed partial class AuditSender(
         return new CoreInput.DownloadProofChallengeEnded(claim, request.Nonce, verdict.Outcome);
     }
 
-    private async Task<CoreInput?> RunAsync(CoreOutput.TimedAuditRequest request, CancellationToken stopping)
+    private async Task<CoreInput> RunAsync(CoreOutput.TimedAuditRequest request, CancellationToken stopping)
     {
         var copy = request.Copy;
         var outcome = await challenger.ChallengeAsync(

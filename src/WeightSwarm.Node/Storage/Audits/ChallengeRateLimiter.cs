@@ -15,6 +15,10 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
 
     private const int MaxPeers = 4096;
 
+    // Enough for a slice's release and the erasure of its trash, with retries.
+    private const int HandoverLeavesPerPiece = 4, HandoverSampleLeaves = 64;
+    private const long HandoverPeriodMs = 86_400_000;
+
     // A token is one millisecond, and a challenge costs the time that it takes to earn another.
     private const long CostMs = 2_000, TimedCostMs = 90 * 60_000, TotalTimedCostMs = 5 * 60_000;
 
@@ -22,6 +26,8 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
     private readonly long _started = time.GetTimestamp();
     private readonly Dictionary<NodeId, TokenBucket> _peers = [], _timedPeers = [];
     private TokenBucket _totalTimed;
+    private Dictionary<(Hash256 Model, int Slice), int> _handoverLeaves = [];
+    private long _handoverPeriod;
 
     private long NowMs => (long)time.GetElapsedTime(_started).TotalMilliseconds;
 
@@ -32,6 +38,26 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
     public bool TryTake(NodeId peer, int leaves = ChallengeLeafSelector.MaxLeaves)
     {
         lock (_lock) return TryTake(_peers, peer, Burst * CostMs, GetCostMs(leaves));
+    }
+
+    /// <summary>
+    /// Takes back the charge for a challenge about a held slice that the peer is handing over. All peers share a daily
+    /// allowance for each slice, so pretending to hand over gains only a few reads of it. False if that is used up.
+    /// </summary>
+    public bool TryRefundHandover(NodeId peer, PossessionChallenge challenge, int pieces)
+    {
+        lock (_lock)
+        {
+            var (key, period) = ((challenge.Model, challenge.Slice), NowMs / HandoverPeriodMs);
+            if (period != _handoverPeriod) (_handoverPeriod, _handoverLeaves) = (period, []);
+            var leaves = _handoverLeaves.GetValueOrDefault(key) + challenge.Leaves;
+            if (leaves > HandoverSampleLeaves + HandoverLeavesPerPiece * pieces) return false;
+            _handoverLeaves[key] = leaves;
+            var bucket = _peers.GetValueOrDefault(peer);
+            bucket.Refund(GetCostMs(challenge.Leaves));
+            _peers[peer] = bucket;
+            return true;
+        }
     }
 
     /// <summary>Returns the time in which a peer earns one challenge for so many blocks.</summary>

@@ -10,8 +10,8 @@ using WeightSwarm.Platform.Threading;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Has other nodes prove their copies before this node gives up its own: a sample, or every piece. A full proof takes
-/// minutes, so it runs in the background, one slice per holder at a time, and is remembered. Thread-safe.
+/// Has other nodes prove their copies before this node gives up its own: a sample, or every piece. A full proof reads
+/// the slice, so it runs in the background, one slice per holder at a time, and is remembered. Thread-safe.
 /// </summary>
 internal sealed partial class CopyChallenger(
     PeerChallenger challenger, MerkleLeafMapCache layouts, SwarmHandle swarm, Clock clock, ILogger<CopyChallenger> log)
@@ -19,13 +19,14 @@ internal sealed partial class CopyChallenger(
 {
     private const int MaxUnanswered = 3;
 
-    // Two thirds of what a holder answers, in milliseconds of its allowance. The rest is for audits and releases.
+    // Two thirds of a holder's ordinary allowance, in milliseconds. The rest is for audits and releases.
     private static readonly TokenBucketRate _rate = new(Burst: 64_000, MilliPerSecond: 666_000);
     private static readonly TimeSpan _rateWait = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ReplicaKey, FullProof> _proofs = [];
     private readonly ConcurrentDictionary<NodeId, HolderQueue> _holders = new();
+    private long _pruneAtMs = long.MinValue;
 
     private long NowMs => clock.Now.MonotonicMs;
 
@@ -49,8 +50,12 @@ internal sealed partial class CopyChallenger(
     {
         lock (_lock)
         {
-            foreach (var (key, _) in _proofs.Where(each => HasLapsed(each.Value))) _proofs.Remove(key);
-            if (_proofs.TryGetValue(copy, out var proof)) proof.AwaitedUntilMs = awaitedMs;
+            if (NowMs >= _pruneAtMs)
+            {
+                _pruneAtMs = NowMs + swarm.Timings.ReleaseWaitMs;
+                foreach (var (key, _) in _proofs.Where(each => HasLapsed(each.Value))) _proofs.Remove(key);
+            }
+            if (_proofs.TryGetValue(copy, out var proof) && !HasLapsed(proof)) proof.AwaitedUntilMs = awaitedMs;
             else
             {
                 _proofs[copy] = proof = new FullProof { AwaitedUntilMs = awaitedMs };
@@ -73,10 +78,14 @@ internal sealed partial class CopyChallenger(
         // Callers also need a fresh sample, which covers the only piece.
         if (coverage.PiecesLeft == 1) return true;
 
-        var unanswered = 0;
+        var (unanswered, isPaced) = (0, false);
         while (coverage.FindNext(CreateNonce) is { } challenge)
         {
-            while (!queue.TryTake(challenge, NowMs)) await Task.Delay(_rateWait, clock.Time, stopping);
+            var isOlder = swarm.Current?.Peers.Any(peer => peer.Peer == copy.Holder && peer.ScalesLimits) != true;
+            // A current holder does not charge for a handover, until the slice's allowance is used up.
+            isPaced |= unanswered > 0;
+            while ((isOlder || isPaced) && !queue.TryTake(challenge, NowMs))
+                await Task.Delay(_rateWait, clock.Time, stopping);
             var verdict = await SendAsync(copy, challenge, stopping);
             if (verdict.Outcome == StorageChallengeOutcome.Proven)
             {

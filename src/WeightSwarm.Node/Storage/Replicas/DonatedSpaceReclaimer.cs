@@ -22,12 +22,16 @@ internal sealed class DonatedSpaceReclaimer(
     CapacityReporter capacity, FileDeduplicator deduplicator, UncataloguedModelEvictor evictor, SliceMover mover,
     SliceTrashBin trash, OwnerDeadlines deadlines, ReplicaWarnings warnings)
 {
+    // Planning visits every slice that may have to go, so a large handover is planned less often than it is polled.
+    private const int SlicesPerSecond = 250;
+
     private readonly LowSpacePolicy _lowSpace = new(store.Values, clock);
     private readonly FullVolumeAlert _alert = new(table, warnings);
     private readonly FollowedModelHandover _handover = new(store, ledger, swarm, table, trash, clock);
     // Folders whose usage is final: filled holes are punched and identical files are merged.
     private readonly HashSet<Guid> _measured = [];
     private ImmutableArray<FreeUpSpaceRequest> _lastDemands = [];
+    private long _planAtMs = long.MinValue;
 
     /// <summary>The warnings about the owner's deadlines, as of the last update. Any thread may read them.</summary>
     public ImmutableArray<string> DeadlinePreview { get; private set; } = [];
@@ -37,8 +41,11 @@ internal sealed class DonatedSpaceReclaimer(
         CancellationToken stopping)
     {
         if (await MeasureAsync(donations, stopping)) donations = ledger.GetStatus();
-        deadlines.Update(donations);
-        await mover.UpdateAsync(PublishDemands(donations, timings, network, isNewDeadline: false), stopping);
+        if (clock.Now.MonotonicMs >= _planAtMs)
+        {
+            deadlines.Update(donations);
+            await mover.UpdateAsync(PublishDemands(donations, timings, network, isNewDeadline: false), stopping);
+        }
         await trash.UpdateAsync(
             donations.Where(d => _measured.Contains(d.Donation.Id) || d.VolumeFreeBytes < d.Donation.ReserveBytes),
             timings, stopping);
@@ -98,6 +105,9 @@ internal sealed class DonatedSpaceReclaimer(
             .Where(demand => !demand.From.IsEmpty).ToImmutableArray();
         if (!demands.IsEmpty || !_lastDemands.IsEmpty) swarm.Post(new CoreInput.FreeUpSpaceRequestsChanged(demands));
         _lastDemands = demands;
+        var slices = planner.Moves.Any() ? 0 : all.Sum(demand => demand.From.Values.Sum(each => each.Count));
+        // The core chooses once per pass, and must not act twice on the same figures.
+        _planAtMs = clock.Now.MonotonicMs + Math.Min(slices / SlicesPerSecond * 1000L, timings.PlanMs / 2);
         return planner.Moves;
     }
 

@@ -38,7 +38,7 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
     private readonly ConcurrentDictionary<ReplicaKey, (long AtMs, bool IsFull)> _proofs = new();
     private readonly Dictionary<(Hash256 Model, int Slice), Round> _rounds = [];
     private TokenBucket _budget;
-    private long _noWaitUntilMs = long.MinValue;
+    private long _noWaitUntilMs = long.MinValue, _pruneProofsAtMs = long.MinValue, _pruneRoundsAtMs = long.MinValue;
 
     /// <summary>One attempt to have a slice proved. <c>Number</c> counts from 1, and restarts after a proof.</summary>
     private sealed record Round(Task<bool> Result, int Number, long RetryAtMs)
@@ -54,8 +54,10 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
     /// </summary>
     public void Record(ReplicaKey copy, bool isFull)
     {
-        foreach (var old in _proofs.Where(proof => !IsFresh(proof.Value.AtMs))) _proofs.TryRemove(old);
         _proofs[copy] = (NowMs, isFull);
+        if (NowMs < _pruneProofsAtMs) return;
+        _pruneProofsAtMs = NowMs + swarm.Timings.ProofValidityMs;
+        foreach (var old in _proofs.Where(proof => !IsFresh(proof.Value.AtMs))) _proofs.TryRemove(old);
     }
 
     /// <summary>Whether a node that keeps a slice has just proved a sample of it.</summary>
@@ -68,9 +70,7 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
     public async Task<SliceSet> ProveAsync(CatalogueEntry entry, SliceSet slices, CancellationToken stopping)
     {
         if (await swarm.GetViewAsync(stopping) is not { } view) return SliceSet.Empty;
-        var oldestMs = NowMs - MaxBackoffPlans * swarm.Timings.PlanMs;
-        foreach (var (key, _) in _rounds.Where(round => round.Value.RetryAtMs < oldestMs)) _rounds.Remove(key);
-
+        PruneRounds();
         var proved = FindProved(view, entry, slices);
         // Every erasure reloads the torrent, so a long one proceeds in batches.
         if (!_budget.Has(_roundRate, Math.Min(slices.Count - proved.Count, BatchSlices), NowMs)) return proved;
@@ -94,6 +94,14 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
 
     /// <summary>Forgets the failed attempts for a slice that has left the trash.</summary>
     public void Forget(Hash256 model, int slice) => _rounds.Remove((model, slice));
+
+    private void PruneRounds()
+    {
+        if (NowMs < _pruneRoundsAtMs) return;
+        _pruneRoundsAtMs = NowMs + swarm.Timings.PlanMs;
+        var oldestMs = NowMs - MaxBackoffPlans * swarm.Timings.PlanMs;
+        foreach (var (key, _) in _rounds.Where(round => round.Value.RetryAtMs < oldestMs)) _rounds.Remove(key);
+    }
 
     private static List<ReplicaKey> ListKeepers(SwarmView view, CatalogueEntry entry, int slice)
     {

@@ -98,9 +98,10 @@ internal sealed partial class SliceTrashBin(
         var shortage = donations.ToDictionary(s => s.Donation.Id, SpaceToFreeCalculator.GetExcessBytes);
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);
-        var trash = store.Trash.List();
         var isUrgent = shortage.Values.Any(bytes => bytes > 0);
-        if (trash.Count == 0 || !isUrgent && clock.Now.MonotonicMs < _reviewAtMs) return;
+        if (!isUrgent && clock.Now.MonotonicMs < _reviewAtMs) return;
+        var trash = store.Trash.List();
+        if (trash.Count == 0) return;
         // Soon enough to use the proofs that arrive too late for this review.
         _reviewAtMs = clock.Now.MonotonicMs + timings.ProofValidityMs / 4;
         var network = await ReadNetworkAsync(timings, stopping);

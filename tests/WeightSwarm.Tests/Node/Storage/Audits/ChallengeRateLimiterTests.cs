@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Storage.Audits;
 
 namespace WeightSwarm.Tests.Node.Storage.Audits;
@@ -78,5 +79,23 @@ public sealed class ChallengeRateLimiterTests
                     granted++;
         }
         Assert.InRange(granted, 2_800, 2_881);
+    }
+
+    [Fact]
+    public void Handover_IsFreeForAFewReadsOfTheSlice_AmongAllPeers()
+    {
+        var (budget, challenge) = (new ChallengeRateLimiter(_time), new PossessionChallenge(default, default, 0, 8));
+        int TakeAll(byte peer)
+        {
+            var taken = 0;
+            for (; budget.TryTake(CreatePeerId(peer)); taken++)
+                budget.TryRefundHandover(CreatePeerId(peer), challenge, pieces: 1_024);
+            return taken;
+        }
+
+        Assert.Equal(520 + ChallengeRateLimiter.Burst, TakeAll(1));
+        Assert.Equal(ChallengeRateLimiter.Burst, TakeAll(2));
+        _time.Advance(TimeSpan.FromDays(1));
+        Assert.Equal(520 + ChallengeRateLimiter.Burst, TakeAll(2));
     }
 }

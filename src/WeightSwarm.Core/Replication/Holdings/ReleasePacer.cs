@@ -1,0 +1,92 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Holdings;
+
+/// <summary>
+/// Paces a large handover by the holders' answers, so that thousands of releases can wait together without their
+/// proofs timing out. It only ever delays a step of the <see cref="ReleaseProcedure"/>. Times are monotonic.
+/// </summary>
+internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
+{
+    private const int Burst = 1024, IntentsPerTick = 8, MaxOpenSamples = 32;
+
+    // More than a disk reads between two planner passes.
+    private const long MaxOpenProofBytes = 16L << 30;
+
+    // Daemons before 0.5 accept 16 intents and answer 30 challenges a minute, audits included.
+    private static readonly TokenBucketRate _fixedRate = new(Burst: 16, MilliPerSecond: 200);
+
+    private readonly SortedDictionary<NodeId, HolderLoad> _holders = [];
+    private TokenBucket _intents;
+
+    /// <summary>Whether the holders can cope with one more announced release.</summary>
+    public bool MayAnnounce(ReleaseInput input, TimingProfile timings, long nowMs) =>
+        _intents.Has(GetRate(timings), 1, nowMs) && ListLoads(input).All(load => load.ProofBytes < MaxOpenProofBytes
+            && (scalesLimits(load.Node) || load.Proofs.Count == 0 && load.HasFixedToken(nowMs)));
+
+    public void OnAnnounced(ReleaseInput input, TimingProfile timings, long nowMs)
+    {
+        _intents.TryTake(GetRate(timings), 1, nowMs);
+        foreach (var load in ListLoads(input)) load.TakeFixedToken(nowMs);
+    }
+
+    /// <summary>Whether the holders have answered enough of the earlier challenges to be sent another.</summary>
+    public bool MayChallenge(ReleaseInput input, long nowMs) => ListLoads(input).All(load =>
+        load.Samples.Count < MaxOpenSamples || load.Samples.Values.Count(dueMs => dueMs > nowMs) < MaxOpenSamples);
+
+    public void OnChallenged(ReplicaKey copy, long dueMs) => GetLoad(copy.Holder).Samples[copy] = dueMs;
+
+    public void OnAnswered(ReplicaKey copy) => _holders.GetValueOrDefault(copy.Holder)?.Samples.Remove(copy);
+
+    /// <summary>Records the start of a proof of every piece; false if one is already running.</summary>
+    public bool TryStartFullProof(ReplicaKey copy, long bytes)
+    {
+        var load = GetLoad(copy.Holder);
+        if (!load.Proofs.TryAdd(copy, bytes)) return false;
+        load.ProofBytes += bytes;
+        return true;
+    }
+
+    public void OnFullProofEnded(ReplicaKey copy)
+    {
+        if (_holders.TryGetValue(copy.Holder, out var load) && load.Proofs.Remove(copy, out var bytes))
+            load.ProofBytes -= bytes;
+    }
+
+    /// <summary>Whether a holder is still proving every piece of a release's slice.</summary>
+    public bool IsProving(ReleaseAttempt attempt, ReleaseInput input) => attempt.NeedsEveryPiece
+        && ListLoads(input).Any(load => load.Proofs.ContainsKey(new(load.Node, attempt.Model, attempt.Slice)));
+
+    /// <summary>Forgets the holders. Call when no release is left.</summary>
+    public void Clear() => _holders.Clear();
+
+    private static TokenBucketRate GetRate(TimingProfile timings) =>
+        new(Burst, IntentsPerTick * 1_000_000 / timings.TickMs);
+
+    private IEnumerable<HolderLoad> ListLoads(ReleaseInput input) =>
+        input.Holders.Where(holder => holder.Counts).Select(holder => GetLoad(holder.Node));
+
+    private HolderLoad GetLoad(NodeId node) => _holders.GetValueOrDefault(node) ?? (_holders[node] = new(node));
+
+    private sealed class HolderLoad(NodeId node)
+    {
+        private TokenBucket _fixed;
+
+        public NodeId Node => node;
+
+        /// <summary>The unanswered challenges, and when each times out.</summary>
+        public SortedDictionary<ReplicaKey, long> Samples { get; } = [];
+
+        /// <summary>The running proofs of every piece, and their slices' sizes.</summary>
+        public SortedDictionary<ReplicaKey, long> Proofs { get; } = [];
+
+        public long ProofBytes { get; set; }
+
+        public bool HasFixedToken(long nowMs) => _fixed.Has(_fixedRate, 1, nowMs);
+
+        public void TakeFixedToken(long nowMs) => _fixed.TryTake(_fixedRate, 1, nowMs);
+    }
+}
