@@ -23,6 +23,7 @@ using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
@@ -76,6 +77,7 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource, BackedUpKeyList>()
         .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
         .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<CheckProgress>())
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OriginRegistry>())
         .AddSingleton<IDiagnosticSource, NodeSelfCheckDiagnostics>()
         .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()

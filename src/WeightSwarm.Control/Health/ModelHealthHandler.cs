@@ -14,6 +14,7 @@ using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -25,7 +26,7 @@ namespace WeightSwarm.Control.Health;
 public sealed class ModelHealthHandler(
     ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
     TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
-    PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement) : IControlHandler
+    PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement, CheckProgress checks) : IControlHandler
 {
     private const string Basis =
         "counted: the node has hashed every piece and signed a statement that it has the copy, and no audit by " +
@@ -111,7 +112,7 @@ public sealed class ModelHealthHandler(
                 && next.Estimate(model) is { } copy)
                 info.NextCopy = Map(copy, now);
             info.Needed.AddRange(needed.Map(model.Entry.WeightMetadata?.Related));
-            if (loss is not null) info.LossWithinAYear = loss.Compute(model);
+            if (loss is not null && health.Risk != ModelLossRisk.Checking) info.LossWithinAYear = loss.Compute(model);
             info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
                 ? RestoreHandler.MapTestRestore(drill) : null;
             reply.Models.Add(info);
@@ -128,6 +129,7 @@ public sealed class ModelHealthHandler(
             Add(NetworkDiagnostics.CreateIsolated(reach, portAdvice));
         else if (!reach.Others.Any() && portAdvice.Length > 0 && !acknowledgement.IsAccepted(reach))
             Add(NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice));
+        if (only is null || reach.View.Unchecked.ContainsKey(only.Value)) Add(checks.Note);
         Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
         if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
             Add(SharedSubnetCheck.Check(reach.View, reach.Now, network.IsFounder));

@@ -102,6 +102,7 @@ public sealed class ReplicationPlanHandler(
         {
             var count = counter.Explain(model, slice);
             var isHeld = snapshot.Held.GetValueOrDefault(id)?.Contains(slice) == true;
+            var isUnchecked = snapshot.View!.IsUnchecked(id, slice);
             yield return new WhySlice
             {
                 Slice = (uint)slice,
@@ -110,8 +111,9 @@ public sealed class ReplicationPlanHandler(
                 Online = (uint)count.Online,
                 Claims = (uint)count.Claims,
                 Need = (uint)count.Need,
-                Restorable = !count.IsLost,
-                Next = DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count),
+                Restorable = !count.IsLost || isUnchecked,
+                Next = isUnchecked ? "here: check: the data on this node's disk counts once it has been read"
+                    : DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count),
                 Copies =
                 {
                     count.Copies.Select(copy => new WhyCopy

@@ -3,6 +3,7 @@ using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
@@ -19,6 +20,10 @@ public static class ReplyStateReader
 
     /// <inheritdoc cref="ModelState"/>
     public static ModelState? GetState(this UnshareReply reply) => EnumNames.Parse<ModelState>(reply.State);
+
+    /// <summary>Returns the progress of checking the models found on disk; null if none is being checked.</summary>
+    public static string? DescribeCheck(this StatusReply reply) =>
+        reply.Troubles.FirstOrDefault(note => note.Name == DiagnosticKinds.Checking.Name)?.Text;
 
     /// <inheritdoc cref="ModelLossRisk"/>
     public static ModelLossRisk? GetRisk(this V1.ModelHealth reply) => EnumNames.Parse<ModelLossRisk>(reply.Risk);

@@ -82,6 +82,7 @@ public sealed class SwarmCore
             case CoreInput.SavedAuditResultsLoaded kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Health.HasRecovered = true; break;
             case CoreInput.ReplicaSearchStateChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
+            case CoreInput.UncheckedSlicesChanged found: _parts.Views.SetUnchecked(found.Slices); break;
 
             case CoreInput.RecordPublishRequested publish: _parts.Publisher.Publish(publish.Record); break;
             case CoreInput.NodeDescriptionChanged described: ApplyDescription(described.Self, now); break;

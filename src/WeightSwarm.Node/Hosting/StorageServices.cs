@@ -48,6 +48,8 @@ internal static class StorageServices
         .AddSingleton<SharedFileCorruptionHandler>()
         .AddSingleton<SliceFlusher>()
         .AddSingleton<UnrecordedSliceScanner>()
+        .AddSingleton<UncheckedSliceTracker>()
+        .AddSingleton<CheckProgress>()
         .AddSingleton<SliceTrashBin>()
         .AddSingleton<LeftoverPieceScanner>()
         .AddSingleton<EmptyReplicaCreator>()

@@ -56,6 +56,7 @@ internal static class SiteListing
         // A new model's entry can also arrive before the records of its holders.
         var recentMs = reach.Now.UnixMs - view.Policy.Timings.ProbeMs;
         var healths = ModelHealthReport.Compute(reach).Models
+            .Where(health => health.Risk != ModelLossRisk.Checking)
             .Where(health => health.Risk != ModelLossRisk.Lost
                 || !isStarting && view.Find(health.Entry.ModelId)!.AddedMs < recentMs)
             .ToDictionary(health => health.Entry.ModelId);

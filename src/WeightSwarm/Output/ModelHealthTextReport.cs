@@ -132,6 +132,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var missingNote = incomplete == 0 ? "" : all == 1
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
         var isFragile = reply.Models.Any(LossProbabilityFormatter.IsFragile);
+        var checking = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Checking);
         var summary = (all, unsafeCount) switch
         {
             (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
@@ -141,6 +142,9 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             (_, 0) when isFragile => $"All {all} models meet their target.",
             (1, 0) => $"The model {(reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
+            (1, _) when checking > 0 => "The model is being checked.",
+            _ when checking > 0 => $"{checking} of {all} models {(checking == 1 ? "is" : "are")} being checked."
+                + (unsafeCount == checking ? "" : $" Not safe: {unsafeCount - checking} more."),
             (1, _) => "The model is not safe.",
             _ => $"{unsafeCount} of {all} models {(unsafeCount == 1 ? "is" : "are")} not safe.",
         };
@@ -227,6 +231,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
+        if (model.GetRisk() == ModelLossRisk.Checking) return "found on this node's disks, and not verified yet";
         if (model.GetRisk() == ModelLossRisk.Lost)
             return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
         if (model.Counted == 0 && model.NextCopy is null)

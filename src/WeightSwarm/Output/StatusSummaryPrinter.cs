@@ -19,7 +19,9 @@ internal static class StatusSummaryPrinter
         DiagnosticReport.WriteSummary(text, diagnostics);
         DiagnosticReport.WriteActionable(text, diagnostics, now: null);
         text.Line();
-        text.Hanging("", FormatStored(reply));
+        var check = reply.DescribeCheck();
+        if (check is null || reply.ModelsHeld > 0) text.Hanging("", FormatStored(reply));
+        if (check is not null) text.Hanging("", $"{check}.");
         if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
         text.Line();
         text.Field("Your disk", FormatDisk(reply));
@@ -48,6 +50,7 @@ internal static class StatusSummaryPrinter
     private static void WriteNotes(TextOutput text, StatusReply reply)
     {
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 }).ToList();
+        notes.RemoveAll(note => note.Name == DiagnosticKinds.Checking.Name);
         // A founder who waits for the first member looks here to learn why nobody arrives.
         var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
             || t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0);

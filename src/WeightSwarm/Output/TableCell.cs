@@ -14,7 +14,7 @@ internal readonly record struct TableCell(string Text, Style? Style = null)
         MissingFilesFormatter.AppendLabel(risk, missing), EnumNames.Parse<ModelLossRisk>(risk) switch
         {
             ModelLossRisk.Safe when missing is null => new Style(Color.Green),
-            ModelLossRisk.Safe or ModelLossRisk.Thin => new Style(Color.Yellow),
+            ModelLossRisk.Safe or ModelLossRisk.Thin or ModelLossRisk.Checking => new Style(Color.Yellow),
             _ => new Style(Color.Red),
         });
 }

@@ -64,6 +64,17 @@ public sealed record SwarmView
     public ImmutableSortedDictionary<ReplicaKey, long> FailedAudits { get; init; } =
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
 
+    /// <summary>
+    /// The slices that this node's disks may have, but that it has yet to verify; null stands for all of a model's.
+    /// They are not replicas. Only for reports.
+    /// </summary>
+    public ImmutableSortedDictionary<Hash256, SliceSet?> Unchecked { get; init; } =
+        ImmutableSortedDictionary<Hash256, SliceSet?>.Empty;
+
+    /// <summary>Whether all of a run of slices are <see cref="Unchecked"/>.</summary>
+    public bool IsUnchecked(Hash256 model, int first, int count = 1) => Unchecked.TryGetValue(model, out var slices)
+        && (slices is null || Enumerable.Range(first, count).All(slices.Contains));
+
     /// <summary>The catalogued model with this id, or null. Takes logarithmic time.</summary>
     public ModelView? Find(Hash256 model) =>
         Models.AsSpan().BinarySearch(new ModelIdSearchKey(model)) is >= 0 and var index ? Models[index] : null;

@@ -24,6 +24,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private ImmutableSortedDictionary<ReplicaKey, long> _failedAudits =
         ImmutableSortedDictionary<ReplicaKey, long>.Empty;
     private readonly SortedDictionary<RecordKey, Record> _memberLists = [];
+    private ImmutableSortedDictionary<Hash256, SliceSet?> _unchecked =
+        ImmutableSortedDictionary<Hash256, SliceSet?>.Empty;
     private Charter? _charter;
     private NodeId _founder;
     private CuratorStorageBudgetChecker? _curation;
@@ -139,9 +141,16 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             StandingElsewhere = Members.EstimateStandingElsewhere(),
             Models = BuildModels(),
             FailedAudits = _failedAudits,
+            Unchecked = _unchecked,
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
         };
+    }
+
+    public void SetUnchecked(ImmutableSortedDictionary<Hash256, SliceSet?> slices)
+    {
+        _unchecked = slices;
+        Version++;
     }
 
     /// <summary>Applies the rules and member lists, and replaces the owner's blocks if they are given.</summary>

@@ -191,6 +191,9 @@ public abstract record CoreInput
     /// </summary>
     public sealed record ReplicaSearchStateChanged(bool IsPending) : CoreInput;
 
+    /// <summary>Replaces the slices that this node's disks may have, but that are not verified yet.</summary>
+    public sealed record UncheckedSlicesChanged(ImmutableSortedDictionary<Hash256, SliceSet?> Slices) : CoreInput;
+
     /// <summary>A model's stored slices that are on an unavailable volume; empty once the volume is back.</summary>
     public sealed record UnavailableSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;
 

@@ -113,8 +113,8 @@ internal sealed class SwarmEventLoop(
                 // After recovery, a single tick publishes all models found at startup, whose stored holdings may have
                 // expired.
                 _hasRecovered |= input.Value is CoreInput.StartupLoadCompleted;
-                _hasUnpublishedHoldings |= _hasRecovered
-                    && input.Value is CoreInput.HeldSlicesReported or CoreInput.StartupLoadCompleted;
+                _hasUnpublishedHoldings |= _hasRecovered && input.Value
+                    is CoreInput.HeldSlicesReported { Slices.IsEmpty: false } or CoreInput.StartupLoadCompleted;
                 input.Handled?.Invoke();
                 break;
             case SwarmHandle.CallbackItem marker:

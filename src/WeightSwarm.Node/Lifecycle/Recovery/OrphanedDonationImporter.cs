@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>Takes over a donated folder, with its models, from a node that no longer exists. Deletes nothing.</summary>
 public sealed class OrphanedDonationImporter(
     DonationLedger ledger, RecoveryMetadataImporter importer, GossipStreamTable streams, IReadOnlyReplicaTable table,
-    NodeKey key, Clock clock)
+    ReplicaWorkQueue queue, NodeKey key, Clock clock)
 {
     /// <summary>
     /// Takes over a donated folder that belonged to another node. The path is absolute, or empty for the default
@@ -40,7 +40,10 @@ public sealed class OrphanedDonationImporter(
                     $"this node already serves {served.Entry.Model} from your folder {served.Folders[0].Key.Folder}, " +
                     $"so its parts in {folder.Path} are kept but not served. To use them: `weightswarm restore " +
                     $"{id.ToString()[..16]} DIR --from {ShellQuoting.Quote(folder.Path)}`");
-        return ledger.TakeOver(quotaBytes, folder);
+        var result = ledger.TakeOver(quotaBytes, folder);
+        // The next command must show the disk's models as being checked.
+        await queue.ReconcileAsync();
+        return result;
     }
 
     /// <summary>

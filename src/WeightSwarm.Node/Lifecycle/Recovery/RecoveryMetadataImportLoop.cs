@@ -1,6 +1,7 @@
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
     RecoveryMetadataImporter importer, RecoveryMetadataWriter writer, DonationLedger ledger,
-    IReadOnlyReplicaTable table,
+    IReadOnlyReplicaTable table, UncheckedSliceTracker checks,
     NodeStore store, Clock clock, ILogger<RecoveryMetadataImportLoop> log) : PeriodicLoop(clock)
 {
     private const long RetryMs = 600_000;
@@ -35,6 +36,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
             if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= Clock.Now.MonotonicMs)
                 _dueMs[donation.Id] =
                     TryImport(donation, stopping) ? long.MaxValue : Clock.Now.MonotonicMs + RetryMs;
+        if (!checks.Imported.SetEquals(_dueMs.Keys)) checks.Imported = [.. _dueMs.Keys];
         return Task.CompletedTask;
     }
 

@@ -22,6 +22,7 @@ public static class DiagnosticKinds
         TooManyOpenFiles = new("too-many-open-files", Attention, "the daemon has too many open files")
         { IsWarning = true },
         Reverifying = new("reverifying", Attention, "copies are being verified again") { IsWarning = true },
+        Checking = new("checking", Note, "models on this node are being checked"),
         FolderChanged = new("folder-changed", Attention, "files that you share have changed") { IsWarning = true },
         CopyDamaged = new("copy-damaged", Attention, "a copy on this disk is damaged") { IsWarning = true },
         NotChecked = new("not-checked", Attention, "copies are overdue for verification"),

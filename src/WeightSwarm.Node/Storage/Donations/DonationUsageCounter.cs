@@ -15,7 +15,11 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <param name="Uncertain">The slices that may have any amount of data there, such as unfinished fetches.</param>
 /// <param name="Changes">A number that changes when the daemon deletes, moves or links files there.</param>
 internal sealed record RecordedFolder(
-    string Root, ModelDiskLayout Files, int PiecesPerSlice, SliceSet Stored, SliceSet Uncertain, int Changes);
+    string Root, ModelDiskLayout Files, int PiecesPerSlice, SliceSet Stored, SliceSet Uncertain, int Changes)
+{
+    /// <summary>Whether the uncertain slices only wait to be read, so that their size cannot change.</summary>
+    public bool IsOnlyRead { get; init; }
+}
 
 /// <summary>
 /// Adds up a donated folder's usage. Weights count by their recorded slices, because on ZFS and network shares a
@@ -78,7 +82,7 @@ internal sealed class DonationUsageCounter(Func<LocalModelKey, RecordedFolder?> 
             ? findRecorded(new LocalModelKey(model, path)) : null;
         if (_known.TryGetValue(path, out var known) && known.Recorded == recorded) return known.Usage;
         var usage = Measure(disk, [path], recorded, cancellation);
-        if (recorded is { Uncertain.IsEmpty: true }) _known[path] = (recorded, usage);
+        if (recorded is { Uncertain.IsEmpty: true } or { IsOnlyRead: true }) _known[path] = (recorded, usage);
         else _known.TryRemove(path, out _);
         return usage;
     }

@@ -86,7 +86,9 @@ internal sealed partial class ReplicaReconciler(
         store.Models.Flags.Set(key, ModelFolderStateKey.Scan);
         store.Models.Add(key, donation, files);
         LogRebuilding(entry.Model, key.Folder);
-        await (loaded is null ? RefreshAsync(key.Model, stopping) : donated.ReloadAsync(key.Model, stopping));
+        _applied.Remove(key.Model);
+        if (loaded is null) await ReconcileAsync(key.Model, await listings.FindAsync(key.Model, stopping), stopping);
+        else await donated.ReloadAsync(key.Model, stopping);
     }
 
     /// <summary>

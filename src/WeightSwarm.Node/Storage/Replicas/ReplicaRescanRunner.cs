@@ -11,9 +11,10 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class ReplicaRescanRunner(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, UnrecordedReplicaFinder finder,
-    InPlaceModelSeeder inPlace, Clock clock)
+    InPlaceModelSeeder inPlace, ReplicaTable table, Clock clock)
 {
-    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
+    // Each poll visits every model.
+    private TimeSpan PollInterval => TimeSpan.FromMilliseconds(50 + table.Count / 2);
 
     /// <summary>Inspects one model's folders, or all if <paramref name="only"/> is null.</summary>
     public async Task InspectAsync(Hash256? only, CancellationToken cancellation)
@@ -36,7 +37,7 @@ internal sealed class ReplicaRescanRunner(
         while (await queue
             .InvokeAsync(stopping => Task.FromResult(poller.ContinueScans(only, stopping) || inPlace.IsVerifying(only)))
             .WaitAsync(cancellation))
-            await Task.Delay(_pollInterval, clock.Time, cancellation);
+            await Task.Delay(PollInterval, clock.Time, cancellation);
     }
 
     private async Task<bool> StartAsync(Hash256? only, CancellationToken stopping)

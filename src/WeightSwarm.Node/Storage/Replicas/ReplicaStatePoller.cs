@@ -20,7 +20,7 @@ internal sealed class ReplicaStatePoller(
     CapacityReporter capacity, ReplicaSynchroniser synchroniser, DonatedVolumeMonitor volumes,
     LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, DonationRetirer retirer,
     DonationCleaner cleaner, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
-    UnrecordedSliceScanner scanner, Clock clock)
+    UnrecordedSliceScanner scanner, UncheckedSliceTracker checks, Clock clock)
 {
     // Disk usage is measured again after this many planning intervals: hourly in production. With many models it is
     // daily, because their inodes are not all cached, and reading them would wake the disk.
@@ -46,7 +46,9 @@ internal sealed class ReplicaStatePoller(
         if (await synchroniser.PollAsync(clock.Now.MonotonicMs, stopping)) OnActivity();
         // Freeing space may take long.
         await synchroniser.SyncAsync(stopping);
-        deduplicator.Update(stopping);
+        // A search visits every file, and during a long check each poll would have a reason for one.
+        var isPlanDue = clock.Now.MonotonicMs - _plannedAtMs >= swarm.Timings.PlanMs;
+        deduplicator.Update(maySearch: checks.Count <= ManyModels || isPlanDue, stopping);
         await FreeSpaceAsync(stopping);
         // Off the loop, because a check may touch a disk that hangs.
         if (_clearing.IsCompleted && warnings.All.Count > 0) _clearing = Task.Run(warnings.ClearResolved, stopping);
@@ -58,10 +60,12 @@ internal sealed class ReplicaStatePoller(
     /// </summary>
     public async Task ReconcileAsync(CancellationToken stopping)
     {
-        await volumes.UpdateAsync(stopping);
+        var donations = await volumes.UpdateAsync(stopping);
         retirer.MarkHandovers();
         await reconciler.RunAsync(stopping);
         foreach (var replica in table.Models.Values) Scan(replica, stopping);
+        await checks.UpdateAsync(donations, stopping);
+        scanner.ContinueReading(stopping);
     }
 
     /// <summary>Requests a scan of one model's folders (null: all), even if their files seem unchanged.</summary>
@@ -76,6 +80,7 @@ internal sealed class ReplicaStatePoller(
         // A model that is being moved is scanned after the move.
         var waiting = ListFolders(only).FindAll(each => each.Replica.Moving.IsEmpty);
         foreach (var (replica, _) in waiting.Where(each => each.Folder.Scan.IsRequested)) Scan(replica, stopping);
+        scanner.ContinueReading(stopping);
         // Slices that were found on disk are flushed without a space reservation.
         return waiting.Exists(
             each => each.Folder.Scan.IsPending || !each.Replica.Flushing.Except(each.Replica.Reserved).IsEmpty);

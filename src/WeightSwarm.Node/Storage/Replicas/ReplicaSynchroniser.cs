@@ -14,6 +14,10 @@ internal sealed partial class ReplicaSynchroniser(
     LeftoverPieceScanner leftovers, SliceFlusher flusher, ReplicaReporter reporter, CapacityReporter capacity,
     OriginFallbackManager origins, ILogger<ReplicaSynchroniser> log)
 {
+    private const int ModelsPerSync = 10, FewModels = 100;
+
+    private int _unreportedSyncs;
+
     public async Task SyncAsync(CancellationToken stopping)
     {
         if (table.Dirty.Count == 0) return;
@@ -24,8 +28,13 @@ internal sealed partial class ReplicaSynchroniser(
             reporter.ReportHolding(model);
             table.Dirty.Remove(model);
         }
-        // The planner must know the free space before it retries a failed fetch.
-        capacity.Report();
+        // The planner must know the free space before it retries a failed fetch. A report visits every model, so a
+        // large node leaves most of the others to the next poll.
+        if (dirty.Any(reporter.HasRequestedFetches) || ++_unreportedSyncs * ModelsPerSync + FewModels > table.Count)
+        {
+            _unreportedSyncs = 0;
+            capacity.Report();
+        }
         foreach (var model in dirty) reporter.ReportFetches(model);
     }
 

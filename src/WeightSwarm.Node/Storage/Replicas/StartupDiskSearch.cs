@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas;
@@ -10,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// otherwise fetch them again.
 /// </summary>
 internal sealed class StartupDiskSearch(
-    SwarmHandle swarm, ReplicaRescanRunner rescans, Clock clock) : PeriodicLoop(clock)
+    SwarmHandle swarm, ReplicaRescanRunner rescans, UncheckedSliceTracker checks, Clock clock) : PeriodicLoop(clock)
 {
     protected override long IntervalMs => 1_000;
 
@@ -18,6 +19,8 @@ internal sealed class StartupDiskSearch(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        // A second search beside the first would ask peers for metadata that is on the disk.
+        if (checks.HasUnloadedFolders) return;
         if (await swarm.QueryAsync(core => core is { AwaitsFolderSearch: true } ? core : null, stopping)
             is not { } waiting) return;
         await rescans.FindUnrecordedAsync(stopping);

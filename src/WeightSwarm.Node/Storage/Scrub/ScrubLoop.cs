@@ -244,7 +244,8 @@ internal sealed partial class ScrubLoop(
         progress.RecordFinished(verifier.Model.Key, verifier.Slice, finding.Bad.IsEmpty ? verifier.StartedMs : null);
         if (finding.Bad.IsEmpty && !verifier.Model.Suspect.Contains(verifier.Slice)) return;
         await source.ReportFindingAsync(finding);
-        _surveyedMs = null;
+        // A survey visits every slice, and after a rollback all of them are suspect.
+        if (!finding.Bad.IsEmpty || lane.IsIdle || lane.IsSuspect) _surveyedMs = null;
         // The slice is due again at once, so wait for whatever prevented the read to pass.
         if (finding.Bad.Any(bad => bad.IsInconclusive))
             lane.NotBeforeMs = clock.Now.MonotonicMs + PauseMs;

@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal sealed class VolumeScrubState
 {
-    private PriorityQueue<(StoredModel Model, SliceToScrub Item), long> _ready = new();
+    private PriorityQueue<(StoredModel Model, SliceToScrub Item), (long DueMs, int Order)> _ready = new();
     private bool _keepsReading;
 
     /// <summary>The size of all slices on the volume, whether due or not.</summary>
@@ -44,7 +44,7 @@ internal sealed class VolumeScrubState
                 || !at.Finding.Bad.IsEmpty;
             if (_keepsReading) return;
         }
-        if (dueMs is { } due) _ready.Enqueue((model, item), due);
+        if (dueMs is { } due) _ready.Enqueue((model, item), (due, _ready.Count));
     }
 
     /// <summary>
@@ -56,7 +56,7 @@ internal sealed class VolumeScrubState
         if (!_keepsReading) Reading = null;
     }
 
-    /// <summary>Removes and returns the slice that was due first; null if none is left.</summary>
+    /// <summary>Removes and returns the slice that was due first, or else added first; null if none is left.</summary>
     public (StoredModel Model, SliceToScrub Item, long DueMs)? TakeNext() =>
-        _ready.TryDequeue(out var next, out var dueMs) ? (next.Model, next.Item, dueMs) : null;
+        _ready.TryDequeue(out var next, out var rank) ? (next.Model, next.Item, rank.DueMs) : null;
 }

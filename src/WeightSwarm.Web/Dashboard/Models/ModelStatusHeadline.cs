@@ -34,6 +34,7 @@ internal static class ModelStatusHeadline
     {
         ModelLossRisk.Lost or ModelLossRisk.Critical => "danger",
         ModelLossRisk.Endangered or ModelLossRisk.Thin or ModelLossRisk.Unreachable => "care",
+        ModelLossRisk.Checking => "care",
         _ => "well",
     };
 
@@ -43,6 +44,7 @@ internal static class ModelStatusHeadline
         var state = health.GetRisk() switch
         {
             ModelLossRisk.Lost => "Some of this model's data has no usable copy left.",
+            ModelLossRisk.Checking => "It is being checked on this node's disks, and counts once it is verified.",
             ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",
             ModelLossRisk.Critical when counted == 1 => "Only one copy is left.",
             ModelLossRisk.Safe =>

@@ -84,6 +84,7 @@ internal static class ModelList
     private static string DescribeCopies(ModelHealth model)
     {
         if (model.GetRisk() == ModelLossRisk.Lost) return "no complete copy is left";
+        if (model.GetRisk() == ModelLossRisk.Checking) return "being checked";
         if (model.Counted == 0) return "no copy counts";
         var online = $"{model.Online} online";
         if (model.Leaving > 0) return $"{model.Leaving} about to be deleted, {online}";

@@ -64,6 +64,7 @@ internal static class OverviewHeadlineSection
     private static string DescribeContribution(StatusReply node)
     {
         if (node.Network is null) return "Help preserve open models in three steps.";
+        if (node.DescribeCheck() is { } check) return $"{check}.";
         if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
         if (node.ModelsHeld == 0)
             return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";

@@ -41,6 +41,7 @@ internal static class JsonExtras
         Endangered = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Endangered),
         Critical = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Critical),
         Lost = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Lost),
+        Checking = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Checking),
         Unreachable = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Unreachable),
     };
 

@@ -10,6 +10,7 @@ public sealed class RemedyCoverageTests
     {
         ["key-shared"] = "no command: the owner must choose which of the two machines to stop",
         ["private-leaks"] = "no command: other people must upgrade",
+        ["checking"] = "no command: it ends by itself",
         ["machine-busy"] = "no command: it ends by itself",
         ["task-failing"] = "no command: the node retries, and the fix depends on the error",
         ["daemon-starting"] = "no command: it ends by itself",

@@ -32,6 +32,17 @@ public sealed class SiteListingTests
         Assert.Equal((health, isAtRisk), (model.Site.Health, model.IsAtRisk));
     }
 
+    [Fact]
+    public void ModelThatIsBeingChecked_IsNotPublishedAsLost()
+    {
+        var view = Create(copies: 2).Nodes(1, 2).SeenBy(1);
+        view = view with { Unchecked = view.Unchecked.Add(view.Models[0].Entry.ModelId, null) };
+
+        var model = Assert.Single(SiteListing.Create(PeerReachability.FromView(view, Now), _redactor, true));
+
+        Assert.Equal(("unknown", false), (model.Site.Health, model.IsAtRisk));
+    }
+
     [Theory]
     [InlineData("https://huggingface.co/org/llama/resolve/main/", true)]
     [InlineData("http://192.168.1.5/llama/", false)]

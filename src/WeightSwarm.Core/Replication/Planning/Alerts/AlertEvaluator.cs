@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
@@ -81,6 +82,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(bool acceptsSingleCopy = false)
     {
         var scarce = ModelHealthReport.Compute(reach).Models
+            .Where(health => health.Risk != ModelLossRisk.Checking)
             .Where(health => health.Entry.Slices > 0 && health.Expected < health.Needed).ToList();
         if (scarce.Count == 0) return [];
         RepairProgressChecker actual = new(reach, acceptsSingleCopy), usual = new(Usual, acceptsSingleCopy),

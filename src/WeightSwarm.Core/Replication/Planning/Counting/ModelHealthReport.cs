@@ -88,7 +88,9 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             var tally = counter.Count(slice, withOwnClaim: true);
             var counts = tally.Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
-            if (GetRisk(tally) > risk) risk = GetRisk(tally);
+            var level = tally.IsLost && reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
+                ? ModelLossRisk.Checking : GetRisk(tally);
+            if (level > risk) risk = level;
             staying = Math.Min(staying, counts.StayingDurable);
             if (counts.StayingDurable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
@@ -101,7 +103,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var lacksPath = usable < needed && expected >= needed;
         // The worse levels already call for action, and say how few copies are left.
         if (risk <= ModelLossRisk.Thin && (unreachable.Slices > 0 || lacksPath)) risk = ModelLossRisk.Unreachable;
-        else if (risk != ModelLossRisk.Lost && expected < needed) risk = ModelLossRisk.Critical;
+        else if (risk < ModelLossRisk.Critical && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {
             Whole = Math.Min(counted, CountWhole(nodes, model)),

@@ -21,10 +21,10 @@ internal sealed class FileDeduplicator(
     /// <summary>
     /// Picks a model with newly stored slices, and starts comparing its files with the files that have the same hash.
     /// </summary>
-    public void Update(CancellationToken stopping)
+    public void Update(bool maySearch, CancellationToken stopping)
     {
         if (_isComparing || gate.Fetches.IsPaused) return;
-        if (_candidates.Count == 0) FindCandidates();
+        if (maySearch && _candidates.Count == 0) FindCandidates();
         while (_candidates.TryDequeue(out var files))
         {
             if (files.Key.IsBusy) files.Key.IsDeduplicated = false;

@@ -27,6 +27,12 @@ internal sealed class FolderScanState
     /// <summary>Whether a requested scan has yet to finish.</summary>
     public bool IsPending => IsRequested || IsRunning && IsRunningOnRequest;
 
+    /// <summary>The slices with data that the running scan has yet to read; null unless it has listed some.</summary>
+    public SliceSet? Unread { get; set; }
+
+    /// <summary>The bytes of <see cref="Unread"/> that the reading thread has verified but not reported yet.</summary>
+    public long ReadBytes { get; set; }
+
     /// <summary>When the folder was last checked for changes, in monotonic milliseconds.</summary>
     public long StartedMs { get; set; }
 

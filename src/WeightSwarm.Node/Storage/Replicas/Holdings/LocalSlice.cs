@@ -70,6 +70,12 @@ internal sealed class LocalSlice(int index, ReplicaFolder folder, SliceState sta
     /// <summary>Whether it has been suspect since it was last held. Its remaining data may be the only copy.</summary>
     public bool WasSuspect { get; private set; } = state == SliceState.Suspect;
 
+    /// <summary>Whether it was loaded as suspect, as after a rollback, and has not been read since.</summary>
+    public bool IsSuspectSinceLoad { get; private set; } = state == SliceState.Suspect;
+
+    /// <summary>The copies on other nodes that are online. Kept current only while it waits to be checked.</summary>
+    public int OtherCopies { get; set; }
+
     /// <summary>Whether a fetch has started since loading. The engine may write even after a cancellation.</summary>
     public bool WasFetched { get; set; }
 
@@ -119,6 +125,6 @@ internal sealed class LocalSlice(int index, ReplicaFolder folder, SliceState sta
         if (to is SliceState.Held or SliceState.Missing) IsSuspectViaSharedFile = false;
         if (to is SliceState.Held or SliceState.Suspect) WasSuspect = to == SliceState.Suspect;
         if (to is not (SliceState.Fetching or SliceState.Flushing)) IsRepairing = false;
-        (State, Job) = (to, null);
+        (State, Job, IsSuspectSinceLoad) = (to, null, false);
     }
 }

@@ -123,6 +123,8 @@ internal sealed class ReplicaReporter(
 
     public void OnFetchCancelled(Hash256 model, int slice) => _fetches.GetValueOrDefault(model)?.Remove(slice);
 
+    public bool HasRequestedFetches(Hash256 model) => _fetches.ContainsKey(model);
+
     public List<int> ListRequestedFetches(Hash256 model) => [.. _fetches.GetValueOrDefault(model, [])];
 
     /// <summary>

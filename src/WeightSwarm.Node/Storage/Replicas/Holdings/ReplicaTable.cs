@@ -73,7 +73,11 @@ internal sealed class ReplicaTable : IReadOnlyReplicaTable
                 .Union(folder.Duplicates).Union(folder.Scan.Incomplete);
         return new RecordedFolder(
             replica.GetRoot(folder), folder.Files, replica.Entry.PiecesPerSlice, stored, uncertain.Except(stored),
-            folder.Scan.Changes);
+            folder.Scan.Changes)
+        {
+            IsOnlyRead = folder.Scan is { IsFlagged: true, Scanned: null } && replica.Moving.IsEmpty
+                && !replica.Slices.Any(slice => slice.WasFetched && slice.State != SliceState.Held),
+        };
     }
 
     /// <summary>Lists the loaded model folders, optionally only those in one donated folder.</summary>

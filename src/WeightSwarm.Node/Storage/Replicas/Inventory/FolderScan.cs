@@ -10,7 +10,14 @@ namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 /// <param name="Incomplete">Slices not recorded in any folder, and found incomplete or corrupt here.</param>
 /// <param name="Duplicates">Slices that are stored in another folder and have data here too.</param>
 /// <param name="FreedBytes">Space regained by punching holes.</param>
-internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, SliceSet Duplicates, long FreedBytes);
+internal sealed record FolderScanFindings(SliceSet Intact, SliceSet Incomplete, SliceSet Duplicates, long FreedBytes)
+{
+    public static FolderScanFindings None { get; } = new(SliceSet.Empty, SliceSet.Empty, SliceSet.Empty, 0);
+
+    public FolderScanFindings Add(FolderScanFindings more) => new(
+        Intact.Union(more.Intact), Incomplete.Union(more.Incomplete), Duplicates.Union(more.Duplicates),
+        FreedBytes + more.FreedBytes);
+}
 
 /// <summary>
 /// One search of a model folder for data that the database does not list. The constructor captures the model's state
@@ -65,38 +72,37 @@ internal sealed class FolderScan
     }
 
     /// <summary>
-    /// Verifies the slices found on disk. In those that are corrupt or stored elsewhere, deallocates all-zero blocks.
-    /// Stops early once <paramref name="isLoaded"/> returns false.
+    /// Verifies a slice found on disk. If it is corrupt or stored elsewhere, deallocates its all-zero blocks. Stops
+    /// early once <paramref name="isLoaded"/> returns false.
     /// </summary>
-    public FolderScanFindings Read(SliceSet withData, IScrubReader reader, Func<bool> isLoaded)
+    public FolderScanFindings Read(int slice, IScrubReader reader, Func<bool> isLoaded)
     {
-        var (intact, incomplete, elsewhere, freed) = (new List<int>(), new List<int>(), new List<int>(), 0L);
-        foreach (var slice in withData.Slices.TakeWhile(_ => isLoaded()))
-        {
-            var isLacking = !Stored.Contains(slice);
-            if (isLacking && IsIntact(slice, reader, isLoaded))
-            {
-                intact.Add(slice);
-                continue;
-            }
-            (isLacking ? incomplete : elsewhere).Add(slice);
-            if (Folder.IsWritable)
-                freed += ModelFolderInspector.ListRanges(_model, slice).Sum(range => ZeroBlockDeallocator.Punch(
-                    Folder.Disk, range, isLacking, Replica.WriteLock,
-                    () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
-        }
-        var duplicates = ModelFolderInspector.FindSlicesWithData(_model, SliceSet.Create(elsewhere), _includeLinked);
-        return new FolderScanFindings(SliceSet.Create(intact), SliceSet.Create(incomplete), duplicates, freed);
+        var (none, only, isLacking) = (FolderScanFindings.None, SliceSet.Create([slice]), !Stored.Contains(slice));
+        // A fetch has verified it in the meantime.
+        if (Replica[slice] == SliceState.Held && Replica.GetFolder(slice) == Folder) return none;
+        if (isLacking && IsIntact(slice, reader, isLoaded)) return none with { Intact = only };
+        if (!isLoaded()) return none;
+        var freed = !Folder.IsWritable ? 0 : ModelFolderInspector.ListRanges(_model, slice).Sum(
+            range => ZeroBlockDeallocator.Punch(
+                Folder.Disk, range, isLacking, Replica.WriteLock,
+                () => isLoaded() && Replica.IsUnwritten(Folder, slice)));
+        if (isLacking) return none with { Incomplete = only, FreedBytes = freed };
+        var duplicates = ModelFolderInspector.FindSlicesWithData(_model, only, _includeLinked);
+        return none with { Duplicates = duplicates, FreedBytes = freed };
     }
 
     private bool IsIntact(int slice, IScrubReader reader, Func<bool> isLoaded)
     {
         var verifier = SliceVerifier.Resume(_model, slice, cursor: null, reader, nowMs: 0);
         while (!verifier.IsDone && isLoaded())
-            if (verifier.VerifyNextPiece().Bad is { } bad)
+        {
+            var (bytes, bad) = verifier.VerifyNextPiece();
+            if (bad is not null)
                 // A piece that could not be opened may be intact, so nothing can be concluded about the folder.
                 return bad.IsInconclusive || bad.Fault == PieceFault.AccessDenied
                     ? throw new IOException(bad.Detail) : false;
+            Folder.Scan.ReadBytes += bytes;
+        }
         return verifier.IsDone;
     }
 }

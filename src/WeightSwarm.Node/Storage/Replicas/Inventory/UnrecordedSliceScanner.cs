@@ -5,6 +5,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 
@@ -15,16 +16,16 @@ namespace WeightSwarm.Node.Storage.Replicas.Inventory;
 /// </summary>
 internal sealed partial class UnrecordedSliceScanner(
     Func<IScrubReader> readers, ReplicaWorkQueue queue, ModelTorrentManager torrents, NodeStore store,
-    DonationLedger ledger, ILogger<UnrecordedSliceScanner> log)
+    DonationLedger ledger, UncheckedSliceTracker checks, Clock clock, ILogger<UnrecordedSliceScanner> log)
 {
-    // The last scan queued for each donated folder, so that each disk scans one model at a time.
-    private readonly Dictionary<Guid, Task> _lastScans = [];
+    private readonly Dictionary<Guid, DiskScanQueue> _disks = [];
+    private readonly HashSet<Guid> _uncounted = [];
 
     /// <summary>
-    /// A finished scan. <c>Findings</c> is null if the files were unreadable, unchanged since the last scan, or still
-    /// being modified.
+    /// The first step of a scan. <c>WithData</c> is null if the files were unreadable, unchanged since the last scan,
+    /// or still being modified.
     /// </summary>
-    private sealed record ScanCompleted(FolderScan Scan, long? Fingerprint, FolderScanFindings? Findings);
+    private sealed record Listing(long? Fingerprint, SliceSet? WithData);
 
     /// <summary>
     /// Starts a scan of each of a model's folders that has <see cref="FolderScanState.IsRequested"/> set, or was last
@@ -48,30 +49,17 @@ internal sealed partial class UnrecordedSliceScanner(
         }
     }
 
-    /// <summary>
-    /// Adopts the intact slices that a scan found. They count as replicas again once they have been flushed.
-    /// </summary>
-    private async Task OnScannedAsync(ScanCompleted? completed, CancellationToken stopping)
+    /// <summary>Starts the next turn of each disk that has data to read.</summary>
+    public void ContinueReading(CancellationToken stopping)
     {
-        if (completed is null) return;
-        var (replica, folder) = (completed.Scan.Replica, completed.Scan.Folder);
-        var state = folder.Scan;
-        (state.IsRunning, state.Seen) = (false, completed.Fingerprint);
-        if (completed is not { Findings: { } findings, Fingerprint: { } fingerprint }) return;
-        if (!replica.IsLoadedFrom(folder) || state.Changes != completed.Scan.Changes)
+        // A model that is yet to be loaded may be the rarest.
+        if (checks.IsLoading || stopping.IsCancellationRequested) return;
+        foreach (var disk in _disks.Values.Where(disk => disk.CanRead))
         {
-            state.IsRequested = true;
-            return;
+            var turn = disk.ReadTurnAsync(readers(), stopping);
+            disk.IsReading = true;
+            queue.Watch(RecordTurnAsync(disk, turn, stopping));
         }
-        // Before its first scan, a folder counts by its blocks.
-        var hasNewData = state.Scanned is not null && !findings.Incomplete.Union(findings.Duplicates)
-            .Except(state.Incomplete).Except(folder.Duplicates).IsEmpty;
-        (state.Scanned, state.Incomplete) = ((fingerprint, completed.Scan.Stored), findings.Incomplete);
-        (folder.Duplicates, folder.IsAlias) = (findings.Duplicates, false);
-        if (findings.FreedBytes > 0) LogPunched(replica.Entry.Model, findings.FreedBytes, folder.SaveFolder);
-        var isAdopted = await AdoptAsync(completed.Scan, findings.Intact, fingerprint, stopping);
-        if (folder.Donation is { } donation && (findings.FreedBytes > 0 || isAdopted || hasNewData))
-            await ledger.RecountAsync(donation, stopping);
     }
 
     private void Start(LocalReplica replica, ReplicaFolder folder, long nowMs, CancellationToken stopping)
@@ -86,42 +74,115 @@ internal sealed partial class UnrecordedSliceScanner(
         }
         var (scan, seen, scanned) = (new FolderScan(replica, folder, store), state.Seen, state.Scanned);
         (state.IsRunning, state.IsRunningOnRequest) = (true, isRequested);
-        var disk = folder.Donation ?? Guid.Empty;
-        var task = RunAsync(
-            _lastScans.GetValueOrDefault(disk, Task.CompletedTask), scan,
-            now => isRequested || now == seen && !(now, scan.Stored).Equals(scanned), stopping);
-        _lastScans[disk] = task;
-        queue.Watch(folder.Key.Model, task, completed => OnScannedAsync(completed, stopping));
+        var id = folder.Donation ?? Guid.Empty;
+        var disk = _disks.GetValueOrDefault(id) ?? (_disks[id] = new DiskScanQueue(clock));
+        var task = ListAsync(
+            disk.LastListing, scan, now => isRequested || now == seen && !(now, scan.Stored).Equals(scanned), stopping);
+        var requests = isRequested ? 1 : 0;
+        disk.LastListing = task;
+        disk.RequestedListings += requests;
+        queue.Watch(folder.Key.Model, task, listing =>
+        {
+            disk.RequestedListings -= requests;
+            OnListed(disk, scan, listing);
+            ContinueReading(stopping);
+            return Task.CompletedTask;
+        }, onFailed: () => disk.RequestedListings -= requests);
     }
 
-    private async Task<ScanCompleted?> RunAsync(
+    private async Task<Listing> ListAsync(
         Task previous, FolderScan scan, Func<long, bool> isDue, CancellationToken stopping)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        bool IsLoaded() => !stopping.IsCancellationRequested && scan.Replica.IsLoadedFrom(scan.Folder);
-        if (!IsLoaded()) return null;
+        if (stopping.IsCancellationRequested || !scan.Replica.IsLoadedFrom(scan.Folder)) return new(null, null);
         try
         {
-            var fingerprint = await scan.Folder.Disk.RunAsync(scan.ReadFingerprint);
-            if (!isDue(fingerprint)) return new ScanCompleted(scan, fingerprint, Findings: null);
-            using var thread = new DiskReaderThread("scan", idle: false);
-            var findings = await thread.RunAsync(
-                scan.Folder.Disk, () => scan.Read(scan.FindSlicesWithData(), readers(), IsLoaded),
-                Disk.NoLimit);
-            return IsLoaded() ? new ScanCompleted(scan, fingerprint, findings) : null;
+            var disk = scan.Folder.Disk;
+            var fingerprint = await disk.RunAsync(scan.ReadFingerprint);
+            return new Listing(
+                fingerprint, isDue(fingerprint) ? await disk.RunAsync(scan.FindSlicesWithData, Disk.NoLimit) : null);
         }
         catch (Exception e) when (Disk.IsError(e))
         {
             LogFailed(scan.Folder.SaveFolder, e.Message);
-            return new ScanCompleted(scan, Fingerprint: null, Findings: null);
+            return new Listing(Fingerprint: null, WithData: null);
         }
     }
 
-    private async Task<bool> AdoptAsync(FolderScan scan, SliceSet intact, long fingerprint, CancellationToken stopping)
+    private void OnListed(DiskScanQueue disk, FolderScan scan, Listing listing)
     {
+        var state = scan.Folder.Scan;
+        (state.Seen, state.Unread) = (listing.Fingerprint, listing.WithData);
+        if (listing is not { Fingerprint: { } fingerprint, WithData: { } withData }) state.IsRunning = false;
+        else if (withData.IsEmpty) Finish(disk, new RunningScan(scan, fingerprint));
+        else disk.Add(new RunningScan(scan, fingerprint));
+    }
+
+    private async Task RecordTurnAsync(DiskScanQueue disk, Task<List<ScanTurnResult>> turn, CancellationToken stopping)
+    {
+        try
+        {
+            // One work item for each model, so that an error reloads only that one.
+            foreach (var result in await turn)
+                queue.Post(_ => OnReadAsync(disk, result, stopping), result.Running.Scan.Folder.Key.Model);
+        }
+        finally
+        {
+            queue.Post(async _ =>
+            {
+                disk.IsReading = false;
+                // After an error, the next poll continues.
+                if (turn.IsCompletedSuccessfully) ContinueReading(stopping);
+                foreach (var donation in _uncounted) await ledger.RecountAsync(donation, stopping);
+                _uncounted.Clear();
+            });
+        }
+    }
+
+    /// <summary>Adopts the intact slices of a turn. They count as replicas again once they have been flushed.</summary>
+    private async Task OnReadAsync(DiskScanQueue disk, ScanTurnResult result, CancellationToken stopping)
+    {
+        var (running, folder) = (result.Running, result.Running.Scan.Folder);
+        var unread = folder.Scan.Unread!.Except(result.Read);
+        (folder.Scan.Unread, folder.Scan.ReadBytes) = (unread, 0);
+        running.Findings = running.Findings.Add(result.Findings);
+        if (!IsStale(running) && await AdoptAsync(running, result.Findings.Intact, stopping)) RequestRecount(folder);
+        if (result.Error is not null) LogFailed(folder.SaveFolder, result.Error);
+        if (unread.IsEmpty || IsStale(running) || result.Error is not null) Finish(disk, running);
+    }
+
+    private static bool IsStale(RunningScan running) =>
+        !running.IsLoaded || running.Scan.Folder.Scan.Changes != running.Scan.Changes;
+
+    /// <summary>Ends a scan. Its findings describe the folder only if it has read all the data.</summary>
+    private void Finish(DiskScanQueue disk, RunningScan running)
+    {
+        var (scan, folder, findings) = (running.Scan, running.Scan.Folder, running.Findings);
+        var (state, isComplete) = (folder.Scan, folder.Scan.Unread!.IsEmpty);
+        disk.Remove(running);
+        (state.IsRunning, state.Unread) = (false, null);
+        state.IsRequested |= IsStale(running);
+        if (IsStale(running) || !isComplete) return;
+        // Before its first scan, a folder counts by its blocks.
+        var hasNewData = state.Scanned is not null && !findings.Incomplete.Union(findings.Duplicates)
+            .Except(state.Incomplete).Except(folder.Duplicates).IsEmpty;
+        state.Scanned = running.IsInconclusive ? null : (running.Fingerprint, scan.Stored);
+        (state.Incomplete, folder.Duplicates, folder.IsAlias) = (findings.Incomplete, findings.Duplicates, false);
+        if (findings.FreedBytes > 0) LogPunched(scan.Replica.Entry.Model, findings.FreedBytes, folder.SaveFolder);
+        if (findings.FreedBytes > 0 || hasNewData) RequestRecount(folder);
+    }
+
+    private void RequestRecount(ReplicaFolder folder)
+    {
+        if (folder.Donation is { } donation) _uncounted.Add(donation);
+    }
+
+    private async Task<bool> AdoptAsync(RunningScan running, SliceSet intact, CancellationToken stopping)
+    {
+        var (scan, fingerprint) = (running.Scan, running.Fingerprint);
         var (replica, folder) = (scan.Replica, scan.Folder);
         var found = intact.Slices.Where(s => replica[s] is SliceState.Missing or SliceState.Fetching).ToList();
-        if (found.Count < intact.Count) folder.Scan.Scanned = null;
+        running.IsInconclusive |= found.Count < intact.Count;
         if (found.Count == 0) return false;
         await torrents.CloseAsync(replica, stopping);
         // The engine may have written unverified blocks over a slice that it was fetching here.
@@ -133,11 +194,11 @@ internal sealed partial class UnrecordedSliceScanner(
             replica.SetFolder(slice, folder);
             replica.Pieces.ApplySliceCheck(slice, []);
             replica.Slices[slice].IsPartlyCounted |= replica.Slices[slice].Reservation is not null;
+            replica.SetState(slice, SliceState.Flushing);
         }
-        await torrents.ReopenAsync(replica, stopping);
+        await torrents.ReopenUnchangedAsync(replica, stopping);
         if (!replica.IsLoaded || found.Count == 0) return false;
         LogFound(replica.Entry.Model, found.Count, folder.SaveFolder);
-        foreach (var slice in found) replica.SetState(slice, SliceState.Flushing);
         return true;
     }
 

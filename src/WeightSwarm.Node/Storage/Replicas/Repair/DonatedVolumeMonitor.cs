@@ -21,9 +21,9 @@ internal sealed partial class DonatedVolumeMonitor(
 
     /// <summary>
     /// Checks the donated disks for changes once, and reloads the affected models. The check reads only each donated
-    /// folder's marker file, not model data.
+    /// folder's marker file, not model data. Returns the folders' status.
     /// </summary>
-    public async Task UpdateAsync(CancellationToken stopping)
+    public async Task<ICollection<DonationStatus>> UpdateAsync(CancellationToken stopping)
     {
         var donations = ledger.GetStatus().ToDictionary(status => status.Donation.Id);
         foreach (var status in donations.Values)
@@ -40,6 +40,7 @@ internal sealed partial class DonatedVolumeMonitor(
                 .Select(folder => folder.Key.Model)).ToList();
         if (changed.Count > 0) await loader.ReloadAsync(changed, whileUnloaded: () => { }, stopping);
         foreach (var status in donations.Values) ledger.Rollbacks.Update(status);
+        return donations.Values;
     }
 
     private static bool HasChanged(UnavailableFolder folder, DonationStatus? status)

@@ -61,6 +61,14 @@ internal sealed partial class ModelTorrentManager(
         if (!await TryAddAsync(replica, startsIdle: false, stopping)) table.Remove(replica);
     }
 
+    /// <summary>As <see cref="ReopenAsync"/>, for files that were only read, so the engine need not load it.</summary>
+    public async Task ReopenUnchangedAsync(LocalReplica replica, CancellationToken stopping)
+    {
+        var startsIdle = replica.Wanted.Count == 0
+            && await Task.Run(() => OnDiskMetainfoFactory.HasAllFiles(replica), stopping);
+        if (!await TryAddAsync(replica, startsIdle, stopping)) table.Remove(replica);
+    }
+
     /// <summary>
     /// Re-adds a model to the torrent engine with its current folders and intact pieces. A restart after a file error
     /// forgets the pieces of unfinished slices.

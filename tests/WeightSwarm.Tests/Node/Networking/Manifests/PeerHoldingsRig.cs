@@ -19,6 +19,7 @@ public enum PeerCopy
     Draining,
     Releasing,
     Trashed,
+    FirstSlice,
 }
 
 /// <summary>Builds a core whose online peers, numbered from 2, each advertise a whole model.</summary>
@@ -45,6 +46,7 @@ internal static class PeerHoldingsRig
                 PeerCopy.Unplugged => new V1.Holding { Verified = all, Away = all, AwaySinceMs = 1 },
                 PeerCopy.Releasing => new V1.Holding { Verified = all, Releasing = all },
                 PeerCopy.Trashed => new V1.Holding { Trash = all },
+                PeerCopy.FirstSlice => new V1.Holding { Verified = ByteString.CopyFrom(1) },
                 _ => new V1.Holding { Verified = all },
             };
             rig.Frame(rig.OpenLink(peer), CoreRig.Push(

@@ -21,6 +21,30 @@ public sealed class ManyReplicasTests
         Assert.InRange(many.Idle, 1, few.Idle * 4);
     }
 
+    [Fact]
+    [Trait("takes", "medium")]
+    public async Task TenTimesTheModels_CostTenTimesAsMuchToRecover()
+    {
+        var (few, many) = (await MeasureRecoveryAsync(50), await MeasureRecoveryAsync(500));
+
+        Assert.InRange(many, few, few * 12);
+    }
+
+    private static async Task<long> MeasureRecoveryAsync(int models)
+    {
+        await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());
+        await rig.RecordManyAsync(models, hasOnlyEntries: true);
+        await rig.ResumeAsync();
+
+        var start = GC.GetTotalAllocatedBytes(precise: true);
+        await rig.Get<UnrecordedReplicaFinder>().SearchAsync(default);
+        await rig.Queue.ReconcileAsync();
+        foreach (var replica in rig.Get<ReplicaTable>().Models.Values)
+            await rig.WaitUntilAsync(() => !replica.Held.IsEmpty, "the model to be verified");
+        Assert.Equal(models, rig.Get<ReplicaTable>().Count);
+        return GC.GetTotalAllocatedBytes(precise: true) - start;
+    }
+
     private static async Task<(long Load, long Idle)> MeasureAsync(int models)
     {
         await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());

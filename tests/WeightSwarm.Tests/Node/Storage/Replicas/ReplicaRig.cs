@@ -23,6 +23,7 @@ using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Networking.Manifests;
@@ -54,7 +55,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private bool _started;
 
     /// <summary>Creates a rig with one donation of <paramref name="quota"/> bytes.</summary>
-    public ReplicaRig(long quota = 10_000_000, ITorrentEngineFactory? engines = null)
+    public ReplicaRig(long quota = 10_000_000, ITorrentEngineFactory? engines = null, IScrubReader? reader = null)
     {
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
         var options =
@@ -68,6 +69,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
             .AddSingleton<TimeProvider>(new AutoAdvancingTimeProvider(1_800_000_000_000))
             .AddSingleton<IVolumeInspector>(new FakeVolumes())
             .AddSingleton<ICopyChallenger>(new FakeChallenger(this))
+            .AddSingleton<Func<IScrubReader>>(() => reader ?? new UncachedDiskReader())
             .AddSingleton(engines ?? new RecordingEngineFactory(this))
             .AddSingleton(
                 provider => new ListingLookup(
@@ -155,7 +157,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     }
 
     /// <summary>Writes and records other models, each with a sparse file large enough to deduplicate.</summary>
-    public async Task RecordManyAsync(int count)
+    public async Task RecordManyAsync(int count, bool hasOnlyEntries = false)
     {
         for (var number = 1; number <= count; number++)
         {
@@ -171,6 +173,11 @@ internal sealed class ReplicaRig : IAsyncDisposable
             Write(GetContentPath(manifest.Hash), manifest.ToBytes().ToArray());
             Write(Path.Combine(key.Folder, metainfo.Name, "a"), bytes[..sizeof(int)], bytes.Length);
             Write(Path.Combine(key.Folder, metainfo.Name, "b"), [1]);
+            if (hasOnlyEntries)
+            {
+                Store.Entries.Save(_others[key.Model]);
+                continue;
+            }
             Store.Models.Add(key, Donation.Id, []);
             Store.Models.MarkSliceVerified(key, 0);
         }
