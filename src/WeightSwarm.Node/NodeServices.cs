@@ -162,6 +162,7 @@ public static class NodeServices
             .AddHosted<StartupNetworkJoiner>(StartupOrder.Commands)
             .AddHosted<SettingsReloadLoop>(StartupOrder.Settings)
             .AddHosted<DatabaseBackupLoop>(StartupOrder.Ready)
+            .AddHosted<RecentModelsLoop>(StartupOrder.Ready)
             .AddHosted<ClockAgreementMonitor>(StartupOrder.Ready)
             .AddHosted<ReadinessNotifier>(StartupOrder.Ready);
     }

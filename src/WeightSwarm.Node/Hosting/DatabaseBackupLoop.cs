@@ -1,8 +1,12 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
+
+/// <summary>When a backup of the database started, in Unix milliseconds, and the local entries in it.</summary>
+internal sealed record BackupContents(long StartedMs, IReadOnlyDictionary<Hash256, CatalogueEntry> Entries);
 
 /// <summary>
 /// Backs up the database every six hours, and soon after any change to data that peers cannot supply again. Also
@@ -19,6 +23,9 @@ internal sealed partial class DatabaseBackupLoop(
     private static readonly TimeSpan _maxInterval = TimeSpan.FromHours(6);
     private static readonly TimeSpan _settleDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _maxShutdownBackupTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>The latest backup of this run; null before the first. Thread-safe.</summary>
+    public BackupContents? Latest { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -58,7 +65,9 @@ internal sealed partial class DatabaseBackupLoop(
     private TimeSpan BackUp(CancellationToken stopping)
     {
         var started = clock.Time.GetTimestamp();
+        var contents = new BackupContents(clock.Now.UnixMs, store.Entries.Snapshot);
         store.SaveBackup(stopping);
+        Latest = contents;
         return clock.Time.GetElapsedTime(started);
     }
 

@@ -6,6 +6,7 @@ using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
@@ -15,10 +16,12 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// Keeps on every donated disk the catalogue records that peers cannot be relied on to supply: the network rules, the
 /// member lists, the withdrawals, and the entries that this node signed or stores. A disk is read before it is written,
 /// and its newer records are adopted, which brings a database from an old backup up to date.
+/// So that disks can sleep, a new entry goes only to those with the model, or else to one. The others get it daily.
 /// </summary>
 internal sealed partial class DiskCatalogueLoop(
     DonationLedger ledger, RecoveryMetadataWriter writer, NodeKey key, NodeStore store, SwarmHandle swarm,
-    NetworkMembershipManager membership, Clock clock, ILogger<DiskCatalogueLoop> log) : PeriodicLoop(clock)
+    IReadOnlyReplicaTable table, NetworkMembershipManager membership, Clock clock, ILogger<DiskCatalogueLoop> log)
+    : PeriodicLoop(clock)
 {
     private const long MaxFileBytes = 1 << 30, RecheckMs = 86_400_000, PollMs = 5000;
 
@@ -31,11 +34,19 @@ internal sealed partial class DiskCatalogueLoop(
 
     // The hash of the plain text in each folder that has been read; default if it has none.
     private readonly Dictionary<Guid, Hash256> _onDisk = [];
+
+    // For each folder that has been up to date since it was read, the records that it has not been given since.
+    private readonly Dictionary<Guid, List<SavedRecord>> _missing = [];
+    private readonly HashSet<Guid> _failed = [];
     private (NetworkId? Network, long Day) _readFor;
     private (long Version, object Entries)? _builtFrom;
-    private (byte[] Bytes, Hash256 Hash)? _wanted;
+    private (byte[] Bytes, Hash256 Hash, List<SavedRecord> Records)? _wanted;
+    private Guid _lastWritten;
     private V1.DiskCatalogue? _laterNetwork;
     private long _passedMs;
+
+    /// <summary>A record in the file. <c>Model</c> is null if every disk needs it at once.</summary>
+    private readonly record struct SavedRecord(Record Record, Hash256? Model, bool IsOwn);
 
     private (long Version, object Entries) Inputs => (swarm.CatalogueVersion, store.Entries.Snapshot);
 
@@ -71,17 +82,41 @@ internal sealed partial class DiskCatalogueLoop(
             var network = new NetworkId(new Hash256(later.Network.Span));
             if (await membership.RejoinAfterRestoreAsync(network, ReadRecords(later, network), stopping)) LogRejoined();
         }
-        if (Inputs is var inputs && inputs != _builtFrom) (_wanted, _builtFrom) = (await BuildAsync(stopping), inputs);
-        if (_wanted is not var (bytes, hash) || swarm.Network != _readFor.Network) return;
-        foreach (var status in available.Where(status => status is { IsWritable: true, Donation.Returning: false }))
-            if (_onDisk.TryGetValue(status.Donation.Id, out var stored) && stored != hash
-                && await TryWriteAsync(status.Donation, bytes))
-                _onDisk[status.Donation.Id] = hash;
+        if (Inputs is var inputs && inputs != _builtFrom)
+        {
+            var before = _wanted?.Records ?? [];
+            (_wanted, _builtFrom) = (await BuildAsync(stopping), inputs);
+            var added = _wanted?.Records.ExceptBy(before.Select(each => each.Record.Id), each => each.Record.Id);
+            foreach (var missing in _missing.Values) missing.AddRange(added ?? []);
+        }
+        if (swarm.Network != _readFor.Network) return;
+        var disks = available.Where(status => status is { IsWritable: true, Donation.Returning: false })
+            .Select(status => status.Donation).Where(disk => _onDisk.ContainsKey(disk.Id)).ToList();
+        foreach (var disk in disks.Where(IsDue)) await UpdateAsync(disk);
+        // The disk that was written last is the most likely to be awake.
+        foreach (var disk in disks.OrderBy(disk => disk.Id != _lastWritten))
+            if (disks.TrueForAll(LacksOwnRecord))
+                await UpdateAsync(disk);
+    }
+
+    private bool IsDue(Donation disk) => _failed.Contains(disk.Id) || !_missing.TryGetValue(disk.Id, out var missing)
+        || missing.Exists(record => record.Model is not { } model
+            || table.Find(model)?.Folders.Any(folder => folder.Donation == disk.Id) == true);
+
+    private bool LacksOwnRecord(Donation disk) => _failed.Contains(disk.Id)
+        || _missing.GetValueOrDefault(disk.Id)?.Exists(record => record.IsOwn) != false;
+
+    private async Task UpdateAsync(Donation disk)
+    {
+        if (_wanted is not var (bytes, hash, _)) return;
+        if (_onDisk[disk.Id] != hash && !await TryWriteAsync(disk, bytes)) return;
+        (_onDisk[disk.Id], _missing[disk.Id], _lastWritten) = (hash, [], disk.Id);
     }
 
     /// <summary>Returns false to retry in the next pass. An error is retried with the next change or day.</summary>
     private async Task<bool> TryWriteAsync(Donation donation, byte[] bytes)
     {
+        _failed.Remove(donation.Id);
         try
         {
             return await donation.Disk.RunAsync(
@@ -90,6 +125,7 @@ internal sealed partial class DiskCatalogueLoop(
         catch (Exception e) when (Disk.IsError(e))
         {
             LogFailed(donation.Path, e.Message);
+            _failed.Add(donation.Id);
             return true;
         }
     }
@@ -104,6 +140,7 @@ internal sealed partial class DiskCatalogueLoop(
         var donations = available.ConvertAll(status => status.Donation);
         foreach (var gone in _onDisk.Keys.Except(donations.Select(donation => donation.Id)).ToList())
             _onDisk.Remove(gone);
+        foreach (var unread in _missing.Keys.Except(_onDisk.Keys).ToList()) _missing.Remove(unread);
         foreach (var donation in donations.Where(donation => !_onDisk.ContainsKey(donation.Id)))
         {
             if (await TryReadAsync(donation) is not { } file) continue;
@@ -149,7 +186,7 @@ internal sealed partial class DiskCatalogueLoop(
     private static List<Record> ReadRecords(V1.DiskCatalogue catalogue, NetworkId network) =>
         [.. catalogue.Records.Select(bytes => RecordEnvelopeCodec.Read(bytes.Memory, network)).OfType<Record>()];
 
-    private async Task<(byte[], Hash256)?> BuildAsync(CancellationToken cancellation)
+    private async Task<(byte[], Hash256, List<SavedRecord>)?> BuildAsync(CancellationToken cancellation)
     {
         if (store.Membership.Get() is not { } current) return null;
         var stored = store.Entries.Snapshot.Keys;
@@ -163,21 +200,26 @@ internal sealed partial class DiskCatalogueLoop(
             JoinedMs = current.JoinedMs,
             Records =
             {
-                records.OrderBy(record => record.Kind != RecordKind.Charter)
+                records.Select(each => each.Record).OrderBy(record => record.Kind != RecordKind.Charter)
                     .Select(record => ByteString.CopyFrom(record.Bytes.Span)),
             },
         }.ToByteArray();
-        return (bytes, Hash256.Compute(bytes));
+        return (bytes, Hash256.Compute(bytes), records);
     }
 
     // The whole catalogue of a large network would not fit on a small disk, and would keep it from sleeping.
-    private IReadOnlyList<Record> SelectRecords(SwarmCore core, IEnumerable<Hash256> stored)
+    private List<SavedRecord> SelectRecords(SwarmCore core, IEnumerable<Hash256> stored)
     {
-        var models = stored.Concat(core.ListWithdrawn().Select(entry => entry.ModelId)).ToHashSet();
+        var withdrawn = core.ListWithdrawn().Select(entry => entry.ModelId).ToHashSet();
+        var models = stored.Concat(withdrawn).ToHashSet();
         NodeId[] ownKeys = membership.IsFounder ? [core.Self, new(core.Network.Hash)] : [core.Self];
-        return core.ListRecords(record => record.Kind == RecordKind.Entry
+        var records = core.ListRecords(record => record.Kind == RecordKind.Entry
             ? ownKeys.Contains(record.Author) || models.Contains(RecordBodyCodec.GetModel(record))
             : record.IsPermanent);
+        return [.. records.Select(each => new SavedRecord(each, FindAdded(each), ownKeys.Contains(each.Author)))];
+
+        Hash256? FindAdded(Record record) => record.Kind == RecordKind.Entry
+            && RecordBodyCodec.GetModel(record) is var model && !withdrawn.Contains(model) ? model : null;
     }
 
     [LoggerMessage(2852, LogLevel.Warning, "Cannot save the catalogue in {Donation}; will retry: {Problem}")]

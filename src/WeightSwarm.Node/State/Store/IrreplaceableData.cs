@@ -23,13 +23,12 @@ internal static class IrreplaceableData
     ];
 
     // The additional tables are not salvaged, because a damaged row could delete, advertise or publish the wrong data.
-    private static readonly HashSet<string> _tables =
-        [.. SalvagedTables, "donation_deadline", "drain", "local_model", "local_entry", "offer"];
+    private static readonly HashSet<string> _tables = [.. SalvagedTables, "donation_deadline", "drain"];
 
     /// <summary>Whether a change to a table's row calls for a backup.</summary>
-    /// <remarks>Updates to <c>local_model</c> do not, because the engine often saves its resume data there.</remarks>
+    /// <remarks>A new model does not: it is found again through its disk or <see cref="RecentModelsFile"/>.</remarks>
     internal static bool IsAffectedBy(string table, SqliteRowChange change) =>
-        _tables.Contains(table) && (table, change) is not ("local_model", SqliteRowChange.Changed);
+        _tables.Contains(table) || (table, change) is ("local_model", SqliteRowChange.Deleted);
 
     /// <summary>Whether a key of the <c>meta</c> table holds one of the owner's settings.</summary>
     internal static bool IsSetting(string key) =>

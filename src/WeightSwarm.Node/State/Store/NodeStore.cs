@@ -53,9 +53,9 @@ public sealed class NodeStore : IDisposable
         ClosedCleanly = database.GetMeta(CleanKey) != 0;
         LastRecovery = CorruptDatabaseRecovery.Read(database);
         WasRebuilt = rescued && LastRecovery is { CopyMs: null };
-        database.SetChangeCallbacks(
-            (table, change) => RequestBackupIf(IrreplaceableData.IsAffectedBy(table, change)),
-            key => RequestBackupIf(IrreplaceableData.IsSetting(key)));
+        RecentModels = new RecentModelsFile(this, database.FilePath);
+        if (rescued) RecentModels.Restore(LastRecovery?.CopyMs);
+        database.SetChangeCallbacks(OnRowChanged, key => RequestBackupIf(IrreplaceableData.IsSetting(key)));
         MarkClean(0);
         SuspectSliceCount =
             PowerCutRecovery.Run(database, ClosedCleanly, bootId, time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -173,6 +173,9 @@ public sealed class NodeStore : IDisposable
     /// <summary>The slices fetched only for clients of the endpoint.</summary>
     public CachedSliceStore Cache { get; }
     internal SliceValueStore SurplusTimers { get; }
+    internal RecentModelsFile RecentModels { get; }
+    /// <summary>A number that increases with each change to <see cref="Offers"/>.</summary>
+    internal int OffersVersion { get; private set; }
     /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentAddressedStore Content { get; }
 
@@ -231,6 +234,12 @@ public sealed class NodeStore : IDisposable
             CorruptDatabaseRecovery.Run(path, damage, time.GetUtcNow().ToUnixTimeMilliseconds());
             return (Database.Open(path, mayUseMemory), true);
         }
+    }
+
+    private void OnRowChanged(string table, SqliteRowChange change)
+    {
+        if (table == "offer") OffersVersion++;
+        RequestBackupIf(IrreplaceableData.IsAffectedBy(table, change));
     }
 
     private void RequestBackupIf(bool isIrreplaceable)

@@ -101,6 +101,37 @@ public sealed class NodeBackupTests
     }
 
     [Fact]
+    public async Task Add_WritesToOneDisk_AndSurvivesTheLossOfTheDatabase()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var (node, database) = (swarm[0], Path.Combine(swarm[0].State, "weightswarm.db"));
+        await using var hub = await HubUnderTest.StartAsync(Create(swarm, "fetched", 1));
+        await swarm.DonateAsync(0, "50MB");
+        await node.AskAsync("donate", "50KB", swarm.At("asleep"));
+        var other = DonationStructure.GetCataloguePath(swarm.At("asleep"));
+        await swarm.UntilAsync(() => Task.FromResult(File.Exists(other)), "the second disk's catalogue");
+        // After a restart, only one backup is due.
+        await node.StopAsync();
+        File.Delete($"{database}.copy");
+        await node.RestartAsync();
+        await swarm.UntilAsync(() => Task.FromResult(File.Exists($"{database}.copy")), "the backup");
+        var before = (File.GetLastWriteTimeUtc(other), File.GetLastWriteTimeUtc($"{database}.copy"));
+
+        await node.AskAsync("add", "org/fetched", "--hub", hub.Url);
+        await WaitUntilOnDiskAsync(swarm, "org/fetched");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("own"), seed: 4, shards: 1, 100_000), "org/own");
+        await WaitUntilOnDiskAsync(swarm, "org/own");
+        await node.StopAsync();
+
+        Assert.Equal(before, (File.GetLastWriteTimeUtc(other), File.GetLastWriteTimeUtc($"{database}.copy")));
+        File.Delete(DonationStructure.GetCataloguePath(swarm.GetDonation(0)));
+        await File.WriteAllTextAsync(database, "no database");
+        await node.RestartAsync();
+        Assert.NotEqual("lost", (await Swarm.GetHealthAsync(node, "org/fetched")).GetProperty("risk").GetString());
+        foreach (var name in new[] { "org/fetched", "org/own" }) await swarm.WaitForCopiesAsync(node, name, 1);
+    }
+
+    [Fact]
     public async Task KeysOnlyBackup_SaysWhatItLacks_AndTheDiskBringsBackTheNetwork()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);

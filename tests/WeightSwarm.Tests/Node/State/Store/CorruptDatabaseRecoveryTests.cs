@@ -2,7 +2,9 @@ using System.Net;
 using System.Text;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Node.Storage.Scrub;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.State.Store;
@@ -259,6 +261,33 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         store.Values.Drain.Save(null);
         Assert.True(await HasChangedAsync(store));
         Assert.False(await HasChangedAsync(store));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task NewModel_NeedsNoBackup_AndComesBackFromAnIntactSupplement(bool isIntact)
+    {
+        var entry = ScrubbedModel.Describe(ScrubbedModel.Files).Entry;
+        using (var store = StoreFiles.Open(_folder))
+        {
+            store.Offers.Save([new PendingOffer(entry with { ModelId = _donated.Model }, Now)]);
+            await HasChangedAsync(store);
+            store.SaveBackup(default);
+            store.Offers.Remove([_donated.Model]);
+            store.Entries.Save(entry);
+            store.Models.Add(_inPlace with { Model = entry.ModelId }, donation: null, []);
+            store.Offers.Save([new PendingOffer(entry, Now)]);
+            Assert.False(await HasChangedAsync(store));
+            store.RecentModels.Write(store.RecentModels.Render([entry], []));
+        }
+        File.WriteAllText(DatabasePath, "no database");
+        if (!isIntact) File.AppendAllText(DatabasePath + ".recent", "x");
+
+        using var rescued = StoreFiles.Open(_folder);
+
+        Assert.Equal(isIntact, rescued.Entries.Get(entry.ModelId) is not null);
+        Assert.Equal(isIntact ? entry.ModelId : _donated.Model, Assert.Single(rescued.Offers.List()).Entry.ModelId);
     }
 
     [Fact]
