@@ -19,7 +19,7 @@ internal sealed class RecentModelsLoop(
 
     private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
 
-    private (BackupContents? Backup, long Catalogue, int Offers, int Models) _inputs;
+    private (BackupContents? Backup, long Catalogue, int Offers, int Models, int Nodes) _inputs;
     private (int Bytes, Hash256 Hash) _written;
 
     protected override long IntervalMs => 1000 + _written.Bytes / BytesPerMs;
@@ -27,7 +27,7 @@ internal sealed class RecentModelsLoop(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (backups.Latest is not { } backup || !store.Writability.IsWritable) return;
-        var inputs = (backup, swarm.CatalogueVersion, store.OffersVersion, table.Count);
+        var inputs = (backup, swarm.CatalogueVersion, store.OffersVersion, table.Count, swarm.Current?.Nodes.Count ?? 0);
         if (inputs == _inputs) return;
         var signed = await swarm.QueryAsync(
             core => core?.ListRecords(record => record.Kind == RecordKind.Entry

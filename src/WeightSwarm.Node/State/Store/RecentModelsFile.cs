@@ -9,17 +9,22 @@ namespace WeightSwarm.Node.State.Store;
 
 internal sealed record SavedOffer(byte[] Entry, long OfferedMs, long OverridesMs, string? RejectionReason);
 
-internal sealed record RecentModels(string Network, byte[][] Entries, byte[][] Records, SavedOffer[] Offers);
+internal sealed record SavedPeerAddress(byte[] Node, string EndPoint);
+
+internal sealed record RecentModels(
+    string Network, byte[][] Entries, byte[][] Records, SavedOffer[] Offers, SavedPeerAddress[] Peers);
 
 [JsonSerializable(typeof(RecentModels))]
 internal sealed partial class RecentModelsJsonContext : JsonSerializerContext;
 
 /// <summary>
 /// A supplement to the database's backup, so that adding a model needs no new one: the entries that were stored or
-/// signed since then, and the queue of offers. The file is a SHA-256 hash, followed by the JSON that it covers.
+/// signed since then, the queue of offers, and the addresses of peers, which have the remaining records. The file is a
+/// SHA-256 hash, followed by the JSON that it covers.
 /// </summary>
 internal sealed class RecentModelsFile(NodeStore store, string databasePath)
 {
+    private const int MaxPeers = 64;
     private const long MaxBytes = 1 << 28;
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
@@ -30,9 +35,11 @@ internal sealed class RecentModelsFile(NodeStore store, string databasePath)
     {
         var offers = store.Offers.List().Select(
             offer => new SavedOffer(Encode(offer.Entry), offer.OfferedMs, offer.OverridesMs, offer.RejectionReason));
+        var peers = store.Peers.Load(MaxPeers).OrderBy(peer => peer.Node)
+            .Select(peer => new SavedPeerAddress(peer.Node.Hash.ToArray(), peer.EndPoint.ToString()));
         var recent = new RecentModels(
             $"{store.Membership.Get()?.Network}", [.. entries.Select(Encode)],
-            [.. records.Select(record => record.Bytes.ToArray())], [.. offers]);
+            [.. records.Select(record => record.Bytes.ToArray())], [.. offers], [.. peers]);
         return JsonSerializer.SerializeToUtf8Bytes(recent, RecentModelsJsonContext.Default.RecentModels);
     }
 
@@ -56,7 +63,10 @@ internal sealed class RecentModelsFile(NodeStore store, string databasePath)
         if (network is { } id)
             store.Records.UpsertNewer(recent.Records.Select(bytes => RecordEnvelopeCodec.Read(bytes, id))
                 .OfType<Record>().Select(StoredRecord.FromRecord));
-        if (new DateTimeOffset(File.GetLastWriteTimeUtc(_path)).ToUnixTimeMilliseconds() < copyMs) return;
+        var writtenMs = new DateTimeOffset(File.GetLastWriteTimeUtc(_path)).ToUnixTimeMilliseconds();
+        if (writtenMs < copyMs) return;
+        store.Peers.Upsert(recent.Peers.Select(
+            peer => new KnownPeer(new NodeId(new Hash256(peer.Node)), IPEndPoint.Parse(peer.EndPoint), writtenMs)));
         foreach (var bytes in recent.Entries)
             if (RecordBodyCodec.ParseEntry(bytes) is { } entry)
                 store.Entries.Save(entry);

@@ -278,6 +278,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
             store.Entries.Save(entry);
             store.Models.Add(_inPlace with { Model = entry.ModelId }, donation: null, []);
             store.Offers.Save([new PendingOffer(entry, Now)]);
+            store.Peers.Upsert([new KnownPeer(new NodeId(_network.Hash), IPEndPoint.Parse("127.0.0.1:1"), Now)]);
             Assert.False(await HasChangedAsync(store));
             store.RecentModels.Write(store.RecentModels.Render([entry], []));
         }
@@ -286,6 +287,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
 
         using var rescued = StoreFiles.Open(_folder);
 
+        Assert.Equal(isIntact, rescued.Peers.Load(1).Any());
         Assert.Equal(isIntact, rescued.Entries.Get(entry.ModelId) is not null);
         Assert.Equal(isIntact ? entry.ModelId : _donated.Model, Assert.Single(rescued.Offers.List()).Entry.ModelId);
     }
