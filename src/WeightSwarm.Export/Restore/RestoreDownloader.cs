@@ -5,8 +5,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Export.Restore;
 
 /// <summary>
-/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns true if a
-/// wanted slice has too few online holders, so that the download origin is needed as well.
+/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns true if the
+/// download origin is to be used as well.
 /// </summary>
 internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
 

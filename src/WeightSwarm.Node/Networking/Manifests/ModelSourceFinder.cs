@@ -111,9 +111,14 @@ public static class ModelSourceFinder
         GetSlicesNotHeldByPeers(await swarm.GetSnapshotAsync(cancellation), entry, Staying);
 
     /// <summary>
-    /// Returns the slices that have fewer than two independent replicas elsewhere. The node may fetch these from the
-    /// origin as well as from peers.
+    /// Whether to download the <paramref name="wanted"/> slices from the origin too, however many nodes have them. An
+    /// origin from which the model has vanished is tried only for scarce slices.
     /// </summary>
+    public static bool UsesOrigin(SwarmSnapshot? snapshot, Hash256 model, IEnumerable<int> wanted) =>
+        snapshot?.View?.Find(model) is { Origin.HasVanished: false }
+            ? wanted.Any() : wanted.Any(GetScarceSlices(snapshot, model).Contains);
+
+    /// <summary>Returns the slices that have fewer than two independent replicas elsewhere.</summary>
     public static SliceSet GetScarceSlices(SwarmSnapshot? snapshot, Hash256 model) =>
         snapshot?.View is { } view && view.Find(model) is { } seen
             ? view.GetSlicesWithFewerCopies(seen, EnoughHolders) : SliceSet.Empty;

@@ -96,7 +96,7 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
         if (OriginUrl.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";
         return DescribeBackoff(_models.GetValueOrDefault((entry.ModelId, origin.ToString()))?.Health)
             ?? DescribeBackoff(_servers.GetValueOrDefault(origin.Server)?.Health)
-            ?? "available: nodes download from it while too few copies are online, but it never counts as a copy";
+            ?? "available: nodes download from it as well as from each other, but it never counts as a copy";
     }
 
     /// <summary>Creates the secret token for a model's web seed URL; null if it has no valid download origin.</summary>

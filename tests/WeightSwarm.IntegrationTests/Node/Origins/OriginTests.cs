@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Origins;
 
-/// <summary>A model's origin supplies data when no node can, but never counts as a copy.</summary>
+/// <summary>A model's origin is one more source of data, but never counts as a copy.</summary>
 public sealed class OriginTests
 {
     private const string Model = "org/model";
@@ -86,6 +86,28 @@ public sealed class OriginTests
 
         ModelFolder.AssertSame(swarm.At("origin"), swarm.At("restored"));
         Assert.Equal(requests, origin.Log.Count);
+    }
+
+    /// <summary>The holders alone would need more than two minutes for each of the two downloads.</summary>
+    [Fact]
+    public async Task TwoSlowHolders_DoNotHideTheOrigin()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3);
+        await using var origin = await StartOriginAsync(swarm, Misbehaviours.FromName("none"));
+        await swarm.AddAsync(0, GetModelFolder(swarm), Model, "--origin", origin.Url);
+        await swarm.DonateAsync(1, "100MB");
+        await swarm.WaitForCopiesAsync(swarm[2], Model, 2);
+        await swarm[0].AskAsync("limits", "set", "--up", "20kB");
+        await swarm[1].AskAsync("limits", "set", "--up", "20kB");
+
+        var requests = origin.Log.Count;
+        await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
+        Assert.NotEqual(requests, origin.Log.Count);
+
+        requests = origin.Log.Count;
+        await swarm.DonateAsync(2, "100MB");
+        await swarm.WaitForCopiesAsync(swarm[2], Model, 3);
+        Assert.NotEqual(requests, origin.Log.Count);
     }
 
     private static string GetModelFolder(Swarm swarm) => swarm.At("model");

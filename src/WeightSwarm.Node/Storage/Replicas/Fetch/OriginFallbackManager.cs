@@ -9,8 +9,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Fetches a model from its download origin (the URL where it was published) while too few nodes have it. Pieces are
-/// verified as from any peer, and the origin never counts as a replica.
+/// Makes a model's download origin (the URL where it was published) one more source of its fetches. Pieces are verified
+/// as from any peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class OriginFallbackManager(
     SwarmHandle swarm, OriginRegistry origins, WebSeedProxyServer proxy, TorrentEngineHost host)
@@ -47,8 +47,7 @@ internal sealed class OriginFallbackManager(
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
         replica.Origin ??= new WebSeedAttacher(origins, proxy, host.Engine);
         var snapshot = await swarm.GetSnapshotAsync(stopping);
-        var underReplicated = ModelSourceFinder.GetScarceSlices(snapshot, replica.Entry.ModelId);
-        var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
+        var wanted = !replica.Stopped && ModelSourceFinder.UsesOrigin(snapshot, replica.Entry.ModelId, replica.Wanted);
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
