@@ -43,6 +43,7 @@ public sealed class SimulatorTests
     [InlineData("clock-skew")]
     [InlineData("stolen-key")]
     [InlineData("garbage")]
+    [InlineData("sources")]
     public void Scenario_Passes(string name) => AssertPasses(name, firstSeed: 1, lastSeed: 1);
 
     /// <summary>
@@ -61,6 +62,7 @@ public sealed class SimulatorTests
     [InlineData("clock-skew", 2, 2)]
     [InlineData("stolen-key", 2, 2)]
     [InlineData("garbage", 2, 2)]
+    [InlineData("sources", 2, 30)]
     [InlineData("small-disks", 6, 25)]
     [InlineData("small-disks-slow", 6, 25)]
     [Trait("takes", "soak")]

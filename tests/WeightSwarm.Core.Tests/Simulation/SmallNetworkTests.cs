@@ -172,11 +172,61 @@ public sealed class SmallNetworkTests : IDisposable
         Assert.InRange(received[fast.ModelId], 30 * 60 * 2_000_000L, long.MaxValue);
     }
 
-    [Fact]
-    public void EverySourceIsSlow_FewFetchesAreOpen()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void SmallModel_DoesNotWaitForAGiant(int holder)
     {
-        Start(nodes: 9, copies: 2, donors: [0]);
-        for (var node = 1; node < 9; node++)
+        Start(nodes: 3, copies: 2, donors: []);
+        _world.AddModel(1, 0, slices: 652, GiB);
+        Donate(2, 1500 * GiB);
+        _world.RunFor(2 * Minute);
+        Assert.Contains(_world.Nodes[2].Core.Plan.Steps, IdleSourceOracle.WaitsForSlot);
+
+        var small = _world.AddModel(holder, 1, slices: 1, 16 * MiB);
+
+        _world.RunUntil("the small model is copied", Minute, 1000, () => Holds(2, small));
+    }
+
+    [Fact]
+    public void FloodOfNewModels_FromEveryHolder_DoesNotStarveARepair()
+    {
+        Start(nodes: 3, copies: 3, donors: []);
+        var old = Add(at: 0);
+        _world.HoldInPlace(1, old);
+        _world.RunFor(2 * Day);
+        for (var model = 0; model < 80; model++) Add(at: model % 2);
+        _world.RunFor(Minute);
+
+        Donate(2);
+
+        _world.RunUntil("the old model is repaired", 20 * Minute, Minute, () => Holds(2, old));
+        Assert.InRange(_world.Nodes[2].Disk.Intact.Count, 3, 10);
+    }
+
+    [Fact]
+    public void SlowHoldersAreBusy_TheOriginIsUsed()
+    {
+        Start(nodes: 3, copies: 3, donors: [2]);
+        _world.Nodes[0].UpBytesPerSecond = _world.Nodes[1].UpBytesPerSecond = 20_000;
+        _world.OriginBytesPerSecond = 100_000_000;
+        _world.HoldInPlace(1, Add(at: 0));
+        _world.RunFor(5 * Minute);
+        var hosted = Add(at: 0);
+        _world.HoldInPlace(1, hosted);
+
+        _world.Nodes[2].Transfers.AddOrigin(hosted.ModelId);
+
+        _world.RunUntil("the hosted model is copied", Minute, 1000, () => Holds(2, hosted));
+    }
+
+    [Theory]
+    [InlineData(8, 8)]
+    [InlineData(18, 16)]
+    public void EverySourceIsSlow_EachHasOneFetch_UpToALimit(int sources, int fetches)
+    {
+        Start(nodes: 1 + sources, copies: 2, donors: [0]);
+        for (var node = 1; node <= sources; node++)
         {
             _world.Nodes[node].UpBytesPerSecond = 20_000;
             _world.AddModel(node, node, slices: 5, GiB);
@@ -184,7 +234,7 @@ public sealed class SmallNetworkTests : IDisposable
 
         _world.RunFor(Hour);
 
-        Assert.Equal((4, 0), (_world.Metrics.FetchesStarted, _world.Metrics.FetchesStopped));
+        Assert.Equal((fetches, 0), (_world.Metrics.FetchesStarted, _world.Metrics.FetchesStopped));
     }
 
     [Fact]

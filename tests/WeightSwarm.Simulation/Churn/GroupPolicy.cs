@@ -265,7 +265,7 @@ internal sealed class GroupPolicy : RepairPolicy
             Model = model.Entry,
             Slice = number - model.FirstSlice,
             Tally = deficit.Tally,
-            Priority = (deficit.Tally.Copies, deficit.Tally.Copies),
+            Priority = new(deficit.Tally.Urgency, (deficit.Tally.Copies, deficit.Tally.Copies), IsAddition: false),
             Bytes = ChurnSettings.SliceBytes,
             Score = GetScore(node, number),
             Order = (GetScore(node, number), 0),

@@ -24,7 +24,7 @@ internal static class ScenarioList
         new KillPoints("kill-points", 500), new KillPoints("kill-40", 40), new PowerCuts(), new Blackout(),
         new BitRot("bit-rot", 250, 35), new BitRot("bit-rot-2", 40, 2), new LostDatabase(), new Shrinking(),
         new Mounts(), new DrainThirty(), new DominantAutonomousSystem(), new WholeCopies(), new Consolidating(),
-        new Liars("liars", 30), new Liars("liars-3", 3), new Outsourcing(),
+        new Liars("liars", 30), new Liars("liars-3", 3), new Outsourcing(), new MixedSources(),
         new FewFriends("friends-2", 2, 90), new FewFriends("friends-3", 3, 90), new FewFriends("friends-5", 5, 90),
         new FewFriends("friends-10", 10, 90), new FewFriends("friends-short", 5, 16),
         new Steady("steady-100", 100, 30, 36), new Steady("steady-day", 100, 1, 36), new Steady("steady-4", 100, 4, 36),
@@ -44,7 +44,7 @@ internal static class ScenarioList
         "crash-30", "restart", "kill-points", "power-cut", "power-all", "disk-faults", "bit-rot", "database-lost",
         "small-disks", "small-disks-slow", "shrink", "mounts", "trim", "trim-flap", "drain", "drain-30", "liars-3",
         "outsource", "squatters", "squatters-lie", "whole-copies", "consolidate",
-        "pin", "full", "full-pinned", "full-off", "overcommitted", "vanished",
+        "pin", "full", "full-pinned", "full-off", "overcommitted", "vanished", "sources",
     ];
 
     /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, friends, all).</summary>

@@ -13,7 +13,8 @@ namespace WeightSwarm.Simulation.World;
 /// intact and not suspect. A slice damaged by a fault is exempt until its node detects that.</item> <item>I4, on every
 /// accepted record: no register is rolled back, and no record is expired or from another network.</item> <item>I5, on
 /// every frame (size), disk or fetch change (bytes, fetches) and non-idle tick (streams).</item> <item>I6, on every
-/// fetch and release: by construction, a node acts only on its own core's outputs.</item> </list>
+/// fetch and release: by construction, a node acts only on its own core's outputs.</item> <item>I7: see
+/// <see cref="IdleSourceOracle"/>.</item> </list>
 /// </summary>
 internal sealed class Oracle
 {

@@ -265,6 +265,7 @@ internal sealed class SimNode
         Execute(outputs);
         if (_core is null) return;
         Oracle.AfterTick(this);
+        if (!ReferenceEquals(plan, _core.Plan)) new IdleSourceOracle(_world, this).Check();
         ScheduleTick();
     }
 

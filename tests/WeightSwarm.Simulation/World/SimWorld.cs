@@ -84,6 +84,8 @@ internal sealed class SimWorld : IDisposable
     public long FetchTimeoutMs { get; init; } = 5_000;
     public long DownBytesPerSecond { get; init; } = 100_000_000;
     public long UpBytesPerSecond { get; init; } = 50_000_000;
+    /// <summary>The rate at which the origin sends to each node.</summary>
+    public long OriginBytesPerSecond { get; set; }
     /// <summary>Read speed during verification.</summary>
     public long ReadBytesPerSecond { get; init; } = 150_000_000;
     /// <summary>Delay from planning a fetch until it starts and reserves its space.</summary>
@@ -100,6 +102,9 @@ internal sealed class SimWorld : IDisposable
     public IReadOnlyCollection<CatalogueEntry> Entries => _entries.Values;
 
     public SimNode GetNode(NodeId id) => _byId[id];
+
+    /// <summary>Returns a node, or null for an identity that an attacker has made up.</summary>
+    public SimNode? FindNode(NodeId id) => _byId.GetValueOrDefault(id);
 
     public bool IsCatalogued(Hash256 model) => _entries.ContainsKey(model);
 

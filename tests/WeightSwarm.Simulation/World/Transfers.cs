@@ -7,8 +7,8 @@ namespace WeightSwarm.Simulation.World;
 
 /// <summary>
 /// Simulates one node's bulk transfers. A fetch advances in steps from the least busy reachable node that has the
-/// slice. Both ends share their bandwidth evenly among their transfers. Free space is the quota minus stored and
-/// reserved bytes.
+/// slice, and from the origin. Both ends share their bandwidth evenly among their transfers. Free space is the quota
+/// minus stored and reserved bytes.
 /// </summary>
 internal sealed class Transfers(SimWorld world, SimNode node)
 {
@@ -48,6 +48,15 @@ internal sealed class Transfers(SimWorld world, SimNode node)
 
     /// <summary>Bytes reserved for fetches in progress.</summary>
     public long ReservedBytes => _fetchBytes;
+
+    /// <summary>The models that this node can fetch from the origin, until it stops.</summary>
+    public ImmutableSortedSet<Hash256> Origins { get; private set; } = [];
+
+    public void AddOrigin(Hash256 model)
+    {
+        Origins = Origins.Add(model);
+        node.Handle(new CoreInput.UsableOriginsChanged(Origins), EventKind.Start);
+    }
 
     public void ReportCapacity() => node.Handle(
         new CoreInput.CapacityChanged(FreeBytes, node.IsPaused ? 0 : FreeBytes, node.Disk.QuotaBytes)
@@ -126,6 +135,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     public void DropAll(SplitMix64? torn)
     {
         _opening.Clear();
+        Origins = [];
         foreach (var (key, fetch) in _fetches.ToList())
         {
             End(key);
@@ -144,10 +154,9 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     {
         if (!_fetches.TryGetValue(key, out var current) || current != fetch) return;
         ChooseSource(fetch, key);
-        if (fetch.Source is { } source)
+        if (fetch.Source is not null || Origins.Contains(key.Model))
         {
-            var rate = Math.Min(world.DownBytesPerSecond / _fetches.Count,
-                (source.UpBytesPerSecond ?? world.UpBytesPerSecond) / source.Transfers.Uploads);
+            var rate = Math.Min(world.DownBytesPerSecond / _fetches.Count, GetOfferedRate(key.Model, fetch.Source));
             var before = fetch.Done;
             fetch.Done = Math.Min(fetch.Bytes, fetch.Done + rate * world.FetchStepMs / 1000);
             _receivedBytes[key.Model] = _receivedBytes.GetValueOrDefault(key.Model) + fetch.Done - before;
@@ -159,6 +168,13 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         if (fetch.Done >= fetch.Bytes) Complete(key, fetch);
         else if (world.NowMs - fetch.LastProgressMs > world.FetchTimeoutMs) Fail(key);
         else ReportProgress(key, fetch);
+    }
+
+    private long GetOfferedRate(Hash256 model, SimNode? holder)
+    {
+        var rate = holder is null ? 0 : (holder.UpBytesPerSecond ?? world.UpBytesPerSecond) / holder.Transfers.Uploads;
+        if (!Origins.Contains(model)) return rate;
+        return rate + world.OriginBytesPerSecond / _fetches.Keys.Count(key => Origins.Contains(key.Model));
     }
 
     private void ReportProgress((Hash256 Model, int Slice) key, Fetch fetch)
@@ -238,7 +254,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         if (fetch.Source is { } source) source.Transfers.Uploads++;
     }
 
-    private bool CanServe(SimNode other, (Hash256 Model, int Slice) key) =>
+    public bool CanServe(SimNode other, (Hash256 Model, int Slice) key) =>
         other != node && other.Awake && node.Awake && world.Net.CanConnect(node.Number, other.Number) &&
         !other.IsPaused && !node.IsPaused && other.Disk.CanServe(key);
 

@@ -59,8 +59,8 @@ public sealed record TimingProfile
     public required long LagMs { get; init; }
     /// <summary>Interval between runs of the planner, which decides which replicas to fetch or delete.</summary>
     public required long PlanMs { get; init; }
-    /// <summary>How long a fetch is measured before it may count as slow.</summary>
-    public required long SlowFetchMs { get; init; }
+    /// <summary>Time without data after which other fetches go first.</summary>
+    public required long SilentFetchMs { get; init; }
     /// <summary>
     /// Delay between announcing the intent to delete a replica and asking the other nodes to prove that they store
     /// theirs (W in the safety proof in docs/internals/releases.md).
@@ -88,8 +88,8 @@ public sealed record TimingProfile
     public required long EntrySettleMs { get; init; }
     /// <summary>
     /// How long surplus replicas are kept after someone other than the network's founder changes a model's catalogue
-    /// entry. Long enough for the founder to notice a stolen key. A model also has a lower replication priority than
-    /// older ones until it has been in the catalogue for this long.
+    /// entry. Long enough for the founder to notice a stolen key. A model also follows older ones with as many
+    /// replicas until it has been in the catalogue for this long.
     /// </summary>
     public required long CuratorSettleMs { get; init; }
     /// <summary>Interval between audits of each replica.</summary>
@@ -212,7 +212,7 @@ public sealed record TimingProfile
         ProbeMisses = 3,
         LagMs = Second,
         PlanMs = Minute,
-        SlowFetchMs = 30 * Second,
+        SilentFetchMs = 30 * Second,
         ReleaseWaitMs = 30 * Minute,
         ProofValidityMs = Minute,
         IntentTtlMs = 2 * Hour,
@@ -273,7 +273,7 @@ public sealed record TimingProfile
         ProbeMisses = 3,
         LagMs = Second,
         PlanMs = Second,
-        SlowFetchMs = 5 * Second,
+        SilentFetchMs = 5 * Second,
         ReleaseWaitMs = 3 * Second,
         ProofValidityMs = 2 * Second,
         IntentTtlMs = 20 * Second,

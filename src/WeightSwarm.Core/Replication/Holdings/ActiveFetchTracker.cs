@@ -30,9 +30,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     {
         public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
 
-        /// <summary>When the fetch began, or its percentage last grew.</summary>
-        public required long AdvancedMs { get; init; }
-
         public long DoneBytes => Step.Bytes * Percent / 100;
     }
 
@@ -53,7 +50,7 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     {
         if (Contains(step.Model, step.Slice)) return;
         _paces.OnStarted(step.Model, now);
-        var fetch = new ActiveFetch(step, now.UnixMs, 0, 0, now.MonotonicMs) { AdvancedMs = now.MonotonicMs };
+        var fetch = new ActiveFetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
         _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
         outbox.Add(new CoreOutput.StartFetchRequest(step.Model, step.Slice));
     }
@@ -72,7 +69,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     {
         if (!_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch)) return;
         var updated = fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
-        if (updated.Percent > fetch.Percent) updated = updated with { AdvancedMs = now.MonotonicMs };
         _fetching[(progress.Model, progress.Slice)] = updated;
         _paces.OnProgress(progress.Model, updated.DoneBytes - fetch.DoneBytes, progress.ReceivedBytes, now);
         AdvanceMeter(timings, now);
@@ -104,14 +100,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     /// <summary>Returns <see cref="LocalPlannerInput.Paces"/>. Call once per pass, before new fetches.</summary>
     public ImmutableSortedDictionary<Hash256, FetchPace> MeasurePaces(SwarmView view, Instant now) =>
         _paces.Measure([.. _fetching.Keys.Select(key => key.Model)], view, now);
-
-    /// <summary>Returns <see cref="LocalPlannerInput.Idle"/>.</summary>
-    public ImmutableSortedSet<(Hash256 Model, int Slice)> FindIdle(SwarmView view, Instant now)
-    {
-        var timings = view.Policy.Timings;
-        var oldestMs = now.MonotonicMs - (view.IsSmall ? 2 * timings.SlowFetchMs : timings.U0.ClaimTtlMs);
-        return [.. _fetching.Where(fetch => fetch.Value.AdvancedMs < oldestMs).Select(fetch => fetch.Key)];
-    }
 
     /// <summary>Returns the models whose last running fetch has finished since the previous call.</summary>
     public List<Hash256> TakeFinishedModels()

@@ -11,10 +11,6 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed class FetchPaceMeter
 {
-    // Bytes per second. The first is a little less than a 10 Mbit/s uplink carries. In a large network many nodes share
-    // each uplink, and would duplicate more work if they all reacted to that by opening more fetches.
-    private const long MinFastRateIfSmall = 1 << 20, MinFastRateIfLarge = 32 << 10;
-
     private readonly SortedDictionary<Hash256, ModelSample> _samples = [];
     private readonly SortedSet<Hash256> _failed = [];
 
@@ -24,11 +20,7 @@ internal sealed class FetchPaceMeter
         public long DataMs { get; set; } = startMs;
         /// <summary>The driver's counter of received bytes; null until it is first reported.</summary>
         public long? Counter { get; set; }
-        /// <summary>The bytes since <see cref="SinceMs"/>. Verified ones grow only in steps of a whole piece.</summary>
-        public (long Verified, long Received) Bytes { get; set; }
-        public long SinceMs { get; set; } = startMs;
-        /// <summary>The result of the previous sample.</summary>
-        public FetchPace Pace { get; set; }
+        public long StartMs { get; } = startMs;
     }
 
     public void OnStarted(Hash256 model, Instant now) => _samples.TryAdd(model, new ModelSample(now.MonotonicMs));
@@ -41,8 +33,6 @@ internal sealed class FetchPaceMeter
     {
         var sample = _samples[model];
         if (bytes > 0 || counter != (sample.Counter ?? 0)) sample.DataMs = now.MonotonicMs;
-        var received = Math.Max(0, counter - sample.Counter ?? 0);
-        sample.Bytes = (sample.Bytes.Verified + bytes, sample.Bytes.Received + received);
         sample.Counter = counter ?? sample.Counter;
     }
 
@@ -58,7 +48,7 @@ internal sealed class FetchPaceMeter
         var timings = view.Policy.Timings;
         _failed.ExceptWith(running);
         _samples.RemoveWhere((model, sample) => !running.Contains(model)
-            && (_failed.Contains(model) || now.MonotonicMs - sample.DataMs > timings.SlowFetchMs));
+            && (_failed.Contains(model) || now.MonotonicMs - sample.DataMs > timings.SilentFetchMs));
         var paces = ImmutableSortedDictionary.CreateBuilder<Hash256, FetchPace>();
         foreach (var (model, sample) in _samples) paces[model] = Measure(sample, view, now.MonotonicMs);
         foreach (var model in _failed) paces[model] = FetchPace.Silent;
@@ -68,15 +58,10 @@ internal sealed class FetchPaceMeter
 
     private static FetchPace Measure(ModelSample sample, SwarmView view, long nowMs)
     {
-        var (timings, minFastRate) = (view.Policy.Timings, view.IsSmall ? MinFastRateIfSmall : MinFastRateIfLarge);
-        if (nowMs - sample.SinceMs is var sampleMs && sampleMs > timings.SlowFetchMs)
-        {
-            var rate = Math.Max(sample.Bytes.Verified, sample.Bytes.Received) * 1000 / sampleMs;
-            sample.Pace = rate >= minFastRate ? FetchPace.Fast : FetchPace.Slow;
-            (sample.Bytes, sample.SinceMs) = (default, nowMs);
-        }
+        var timings = view.Policy.Timings;
         var idleMs = nowMs - sample.DataMs;
         return idleMs > timings.U0.ClaimTtlMs ? FetchPace.Stalled
-            : idleMs > timings.SlowFetchMs ? FetchPace.Silent : sample.Pace;
+            : idleMs > timings.SilentFetchMs ? FetchPace.Silent
+            : nowMs - sample.StartMs > timings.SilentFetchMs ? FetchPace.Receiving : FetchPace.Unknown;
     }
 }

@@ -395,7 +395,6 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
             Fetching = FetchingSlices,
             Paces = _fetches.MeasurePaces(view, now),
-            Idle = _fetches.FindIdle(view, now),
             Held = HeldSlices,
             Health = Health,
             InStartupQuiet = quiet,

@@ -25,8 +25,7 @@ internal sealed class PlannerPass
     private readonly PriorityFetchScheduler _priorityFetches;
     private readonly FetchStallMemory _stalls;
     // The running fetches that receive nothing, by index in _fetches.
-    private readonly List<(int Index, FetchStall Stall, FetchPace Pace, ConcurrentFetchLimiter.FetchQueue Queue)>
-        _silent = [];
+    private readonly List<(int Index, FetchPace Pace, ConcurrentFetchLimiter.Fetch Fetch)> _silent = [];
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
@@ -34,6 +33,8 @@ internal sealed class PlannerPass
     private readonly SortedDictionary<(int Copies, int Target), string> _keepReasons = [];
     // Why this node declines the current model, or null if it does not.
     private string? _declined;
+    // The sources of the current model by slice, or null until they are needed.
+    private FetchSource[]? _sources;
 
     public PlannerPass(
         SwarmView view, LocalPlannerInput own, PartialCopyCompleter completer, FetchStallMemory stalls, Instant now)
@@ -91,6 +92,7 @@ internal sealed class PlannerPass
         var held = _own.Held.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         _declined = _own.Declines.FindMatchingRule(model.Entry) is { } rule
             ? $"declined by this node's owner: {rule.DescribeWithReason()}" : null;
+        _sources = null;
         var committed = _own.GetCommitted(model.Entry);
         var (needsRepair, nextMissing) = (false, -1);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -123,9 +125,9 @@ internal sealed class PlannerPass
             && deficit.Bytes > freeBytes && deficit.Bytes <= freeBytes + releasedBytes
             && !_own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId))
             .Select(deficit => deficit.Urgency).DefaultIfEmpty(RepairUrgency.None).Min();
-        foreach (var (index, stall, pace, queue) in _silent)
+        foreach (var (index, pace, fetch) in _silent)
             if (lacksSpace == RepairUrgency.U0 || pace == FetchPace.Stalled
-                && (lacksSpace != RepairUrgency.None || queue.BestRefused?.CompareTo(stall) < 0))
+                && (lacksSpace != RepairUrgency.None || fetch.BlocksBetterFetch))
                 _fetches[index] = _fetches[index] with
                 {
                     Action = ReplicationPlanAction.Cancel,
@@ -138,8 +140,11 @@ internal sealed class PlannerPass
         _ranker.SelectGroup(model.Entry, slice);
         _priorityFetches.Add(
             model.Entry, slice, tally.Urgency, _ranker.OwnScore, FindOwnObstacle(model.Entry, tally),
-            _stalls.Get(_view, _own, model, slice));
+            GetSource(model, slice));
     }
+
+    private FetchSource GetSource(ModelView model, int slice) =>
+        (_sources ??= _stalls.GetSources(_nodes, _own, model))[slice];
 
     private void AddPartialCopy(ModelView model, SliceSet held, int slice)
     {
@@ -162,8 +167,7 @@ internal sealed class PlannerPass
         var model = counter.Model.Entry;
         _ranker.SelectGroup(model, slice);
         var bytes = model.GetSliceBytes(slice);
-        var (stall, source) = _stalls.Get(_view, _own, counter.Model, slice);
-        var queue = _limiter.Add(bytes, tally.UrgencyBeforeClaims, source);
+        var fetch = _limiter.Add(bytes, tally.UrgencyBeforeClaims, GetSource(counter.Model, slice));
         var claim = FetchCancellationRule.GetOwnClaim(_nodes, counter, slice, _ranker.OwnScore);
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
@@ -173,9 +177,8 @@ internal sealed class PlannerPass
             why = "other nodes started copying this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
         var pace = _own.TrustsView ? _own.Paces.GetValueOrDefault(model.ModelId) : FetchPace.Unknown;
-        if (pace >= FetchPace.Silent && why is null && !held) _silent.Add((_fetches.Count, stall, pace, queue));
-        var note = pace >= FetchPace.Silent ? "; no data is arriving"
-            : pace == FetchPace.Slow ? "; data is arriving slowly" : "";
+        if (pace >= FetchPace.Silent && why is null && !held) _silent.Add((_fetches.Count, pace, fetch));
+        var note = pace >= FetchPace.Silent ? "; no data is arriving" : "";
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, tally.UrgencyBeforeClaims, bytes, claim.Score, 0,
             why ?? $"fetching, {claim.ProgressPercent} % done{note}"));
@@ -188,7 +191,6 @@ internal sealed class PlannerPass
         var bytes = model.GetSliceBytes(slice);
         _ranker.SelectGroup(model, slice);
         var obstacle = held ? "already held by this node" : FindObstacle(model, tally);
-        var (stall, source) = obstacle is null ? _stalls.Get(_view, _own, counter.Model, slice) : default;
         _deficits.Add(new ReplicaDeficit
         {
             Model = model,
@@ -200,12 +202,10 @@ internal sealed class PlannerPass
             Candidates = obstacle is null ? _ranker.Count(bytes) : default,
             Workers = obstacle is null ? _ranker.FindWorkersAhead(counter, tally, bytes) : default,
             IsStarted = _ranker.IsWorking,
-            Stall = stall,
-            Source = source,
+            Source = obstacle is null ? GetSource(counter.Model, slice) : FetchSource.Unknown,
             JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
-            Priority = counter.Model.GetSpacePriority(tally.Copies, _view.Policy),
-            IsAddition = _nodes.IsAddition(counter.Model),
+            Priority = RepairPriority.Compute(_nodes, counter.Model, tally, tally.Urgency),
         });
         _allocator.Add(counter, slice, tally);
     }

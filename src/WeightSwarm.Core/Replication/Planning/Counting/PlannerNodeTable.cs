@@ -126,7 +126,7 @@ internal sealed class PlannerNodeTable
     public int GetBucket(CatalogueEntry model) =>
         IsSharded ? CatalogueBucket.Compute(model.ModelId, View.BucketBits) : CatalogueBucket.None;
 
-    /// <summary>Whether a model was catalogued recently. Such models are replicated after older ones.</summary>
+    /// <summary>Whether a model was catalogued recently. It then follows older ones with as many replicas.</summary>
     public bool IsAddition(ModelView model) => Now.UnixMs - model.AddedMs < Timings.CuratorSettleMs;
 
     /// <summary>Whether a node subscribes to a bucket. It stores no models from other buckets.</summary>

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -34,12 +33,11 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         new RepairForecast(new PlannerNodeTable(view with { Self = default }, now)).Run();
 
     private sealed class SliceAwaitingReplicas(
-        ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool isAddition)
+        ModelReplicaCounter counter, int slice, SliceReplicaTally tally, RepairPriority priority)
     {
         public ModelReplicaCounter Tally => counter;
         public int Slice => slice;
-        public bool IsAddition => isAddition;
-        public RepairUrgency Urgency => tally.Urgency;
+        public RepairPriority Priority => priority;
         public int Online => tally.Counts.Online;
         public int Copies { get; set; } = tally.Counts.Durable;
         public int Remaining { get; set; } = tally.Need;
@@ -88,8 +86,9 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
             if (ModelHealthReport.GetRisk(tally) > totals.Risk) totals.Risk = ModelHealthReport.GetRisk(tally);
             // A fetch cannot finish once every copy of its slice is gone.
             totals.After[slice] = tally.IsLost ? 0 : tally.Counts.Durable + tally.Counts.Claims;
+            var priority = RepairPriority.Compute(nodes, model, tally, tally.Urgency);
             if (tally.Need > 0 && tally.Sources > 0)
-                needs.Add((new SliceAwaitingReplicas(counter, slice, tally, nodes.IsAddition(model)), totals));
+                needs.Add((new SliceAwaitingReplicas(counter, slice, tally, priority), totals));
             else totals.Unplaced += tally.Need * model.Entry.GetSliceBytes(slice);
         }
         return totals;
@@ -134,8 +133,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     /// </summary>
     private static int Compare(SliceAwaitingReplicas a, SliceAwaitingReplicas b)
     {
-        var order = (a.IsAddition, a.Urgency, a.Copies, a.Online)
-            .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Online));
+        var order = (a.Priority, a.Online).CompareTo((b.Priority, b.Online));
         if (order != 0) return order;
         var model = a.Tally.Model.Entry.ModelId.CompareTo(b.Tally.Model.Entry.ModelId);
         return model != 0 ? model : a.Slice.CompareTo(b.Slice);

@@ -1,70 +1,48 @@
+using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Limits this node's unfinished fetch claims. Other nodes leave a claimed slice alone, so a node claims only what it
-/// can fetch soon. <para>The byte limit is what the node fetches in one planning interval, but at least min(4, free
-/// space / 100 GiB + 1) full slices. A full slice is 1 GiB, or the network's slice size if larger. While the circuit
-/// breaker for mass outages is open, the limit is one full slice. The first fetch is allowed whatever its size. The
-/// count limit matters only for small slices, and is between 16 and <see cref="MaxClaims"/>.</para> <para>Repairs of a
-/// last replica (urgency U0) have limits of their own, which the breaker does not reduce. With shared limits, when 30 %
-/// of 2,000 simulated nodes failed, one such repair waited half an hour behind less urgent ones.</para>
-/// <para>A slow fetch holds up only the slices that have no other source. Slow fetches therefore leave the main queue
-/// for one queue per set of sources, and the limits apply to the queues that a slice has to wait for. It does not
-/// matter why a fetch is slow.</para>
+/// Keeps one queue of running fetches per source, which is a holder or an origin's server. A fetch is in the queue of
+/// every source that has its slice. A slice starts if any of its sources has room, counting only the fetches that it
+/// has to wait for (<see cref="WaitsFor"/>). No source's speed is measured. Valid for one planner pass.
+/// <para>Other nodes leave a claimed slice alone, so a node claims only what it can fetch soon. The byte limit is what
+/// the node fetches in one planning interval, but at least min(4, free space / 100 GiB + 1) full slices. A full slice
+/// is 1 GiB, or the network's slice size if larger. While the circuit breaker for mass outages is open, the limit is
+/// one full slice, except for last replicas. The count limit matters only for small slices, and is between 16 and
+/// <see cref="MaxClaims"/>. The sets of sources in use share the limits equally, and the first fetch in a queue is
+/// allowed whatever its size.</para>
 /// </summary>
 internal sealed class ConcurrentFetchLimiter
 {
-    /// <summary>
-    /// Maximum number of concurrent fetches, however fast the node is, since each may be a torrent with its own peers.
-    /// Fetches of slices that have only one replica left have a separate limit of the same size.
-    /// </summary>
+    /// <summary>Maximum number of fetches of one urgency in a queue, however fast the node is.</summary>
     public const int MaxClaims = 32;
 
-    private const long FreeBytesPerClaim = 100L << 30, NominalSlice = 1L << 30;
-    private const int SmallClaimsPerClaim = 4;
+    // Each fetch may be a torrent with its own peers. The last slots are kept for the first fetch in a queue.
+    private const int MaxFetches = 64, SlotsForIdleSources = 16;
 
-    // If more sources than this are slow, this node's own line is probably the cause, and more fetches would not help.
-    private const int MaxSlowQueues = 3;
+    // If this many sets of sources are sending, this node's own line is probably full.
+    private const int MaxSourceSets = 16;
+
+    private const long FreeBytesPerClaim = 100L << 30, NominalSlice = 1L << 30;
+    private const int SmallClaimsPerClaim = 4, SimilarSizeFactor = 16;
 
     private readonly long _lastCopyBytesLimit;
-    private readonly FetchQueue _main = new([]);
-    private readonly List<FetchQueue> _slow = [];
+    private readonly List<Fetch> _fetches = [];
+    private readonly SortedDictionary<Hash256, List<Fetch>> _queues = [];
+    private readonly List<ImmutableArray<Hash256>> _sourceSets = [];
+    // Consecutive slices of a model get the same answer.
+    private (long Bytes, RepairUrgency Urgency, FetchSource Source)? _lastRefused;
 
-    /// <summary>Running fetches that occupy the same slots.</summary>
-    /// <param name="senders">The <see cref="FetchSource.Senders"/> of its fetches; empty for the main queue.</param>
-    public sealed class FetchQueue(ImmutableArray<Hash256> senders)
+    /// <summary>A running fetch. Fetches with the same senders have the same <c>SourceSet</c>.</summary>
+    public sealed record Fetch(long Bytes, RepairUrgency Urgency, FetchSource Source, int SourceSet)
     {
-        private readonly SortedSet<Hash256> _models = [];
-        private bool _receives;
+        public bool IsSilent => Source.Stall != default;
 
-        public ImmutableArray<Hash256> Senders => senders;
-
-        public (int Claims, long Bytes) Open { get; private set; }
-
-        public (int Claims, long Bytes) OpenForLastCopies { get; private set; }
-
-        /// <summary>The best prospect among the fetches that have to wait for these; null if none.</summary>
-        public FetchStall? BestRefused { get; set; }
-
-        public void Add(long bytes, RepairUrgency urgency, FetchSource? source)
-        {
-            Open = (Open.Claims + 1, Open.Bytes + bytes);
-            if (urgency == RepairUrgency.U0)
-                OpenForLastCopies = (OpenForLastCopies.Claims + 1, OpenForLastCopies.Bytes + bytes);
-            if (source is null) return;
-            _models.Add(source.Model);
-            _receives |= source.Pace < FetchPace.Silent;
-        }
-
-        /// <summary>
-        /// Whether a slice has no source but these. If they send nothing for a single model, that model may be the
-        /// cause, so another may try.
-        /// </summary>
-        public bool HoldsUp(FetchSource source) => source.Senders.All(senders.Contains)
-            && (_receives || _models.Count > 1 || _models.Contains(source.Model));
+        /// <summary>Whether a slice that is more likely to receive data waits for this fetch.</summary>
+        public bool BlocksBetterFetch { get; set; }
     }
 
     public ConcurrentFetchLimiter(ReplicationPolicy policy, LocalPlannerInput own)
@@ -84,56 +62,97 @@ internal sealed class ConcurrentFetchLimiter
     public int ClaimsLimit { get; }
 
     /// <summary>Number of fetches in all queues.</summary>
-    public int Open => _main.Open.Claims + _slow.Sum(queue => queue.Open.Claims);
+    public int Open => _fetches.Count;
 
-    /// <summary>Counts a running fetch, and returns its queue. Without a source, the fetch is not slow.</summary>
-    public FetchQueue Add(long bytes, RepairUrgency urgency, FetchSource? source = null)
+    /// <summary>The reason, for users, for the last refusal by <see cref="TryOpen"/>.</summary>
+    public string WaitReason { get; private set; } = "";
+
+    /// <summary>Adds a running fetch to the queues of its sources.</summary>
+    public Fetch Add(long bytes, RepairUrgency urgency, FetchSource? source = null)
     {
-        var queue = FindSlowQueue(source) ?? _main;
-        if (queue != _main && queue.Open.Claims == 0) _slow.Add(queue);
-        queue.Add(bytes, urgency, source);
-        return queue;
+        source ??= FetchSource.Unknown;
+        if (FindSourceSet(source) < 0) _sourceSets.Add(source.Senders);
+        var fetch = new Fetch(bytes, urgency, source, FindSourceSet(source));
+        _fetches.Add(fetch);
+        foreach (var sender in source.Senders) _queues.GetOrAdd(sender).Add(fetch);
+        _lastRefused = null;
+        return fetch;
     }
 
-    /// <summary>Counts one more fetch, or returns false if it would exceed the byte limit or the count limit.</summary>
-    public bool TryOpen(long bytes, RepairUrgency urgency, FetchStall stall = default, FetchSource? source = null)
+    /// <summary>Adds a new fetch, or returns false if none of its sources has room.</summary>
+    public bool TryOpen(long bytes, RepairUrgency urgency, FetchSource? source = null)
     {
-        var (ahead, isLastCopy) = (ListQueuesAhead(source), urgency == RepairUrgency.U0);
-        var (claims, openBytes) = (0, 0L);
-        foreach (var queue in ahead)
-        {
-            var open = isLastCopy ? queue.OpenForLastCopies : queue.Open;
-            (claims, openBytes) = (claims + open.Claims, openBytes + open.Bytes);
-        }
-        if (claims < ClaimsLimit
-            && (claims == 0 || openBytes + bytes <= (isLastCopy ? _lastCopyBytesLimit : BytesLimit)))
+        source ??= FetchSource.Unknown;
+        if (_lastRefused == (bytes, urgency, source)) return false;
+        if (FindBlockers(new Fetch(bytes, urgency, source, FindSourceSet(source))) is not { } blockers)
         {
             Add(bytes, urgency, source);
             return true;
         }
-        foreach (var queue in ahead)
-            if (queue.BestRefused is not { } best || stall.CompareTo(best) < 0)
-                queue.BestRefused = stall;
+        foreach (var fetch in blockers) fetch.BlocksBetterFetch |= source.Stall.CompareTo(fetch.Source.Stall) < 0;
+        _lastRefused = (bytes, urgency, source);
+        var parts = Plural.Format(blockers.Count, "other part", "other parts");
+        WaitReason = $"this node must first fetch {parts}{(blockers == _fetches ? "" : " from the same source")}";
         return false;
     }
 
-    /// <summary>Explains to users why <see cref="TryOpen"/> has refused a fetch.</summary>
-    public string DescribeWait(FetchSource? source)
+    /// <summary>
+    /// Whether a slice waits for a running fetch: one that is more urgent, or as urgent and of a model of similar size.
+    /// It never waits for a younger model, so that a flood of new models cannot starve repairs.
+    /// </summary>
+    private static bool WaitsFor(Fetch next, Fetch running)
     {
-        var ahead = ListQueuesAhead(source);
-        var parts = Plural.Format(ahead.Sum(queue => queue.Open.Claims), "other part", "other parts");
-        return $"this node must first fetch {parts}{(ahead.Contains(_main) ? "" : " from the same source")}";
+        if (running.Source.Age > next.Source.Age) return false;
+        // The slices of a pinned model start as U2, and may have no urgency while they run.
+        var urgency = running.Urgency < RepairUrgency.U2 ? running.Urgency : RepairUrgency.U2;
+        if (urgency != next.Urgency) return urgency < next.Urgency;
+        var (one, other) = (next.Source.ModelBytes, running.Source.ModelBytes);
+        return Math.Max(one, other) / SimilarSizeFactor <= Math.Min(one, other);
     }
 
-    private List<FetchQueue> ListQueuesAhead(FetchSource? source)
+    /// <summary>Returns the shortest queue that a slice waits for, or all fetches; null if it may start.</summary>
+    private List<Fetch>? FindBlockers(Fetch next)
     {
-        var ahead = source is null ? [] : _slow.FindAll(queue => queue.HoldsUp(source));
-        if (FindSlowQueue(source) is null) ahead.Add(_main);
-        return ahead;
+        if (ClaimsLimit == 0 || Open >= MaxFetches) return _fetches;
+        var shares = 1 + CountOtherSourceSets(next);
+        if (shares > MaxSourceSets) return _fetches;
+        List<Fetch>? shortest = null;
+        foreach (var sender in next.Source.Senders)
+        {
+            var ahead = ListAhead(next, sender);
+            if (ahead.Count == 0 || HasRoom(next, ahead, shares)) return null;
+            if (shortest is null || ahead.Count < shortest.Count) shortest = ahead;
+        }
+        return shortest;
     }
 
-    /// <summary>Returns the existing or new queue of a slow fetch; null if it belongs in the main queue.</summary>
-    private FetchQueue? FindSlowQueue(FetchSource? source) => source is not { Pace: >= FetchPace.Slow } ? null
-        : _slow.Find(queue => queue.Senders.SequenceEqual(source.Senders))
-            ?? (_slow.Count < MaxSlowQueues ? new FetchQueue(source.Senders) : null);
+    private List<Fetch> ListAhead(Fetch next, Hash256 sender)
+    {
+        if (!_queues.TryGetValue(sender, out var queue)) return [];
+        // If a source sends nothing for a single model, that model may be the cause, so another may try.
+        var model = queue[0].Source.Model;
+        if (model != next.Source.Model && queue.TrueForAll(fetch => fetch.IsSilent && fetch.Source.Model == model))
+            return [];
+        return queue.FindAll(fetch => WaitsFor(next, fetch));
+    }
+
+    private bool HasRoom(Fetch next, List<Fetch> ahead, int shares)
+    {
+        var bytesLimit = next.Urgency == RepairUrgency.U0 ? _lastCopyBytesLimit : BytesLimit;
+        return Open < MaxFetches - SlotsForIdleSources && ahead.Count < Math.Min(ClaimsLimit, MaxClaims / shares)
+            && ahead.Sum(fetch => fetch.Bytes) + next.Bytes <= bytesLimit / shares;
+    }
+
+    // There are fewer than 64 fetches here, so one bit per set is enough.
+    private int CountOtherSourceSets(Fetch next)
+    {
+        var sets = 0UL;
+        foreach (var fetch in _fetches)
+            if (fetch.SourceSet != next.SourceSet && !fetch.IsSilent && WaitsFor(next, fetch))
+                sets |= 1UL << fetch.SourceSet;
+        return (int)ulong.PopCount(sets);
+    }
+
+    private int FindSourceSet(FetchSource source) =>
+        _sourceSets.FindIndex(senders => senders.AsSpan().SequenceEqual(source.Senders.AsSpan()));
 }

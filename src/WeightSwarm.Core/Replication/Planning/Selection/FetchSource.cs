@@ -2,24 +2,40 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>How fast a fetch receives data, best first.</summary>
+/// <summary>Whether a fetch receives data, best first.</summary>
 internal enum FetchPace
 {
     /// <summary>Fetching has not run for long enough to tell.</summary>
     Unknown,
-    /// <summary>At least 1 MiB a second arrives for the model, or 32 KiB in a large network.</summary>
-    Fast,
-    /// <summary>Data arrives for the model, but more slowly, or not for this slice.</summary>
-    Slow,
-    /// <summary>Nothing has arrived for the model for <c>SlowFetchMs</c>, or its fetches have failed.</summary>
+    /// <summary>Data arrives for the model, at any rate.</summary>
+    Receiving,
+    /// <summary>Nothing has arrived for the model for <c>SilentFetchMs</c>, or its fetches have failed.</summary>
     Silent,
     /// <summary>Nothing has arrived for the model for <c>U0.ClaimTtlMs</c>.</summary>
     Stalled,
 }
 
-/// <summary>Where a slice can be fetched from now, and the pace that is measured or expected.</summary>
+/// <summary>How long ago a model was catalogued, oldest first.</summary>
+internal enum ModelAge
+{
+    /// <summary>At least <c>CuratorSettleMs</c>.</summary>
+    Settled,
+    /// <summary>At least <c>RecentMs</c>.</summary>
+    Recent,
+    /// <summary>Less than <c>RecentMs</c>.</summary>
+    FirstDay,
+}
+
+/// <summary>The sources of a slice, and the facts besides urgency that decide its place in their queues.</summary>
 /// <param name="Model">The slice's model.</param>
-/// <param name="Senders">The ids of the online holders in ascending order, then the model's id if its origin can be
-/// used.</param>
-/// <param name="Pace">The pace of the slice's fetch, or of its model if it is not being fetched.</param>
-internal sealed record FetchSource(Hash256 Model, ImmutableArray<Hash256> Senders, FetchPace Pace);
+/// <param name="Senders">The ids of the online holders in ascending order, then a hash of the origin's server if it can
+/// be used. Never empty.</param>
+internal sealed record FetchSource(Hash256 Model, ImmutableArray<Hash256> Senders)
+{
+    /// <summary>A placeholder that puts all slices without a known source into one queue.</summary>
+    public static FetchSource Unknown { get; } = new(default, [default]);
+
+    public long ModelBytes { get; init; }
+    public ModelAge Age { get; init; }
+    public FetchStall Stall { get; init; }
+}

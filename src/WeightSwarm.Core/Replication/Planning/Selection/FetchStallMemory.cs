@@ -1,3 +1,4 @@
+using System.Text;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Values;
@@ -25,7 +26,6 @@ internal readonly record struct FetchStall(bool SourcesStalled, long? ModelStall
 internal sealed class FetchStallMemory
 {
     private readonly SortedDictionary<Hash256, long> _models = [], _senders = [];
-    private bool _isAnySlow;
 
     /// <summary>Forgets old stalls and records the current ones. Call at the start of a planner pass.</summary>
     public void Update(SwarmView view, LocalPlannerInput own, Instant now)
@@ -42,7 +42,6 @@ internal sealed class FetchStallMemory
             foreach (var sender in senders) Record(_senders, sender, pace);
             Record(_models, id, pace);
         }
-        _isAnySlow = _models.Count + _senders.Count > 0 || !own.Idle.IsEmpty || own.Paces.ContainsValue(FetchPace.Slow);
 
         void Record(SortedDictionary<Hash256, long> stalls, Hash256 id, FetchPace pace)
         {
@@ -51,23 +50,25 @@ internal sealed class FetchStallMemory
         }
     }
 
-    /// <summary>
-    /// Returns what to expect from fetching a slice. The source is null as long as no fetch is slow.
-    /// </summary>
-    public (FetchStall Stall, FetchSource? Source) Get(
-        SwarmView view, LocalPlannerInput own, ModelView model, int slice)
+    /// <summary>Returns the source of each slice of a model. Slices with the same holders share an instance.</summary>
+    public FetchSource[] GetSources(PlannerNodeTable nodes, LocalPlannerInput own, ModelView model)
     {
-        if (!_isAnySlow) return default;
-        var (id, senders) = (model.Entry.ModelId, ListSenders(view, own, model, slice));
-        var stall = new FetchStall(
-            senders.All(_senders.ContainsKey), _models.TryGetValue(id, out var stalledMs) ? stalledMs : null);
-        var pace = own.Paces.GetValueOrDefault(id) switch
+        var sources = new FetchSource[model.Entry.Slices];
+        long? stalledMs = _models.TryGetValue(model.Entry.ModelId, out var atMs) ? atMs : null;
+        var age = !nodes.IsAddition(model) ? ModelAge.Settled
+            : nodes.Now.UnixMs - model.AddedMs < nodes.Timings.RecentMs ? ModelAge.FirstDay : ModelAge.Recent;
+        foreach (var (first, count) in ColocatedSliceRange.Split(model with { Claims = [] }, nodes.View))
         {
-            FetchPace.Unknown when stall != default => FetchPace.Silent,
-            FetchPace.Fast when own.Idle.Contains((id, slice)) => FetchPace.Slow,
-            var measured => measured,
-        };
-        return (stall, new FetchSource(id, senders, pace));
+            var senders = ListSenders(nodes.View, own, model, first);
+            var source = new FetchSource(model.Entry.ModelId, senders.IsEmpty ? FetchSource.Unknown.Senders : senders)
+            {
+                ModelBytes = model.Entry.Bytes,
+                Age = age,
+                Stall = new FetchStall(_senders.Count > 0 && senders.All(_senders.ContainsKey), stalledMs),
+            };
+            Array.Fill(sources, source, first, count);
+        }
+        return sources;
     }
 
     // This includes the local node, which can restore a slice from its own trash.
@@ -78,6 +79,8 @@ internal sealed class FetchStallMemory
         var holders = model.Holders
             .Where(holder => view.GetAvailability(id, holder, slice) >= ReplicaAvailability.Fetchable)
             .Select(holder => holder.Node.Hash);
-        return [.. own.Origins.Contains(id) ? holders.Append(id) : holders];
+        if (!own.Origins.Contains(id) || model.Origin.HasVanished) return [.. holders];
+        var server = OriginUrl.Parse(model.Entry.Origin, out _)?.Server ?? "";
+        return [.. holders, Hash256.Compute(Encoding.UTF8.GetBytes(server))];
     }
 }

@@ -27,10 +27,6 @@ internal sealed record LocalPlannerInput
     /// <summary>The pace of the models that are being fetched, or whose last fetch has just ended.</summary>
     public ImmutableSortedDictionary<Hash256, FetchPace> Paces { get; init; } =
         ImmutableSortedDictionary<Hash256, FetchPace>.Empty;
-    /// <summary>
-    /// The slices in <see cref="Fetching"/> that have not advanced for a minute, or five in a large network.
-    /// </summary>
-    public ImmutableSortedSet<(Hash256 Model, int Slice)> Idle { get; init; } = [];
     /// <summary>Slices that this node stores, by model id. They are never fetched again.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
     /// <summary>

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed class PriorityFetchScheduler(
     LocalPlannerInput own, ConcurrentFetchLimiter limiter, TimingProfile timings)
 {
-    private readonly List<(ReplicationPlanStep Step, FetchStall Stall, FetchSource? Source)> _missing = [];
+    private readonly List<(ReplicationPlanStep Step, FetchSource Source)> _missing = [];
     private long _freeBytes = own.FreeBytes;
 
     /// <summary>Bytes that other fetches must leave free for the slices passed to <see cref="Add"/>.</summary>
@@ -22,8 +22,7 @@ internal sealed class PriorityFetchScheduler(
     /// rendezvous score for it. <paramref name="obstacle"/> is why it cannot be fetched, free space aside, or null.
     /// </summary>
     public void Add(
-        CatalogueEntry model, int slice, RepairUrgency urgency, ulong score, string? obstacle,
-        (FetchStall Stall, FetchSource? Source) outlook)
+        CatalogueEntry model, int slice, RepairUrgency urgency, ulong score, string? obstacle, FetchSource source)
     {
         var bytes = model.GetSliceBytes(slice);
         if (obstacle is null && own.FreeBytesByModel.GetValueOrDefault(model.ModelId, long.MaxValue) < bytes)
@@ -32,7 +31,7 @@ internal sealed class PriorityFetchScheduler(
         var step = new ReplicationPlanStep(
             obstacle is null ? ReplicationPlanAction.Take : ReplicationPlanAction.Blocked, model.ModelId, slice,
             urgency < RepairUrgency.U2 ? urgency : RepairUrgency.U2, bytes, score, 0, obstacle ?? "");
-        _missing.Add((step, outlook.Stall, outlook.Source));
+        _missing.Add((step, source));
     }
 
     /// <summary>
@@ -43,10 +42,10 @@ internal sealed class PriorityFetchScheduler(
     public List<ReplicationPlanStep> Decide(bool likelyToStall)
     {
         List<ReplicationPlanStep> steps = [];
-        foreach (var (wanted, stall, source) in _missing.Where(missing => missing.Stall != default == likelyToStall)
-            .OrderBy(missing => missing.Stall))
+        foreach (var (wanted, source) in _missing.Where(missing => missing.Source.Stall != default == likelyToStall)
+            .OrderBy(missing => missing.Source.Stall))
         {
-            var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, stall, source) : wanted;
+            var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, source) : wanted;
             if (step.Action == ReplicationPlanAction.Take) _freeBytes -= step.Bytes;
             var purpose = own.Pinned.Contains(step.Model) ? "pinned on this node"
                 : "this node freed space to store this part";
@@ -55,7 +54,7 @@ internal sealed class PriorityFetchScheduler(
         return steps;
     }
 
-    private ReplicationPlanStep Decide(ReplicationPlanStep take, FetchStall stall, FetchSource? source)
+    private ReplicationPlanStep Decide(ReplicationPlanStep take, FetchSource source)
     {
         if (_freeBytes < take.Bytes)
             return take with
@@ -64,7 +63,7 @@ internal sealed class PriorityFetchScheduler(
                 Reason = $"no space: the part needs {ByteSize.Format(take.Bytes)}, {ByteSize.Format(_freeBytes)} free",
             };
         var wait = own.HoldReason
-            ?? (limiter.TryOpen(take.Bytes, take.Urgency, stall, source) ? null : limiter.DescribeWait(source));
+            ?? (limiter.TryOpen(take.Bytes, take.Urgency, source) ? null : limiter.WaitReason);
         return wait is null ? take
             : take with { Action = ReplicationPlanAction.Wait, DueInMs = timings.PlanMs, Reason = wait };
     }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -11,8 +10,6 @@ internal sealed record ReplicaDeficit
 {
     public required CatalogueEntry Model { get; init; }
     public required int Slice { get; init; }
-    /// <summary>Whether the model was catalogued recently. Such models are replicated after older ones.</summary>
-    public bool IsAddition { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
     /// <summary>This node's rendezvous score for the slice. Of competing fetches, the lowest score wins.</summary>
@@ -25,34 +22,33 @@ internal sealed record ReplicaDeficit
     public HigherRankedFetchers Workers { get; init; }
     /// <summary>Whether this node has recently made progress in fetching the model.</summary>
     public bool IsStarted { get; init; }
-    public FetchStall Stall { get; init; }
-    public FetchSource? Source { get; init; }
-    /// <inheritdoc cref="ModelView.GetSpacePriority"/>
-    public required (int Level, int Copies) Priority { get; init; }
+    public FetchSource Source { get; init; } = FetchSource.Unknown;
+    public required RepairPriority Priority { get; init; }
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>
     public required string? Obstacle { get; init; }
 
     public RepairUrgency Urgency => Tally.Urgency;
 
+    public FetchStall Stall => Source.Stall;
+
     /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Tally.Copies;
 
     /// <summary>Whether this model slice has a strictly higher repair priority than the other.</summary>
     public bool IsBefore(ReplicaDeficit other) => Stall != other.Stall ? Stall.CompareTo(other.Stall) < 0
-        : (IsAddition, Urgency, Priority).CompareTo((other.IsAddition, other.Urgency, other.Priority)) < 0;
+        : Priority.CompareTo(other.Priority) < 0;
 
     /// <summary>
-    /// Orders model slices by repair priority. Slices that are likely to stall come last, and before them recently
-    /// added models, whoever added them. Otherwise the criteria are, in order: highest urgency, <see cref="Priority"/>,
-    /// models that this node is already fetching, and fewest online replicas. Ties are broken by this node's placement
-    /// rank and score, so that different nodes start on different models.
+    /// Orders model slices by repair priority. Slices that are likely to stall come last. Otherwise the criteria are,
+    /// in order: <see cref="Priority"/>, models that this node is already fetching, and fewest online replicas. Ties
+    /// are broken by this node's placement rank and score, so that different nodes start on different models.
     /// </summary>
     public static int Compare(ReplicaDeficit a, ReplicaDeficit b)
     {
         if (a.Stall != b.Stall) return a.Stall.CompareTo(b.Stall);
-        var order = (a.IsAddition, a.Urgency, a.Priority, !a.IsStarted, a.Tally.Counts.Online, a.Candidates.Rank)
-            .CompareTo((b.IsAddition, b.Urgency, b.Priority, !b.IsStarted, b.Tally.Counts.Online, b.Candidates.Rank));
+        var order = (a.Priority, !a.IsStarted, a.Tally.Counts.Online, a.Candidates.Rank)
+            .CompareTo((b.Priority, !b.IsStarted, b.Tally.Counts.Online, b.Candidates.Rank));
         if (order == 0) order = a.Order.CompareTo(b.Order);
         if (order != 0) return order;
         var model = a.Model.ModelId.CompareTo(b.Model.ModelId);

@@ -19,20 +19,18 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
 {
     private readonly List<UnderReplicatedSlice> _needs = [];
 
-    private readonly record struct UnderReplicatedSlice(
-        ModelReplicaCounter Tally, int Slice, (bool IsAddition, RepairUrgency Urgency, (int, int) Priority) Level);
+    private readonly record struct UnderReplicatedSlice(ModelReplicaCounter Tally, int Slice, RepairPriority Level);
 
     /// <summary>
     /// Adds a slice to be allocated, if it needs more replicas and can be downloaded. Call it even for slices that this
     /// node stores or is fetching, because they take space on other nodes. <paramref name="tally"/> includes this
-    /// node's fetch. A recently catalogued model gets space last.
+    /// node's fetch.
     /// </summary>
     public void Add(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
     {
         var isHere = tally.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
-        var priority = counter.Model.GetSpacePriority(tally.Copies, nodes.View.Policy);
         if (tally.Need > 0 && isHere)
-            _needs.Add(new(counter, slice, (nodes.IsAddition(counter.Model), GetUrgency(tally), priority)));
+            _needs.Add(new(counter, slice, RepairPriority.Compute(nodes, counter.Model, tally, GetUrgency(tally))));
     }
 
     /// <summary>

@@ -118,7 +118,7 @@ internal sealed class SliceFetchScheduler(
     }
 
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
-    private bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
+    private static bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
         deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
@@ -199,8 +199,8 @@ internal sealed class SliceFetchScheduler(
     /// Whether a slice lacks replicas because its model was only just added, and not because nodes went offline.
     /// Fetching then starts without the usual wait to see whether the shortage persists.
     /// </summary>
-    private bool IsFirstCopying(ReplicaDeficit deficit) => deficit is { IsAddition: true, Urgency: < RepairUrgency.U3 }
-        && nodes.Now.UnixMs - nodes.View.Find(deficit.Model.ModelId)?.AddedMs < _timings.RecentMs;
+    private static bool IsFirstCopying(ReplicaDeficit deficit) =>
+        deficit is { Source.Age: ModelAge.FirstDay, Urgency: < RepairUrgency.U3 };
 
     /// <summary>
     /// Expresses the extra wait of <see cref="FetchCandidateRank.PassesToYield"/> as places in the queue. When that
@@ -232,9 +232,8 @@ internal sealed class SliceFetchScheduler(
         if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.Bytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
-        if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Stall, deficit.Source))
-            return CreateStep(
-                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, limiter.DescribeWait(deficit.Source));
+        if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Source))
+            return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, limiter.WaitReason);
         _freeBytes -= deficit.Bytes;
         _reservations.OnTaken(deficit);
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;

@@ -77,13 +77,19 @@ public sealed class CuratorStorageBudgetCheckerTests
         Assert.Equal(new CuratorBudgetUsage(3, 9 * GiB, 0), _views.Curation.Accounts[Alice.Id]);
     }
 
-    /// <summary>Models added with a stolen curator key cannot take priority over existing ones.</summary>
-    [Fact]
-    public void NewModels_RankAfterOlderDeficits_RegardlessOfUrgency()
+    /// <summary>Models added with a stolen curator key precede existing ones only if they have fewer copies.</summary>
+    [Theory]
+    [InlineData(2, 1, 5, true)]
+    [InlineData(4, 3, 5, true)]
+    [InlineData(1, 1, 5, false)]
+    [InlineData(2, 2, 5, false)]
+    [InlineData(4, 4, 64, false)]
+    public void NewModel_GetsTheLastSpace_OnlyWithFewerCopies(int oldCopies, int newCopies, int target, bool isFirst)
     {
-        var (old, added) = (SwarmFixture.Model(2, slices: 1), SwarmFixture.Model(1, slices: 1));
-        var swarm = new SwarmFixture().WithCopies(3).With(old).With(added).Node(0).Node(1).Node(2).Node(3)
-            .Holds(1, 0).Holds(2, 0).Holding(3, [0], [], model: 1);
+        var (old, added) = (SwarmFixture.Model(2, slices: 1), SwarmFixture.Model(1, slices: 1, copies: target));
+        var swarm = new SwarmFixture().WithCopies(5).With(added).With(old).Nodes(0, 4);
+        for (var node = 1; node <= newCopies; node++) swarm.Holds(node, 0);
+        for (var node = 1; node <= oldCopies; node++) swarm.Holding(node, [0], [], model: 1);
         var view = swarm.SeenBy(0);
         view = view with
         {
@@ -92,15 +98,13 @@ public sealed class CuratorStorageBudgetCheckerTests
                 AddedMs = m.Entry.ModelId == added.ModelId ? SwarmFixture.Now.UnixMs - 1000 : 1,
             })],
         };
-        // The old model has two of three replicas and the new one only one, so by urgency alone the new one would come
-        // first. There is space for only one of them.
         var own = SwarmFixture.CreateSituation(freeBytes: old.GetSliceBytes(0));
         var planner = new ReplicationPlanner();
         var now = SwarmFixture.Now;
         List<ReplicationPlanStep> taken = [];
         for (var second = 0; second < 60 && taken.Count == 0; second++, now = now.Plus(1000))
             taken.AddRange(planner.Plan(view, own, now).Steps.Where(s => s.Action == ReplicationPlanAction.Take));
-        Assert.Equal([old.ModelId], taken.Select(s => s.Model));
+        Assert.Equal([isFirst ? added.ModelId : old.ModelId], taken.Select(s => s.Model));
     }
 
     private static IEnumerable<string> GetNames(SwarmView view) =>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Selection;
@@ -79,6 +80,26 @@ public sealed class ConcurrentFetchLimiterTests
 
         Assert.False(budget.TryOpen(1, RepairUrgency.U0));
         Assert.False(budget.TryOpen(1, RepairUrgency.U1));
+    }
+
+    /// <summary>Work is counted as allocated bytes.</summary>
+    [Fact]
+    public void Plan_WithTenThousandQueuedModels_GrowsLinearly()
+    {
+        Assert.InRange(Measure(10_000), 1, 12 * Measure(1_000));
+
+        static long Measure(int models)
+        {
+            var swarm = new SwarmFixture().Node(0).Nodes(1, 8, free: 0);
+            for (var model = 0; model < models; model++)
+                swarm.With(SwarmFixture.Model(model, slices: 2)).Holding(1 + model % 8, [0, 1], [], model);
+            var (view, own, planner) = (swarm.SeenBy(0), CreateSituation(20_000, false), new ReplicationPlanner());
+            planner.Plan(view, own, SwarmFixture.Now);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var plan = planner.Plan(view, own, SwarmFixture.Now.Plus(60_000));
+            Assert.InRange(plan.Steps.Count(step => step.Action == ReplicationPlanAction.Take), 8, 64);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     private static int CountOpened(ConcurrentFetchLimiter budget, RepairUrgency urgency, long bytes)
