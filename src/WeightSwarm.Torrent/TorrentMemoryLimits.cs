@@ -2,8 +2,7 @@ namespace WeightSwarm.Torrent;
 
 /// <summary>
 /// Memory limits that control when a torrent saved on disk (<see cref="OnDiskMetainfo"/>) is loaded into libtorrent and
-/// unloaded again. A loaded torrent is estimated to use about 80 bytes per piece, not counting the Merkle trees of
-/// files being downloaded. Immutable.
+/// unloaded again. A loaded torrent is estimated to use about 80 bytes per piece. Immutable.
 /// </summary>
 public sealed record TorrentMemoryLimits
 {
@@ -21,18 +20,6 @@ public sealed record TorrentMemoryLimits
     /// loaded regardless.
     /// </summary>
     public long HardBytes { get; init; } = 64 << 20;
-
-    /// <summary>
-    /// The memory limit for the Merkle trees of files being downloaded. Files that do not fit wait until memory is
-    /// freed. A file of 8 GB needs 32 MiB, and one of 68 GB needs 256 MiB.
-    /// </summary>
-    public long TreeBytes { get; init; } = 288 << 20;
-
-    /// <summary>Merkle trees up to this size (that of a 1 GiB file) are exempt from <see cref="TreeBytes"/>.</summary>
-    public long SmallTreeBytes { get; init; } = 4 << 20;
-
-    /// <summary>A torrent whose unused Merkle trees reach this size is reloaded to free them, even if busy.</summary>
-    public long StaleTreeBytes { get; init; } = 48 << 20;
 
     /// <summary>
     /// How long a torrent without peers stays loaded after its last transfer. With connected peers, the timeout is four

@@ -4,8 +4,7 @@ namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>A torrent that is loaded in libtorrent, with its managed state. Each reload creates a new one.</summary>
 internal sealed class LoadedTorrent(
-    NativeTorrent native, RegisteredTorrent owner, TorrentSpec spec, MerkleTreeMemoryBudget trees,
-    TorrentMemoryLimits limits)
+    NativeTorrent native, RegisteredTorrent owner, TorrentSpec spec, TorrentMemoryLimits limits)
 {
     private readonly Lock _lock = new();
     private readonly bool[] _reported = new bool[owner.Pieces];
@@ -19,11 +18,13 @@ internal sealed class LoadedTorrent(
     public NativeTorrent Native { get; } = native;
     public RegisteredTorrent Owner { get; } = owner;
     public TorrentActivityTracker Usage { get; } = new(limits.Time);
-    public MerkleTreeMemoryReservations Reservations { get; } = new(owner, trees, limits);
     public string Key => Owner.Key;
     public bool ReadOnly { get; } = spec.ReadOnly;
     public long AdditionId { get; } = spec.AdditionId;
     public int Pieces => _reported.Length;
+
+    /// <summary>The number of pieces downloaded since the torrent was loaded.</summary>
+    public int FetchedPieces { get; private set; }
 
     public FlushWaitQueue Flushes { get; } = new();
     public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -68,11 +69,11 @@ internal sealed class LoadedTorrent(
         _checking = checksFiles;
     }
 
-    /// <summary>Whether any piece in a range is wanted but not yet verified.</summary>
-    public bool HasMissingPieces(RunLengthPieceMap priorities, int start, int end)
+    /// <summary>Whether any piece is wanted but not yet verified.</summary>
+    public bool HasMissingPieces(RunLengthPieceMap priorities)
     {
         lock (_lock)
-            return priorities.HasSetPieceMissingFrom(_reported, start, end);
+            return priorities.HasSetPieceMissingFrom(_reported);
     }
 
     /// <summary>
@@ -83,7 +84,7 @@ internal sealed class LoadedTorrent(
     {
         lock (_lock)
         {
-            if (_checking || _error.Length > 0 && Reservations.Any)
+            if (_checking || _error.Length > 0 && Usage.HasFetched)
                 return null;
             _isFrozen = true;
             return RunLengthPieceMap.Encode(_reported);
@@ -127,6 +128,7 @@ internal sealed class LoadedTorrent(
         {
             if (_checking || _isFrozen || _reported[piece])
                 return false;
+            FetchedPieces++;
             return _reported[piece] = true;
         }
     }

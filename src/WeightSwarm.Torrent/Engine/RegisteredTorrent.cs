@@ -28,8 +28,6 @@ internal sealed class RegisteredTorrent
     private LoadedTorrent? _unloading;
     private Task _unloaded = Task.CompletedTask;
     private (long Downloaded, long Uploaded) _earlier;
-    // Where the search for files to fetch starts, so that each gets a turn at the tree budget.
-    private int _firstPiece;
     private int _flushes;
     private bool _isStarted, _isRemoved;
 
@@ -68,7 +66,7 @@ internal sealed class RegisteredTorrent
     {
         get
         {
-            lock (_lock) return IsFetchingIn(0, Pieces);
+            lock (_lock) return HasMissingPieces();
         }
     }
 
@@ -83,7 +81,7 @@ internal sealed class RegisteredTorrent
         lock (_lock)
         {
             _isStarted = true;
-            if (spec is { Stored: not null, StartsIdle: true, VerifiedPieces.Count: > 0 } && !IsFetchingIn(0, Pieces))
+            if (spec is { Stored: not null, StartsIdle: true, VerifiedPieces.Count: > 0 } && !HasMissingPieces())
                 return false;
             try
             {
@@ -123,20 +121,15 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>
-    /// Starts removing the torrent from libtorrent to free memory; returns false if it is in use. If
-    /// <paramref name="reloads"/> is set, it is loaded again afterwards.
-    /// </summary>
-    public bool TryUnload(TorrentStatus status, bool reloads)
+    /// <summary>Starts removing the torrent from libtorrent to free memory; returns false if it is in use.</summary>
+    public bool TryUnload(TorrentStatus status)
     {
         lock (_lock)
         {
-            if (_loaded is not { } torrent || _flushes > 0 || !reloads && IsFetchingIn(0, Pieces)
+            if (_loaded is not { } torrent || _flushes > 0 || HasMissingPieces()
                 || torrent.TryFreeze() is not { } have) return false;
             (_have, _loaded, _unloading) = (have, null, torrent);
-            _firstPiece = torrent.Reservations.NextWaitingPiece ?? _firstPiece;
-            if (torrent.Reservations.UsesBudget) _table.Trees.StopWaiting(this);
-            _unloaded = Task.Run(() => UnloadAsync(torrent, status, reloads));
+            _unloaded = Task.Run(() => UnloadAsync(torrent, status));
             return true;
         }
     }
@@ -158,29 +151,17 @@ internal sealed class RegisteredTorrent
         lock (_lock)
         {
             _priorities = RunLengthPieceMap.Encode(priorities);
-            if (_loaded is { } torrent) torrent.Native.SetPriorities(Admit(torrent));
-            else if (IsFetchingIn(0, Pieces) && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
+            if (HasMissingPieces()) _loaded?.Usage.OnFetching();
+            if (_loaded is { } torrent) torrent.Native.SetPriorities(priorities.ToArray());
+            else if (HasMissingPieces() && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
         }
-    }
-
-    /// <summary>
-    /// Starts downloading files that were deferred for lack of memory for their Merkle trees, if there is enough now.
-    /// </summary>
-    public void RetryWaitingFiles()
-    {
-        lock (_lock)
-            if (_loaded is { } torrent) torrent.Native.SetPriorities(Admit(torrent));
-            else _table.Trees.StopWaiting(this);
     }
 
     public byte[] GetPriorities() => Use(torrent => torrent.Native.GetPriorities(Pieces), () => _priorities.ToBytes());
 
     public void SetDeadline(int piece, int milliseconds)
     {
-        lock (_lock)
-            // A deadline would make libtorrent fetch the piece whatever its priority.
-            if (EnsureLoaded(requester: null) is { } torrent && !torrent.Reservations.IsWaiting(piece))
-                torrent.Native.SetDeadline(piece, milliseconds);
+        lock (_lock) EnsureLoaded(requester: null)?.Native.SetDeadline(piece, milliseconds);
     }
 
     /// <summary>
@@ -191,9 +172,7 @@ internal sealed class RegisteredTorrent
     {
         lock (_lock)
         {
-            // The peer would be dropped as useless, and not be dialled again for a while.
-            if (_loaded is { Reservations.IsBlocked: true }) return;
-            if (!IsFetchingIn(0, Pieces)) _loaded?.Usage.Touch();
+            if (!HasMissingPieces()) _loaded?.Usage.Touch();
             if (_loaded is { } torrent) torrent.Native.Connect(peer);
             else if (_unloading is not null && !_pendingPeers.Contains(peer)) _pendingPeers.Add(peer);
         }
@@ -265,14 +244,8 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>Returns the size in bytes of the Merkle trees of files that are no longer being downloaded.</summary>
-    public long MeasureStaleTrees()
-    {
-        lock (_lock) return _loaded?.Reservations.MeasureStaleTrees(IsFetchingIn) ?? 0;
-    }
-
-    private bool IsFetchingIn(int start, int end) => !_spec.ReadOnly && (_loaded is { } torrent
-        ? torrent.HasMissingPieces(_priorities, start, end) : _priorities.HasSetPieceMissingFrom(_have, start, end));
+    private bool HasMissingPieces() => !_spec.ReadOnly && (_loaded is { } torrent
+        ? torrent.HasMissingPieces(_priorities) : _priorities.HasSetPieceMissingFrom(_have));
 
     // The lock is held, so that an unload cannot remove the torrent from libtorrent during the call.
     private T Use<T>(Func<LoadedTorrent, T> loaded, Func<T> idle)
@@ -284,7 +257,7 @@ internal sealed class RegisteredTorrent
     {
         var wanted = _priorities.CountSet() * (Stored?.PieceLength ?? 0);
         var state = _have.CountSet() == Pieces ? TorrentState.Seeding
-            : IsFetchingIn(0, Pieces) ? TorrentState.Checking : TorrentState.Finished;
+            : HasMissingPieces() ? TorrentState.Checking : TorrentState.Finished;
         return new TorrentStatus(Key, state, "", 0, 0, wanted, state == TorrentState.Checking ? 0 : wanted, 0, 0);
     }
 
@@ -307,13 +280,14 @@ internal sealed class RegisteredTorrent
     {
         var torrent = _table.Create(this, _spec);
         if (Stored is not null) torrent.MarkVerified(_have, checksFiles);
+        if (HasMissingPieces()) torrent.Usage.OnFetching();
         (torrent.Usage.Requester, torrent.Usage.EarlierBytes) = (requester, _earlier.Downloaded + _earlier.Uploaded);
         try
         {
             var spec = _spec with
             {
                 Metainfo = metainfo,
-                PiecePriorities = Admit(torrent),
+                PiecePriorities = _priorities.ToBytes(),
                 PieceFolders = _folders.ToBytes(),
             };
             torrent.Native.Add(spec, _have.ToBytes(), checksFiles);
@@ -321,7 +295,6 @@ internal sealed class RegisteredTorrent
         catch (TorrentEngineException)
         {
             _table.Forget(torrent);
-            _table.Trees.StopWaiting(this);
             throw;
         }
         _loaded = torrent;
@@ -330,24 +303,12 @@ internal sealed class RegisteredTorrent
         _pendingPeers.Clear();
     }
 
-    /// <summary>
-    /// Returns the piece priorities for libtorrent, skipping files whose Merkle trees do not yet fit in the memory
-    /// budget.
-    /// </summary>
-    private byte[] Admit(LoadedTorrent torrent)
-    {
-        var priorities = _priorities.ToBytes();
-        if (IsFetchingIn(0, Pieces)) torrent.Usage.OnFetching();
-        torrent.Reservations.Admit(priorities, IsFetchingIn, _firstPiece);
-        return priorities;
-    }
-
-    private async Task UnloadAsync(LoadedTorrent torrent, TorrentStatus status, bool reloads)
+    private async Task UnloadAsync(LoadedTorrent torrent, TorrentStatus status)
     {
         try
         {
             // Otherwise a write could fail unnoticed, and its piece would count as present.
-            if (torrent.Reservations.Any) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            if (torrent.Usage.HasFetched) await torrent.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             await torrent.RemoveAsync().ConfigureAwait(false);
         }
         catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)
@@ -360,7 +321,7 @@ internal sealed class RegisteredTorrent
         {
             _unloading = null;
             _earlier = (status.TotalDownloadedBytes, status.TotalUploadedBytes);
-            var isNeeded = reloads || _pendingPeers.Count > 0 || IsFetchingIn(0, Pieces);
+            var isNeeded = _pendingPeers.Count > 0 || HasMissingPieces();
             if (isNeeded && EnsureLoaded(requester: null) is null) _table.RetryLater(this);
         }
     }

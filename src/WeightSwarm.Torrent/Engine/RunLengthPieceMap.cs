@@ -42,17 +42,15 @@ internal sealed class RunLengthPieceMap
 
     public bool[] ToFlags() => Array.ConvertAll(ToBytes(), value => value != 0);
 
-    /// <summary>Whether any piece in a range is wanted (non-zero here) but not <paramref name="present"/>.</summary>
-    public bool HasSetPieceMissingFrom(RunLengthPieceMap present, int start, int end) => present._runs.Any(absent =>
-        absent.Value == 0 && _runs.Any(run => run.Value != 0
-            && Math.Max(start, Math.Max(run.Start, absent.Start)) < Math.Min(end, Math.Min(run.End, absent.End))));
+    /// <summary>Whether any piece is wanted (non-zero here) but not <paramref name="present"/>.</summary>
+    public bool HasSetPieceMissingFrom(RunLengthPieceMap present) => present._runs.Any(absent =>
+        absent.Value == 0 && _runs.Any(run => run.Value != 0 && run.Start < absent.End && absent.Start < run.End));
 
-    /// <summary>Whether any piece in a range is wanted (non-zero here) but not <paramref name="present"/>.</summary>
-    public bool HasSetPieceMissingFrom(ReadOnlySpan<bool> present, int start, int end)
+    /// <summary>Whether any piece is wanted (non-zero here) but not <paramref name="present"/>.</summary>
+    public bool HasSetPieceMissingFrom(ReadOnlySpan<bool> present)
     {
         foreach (var run in _runs)
-            if (run.Value != 0 && run.Start < end && run.End > start
-                && present[Math.Max(start, run.Start)..Math.Min(end, run.End)].Contains(false))
+            if (run.Value != 0 && present[run.Start..run.End].Contains(false))
                 return true;
         return false;
     }

@@ -13,11 +13,8 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
     /// <summary>The payload bytes sent and received before the torrent was last loaded.</summary>
     public long EarlierBytes { get; set; }
 
-    /// <summary>
-    /// When it was decided to unload the torrent because other downloads are waiting for its Merkle tree memory; null
-    /// if it may stay loaded.
-    /// </summary>
-    public long? UnloadDueAt { get; set; }
+    /// <summary>Whether the torrent has had pieces to download since it was loaded.</summary>
+    public bool HasFetched { get; private set; }
 
     /// <summary>The time since the last transfer or request.</summary>
     public TimeSpan IdleTime => time.GetElapsedTime(Volatile.Read(ref _activeAt));
@@ -30,7 +27,11 @@ internal sealed class TorrentActivityTracker(TimeProvider time)
 
     public void Touch() => Volatile.Write(ref _activeAt, time.GetTimestamp());
 
-    public void OnFetching() => Volatile.Write(ref _fetchingAt, time.GetTimestamp());
+    public void OnFetching()
+    {
+        HasFetched = true;
+        Volatile.Write(ref _fetchingAt, time.GetTimestamp());
+    }
 
     /// <summary>
     /// Records the torrent's latest status, to detect transfer activity. The status's byte totals include

@@ -5,14 +5,14 @@ namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
 /// Decides which stored torrents are in memory, within <see cref="TorrentMemoryLimits"/>: loads them for peers, and
-/// unloads them when they fall idle or hold Merkle trees that are no longer needed. Thread-safe.
+/// unloads them when they fall idle. Thread-safe.
 /// </summary>
 internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits limits)
 {
-    // Smaller trees are not worth a reload of a torrent that would otherwise stay in memory.
-    private const long NegligibleTreeBytes = 1 << 20;
-    // Multiples of the idle timeout: with peers, and for one turn at the tree budget.
-    private const int PeersFactor = 4, TurnFactor = 4;
+    // A download leaves buffers behind. These sizes are worth an unload, and a garbage collection as well.
+    private const long UnloadAfterBytes = 256L << 20, CollectAfterBytes = 4L << 30;
+    // The multiple of the idle timeout that applies with peers.
+    private const int PeersFactor = 4;
 
     // All transfers stop while the network thread waits for a .torrent, and a sleeping disk takes ten seconds.
     private static readonly TimeSpan _handshakeReadTimeout = TimeSpan.FromSeconds(2);
@@ -57,7 +57,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         if (_needsTrim && !loaded.Exists(torrent => torrent.Owner.Loaded != torrent))
         {
             // A large fetch also leaves buffers on the managed heap, which an idle process would never collect.
-            if (_needsCollection && !loaded.Exists(torrent => torrent.Reservations.UsesBudget))
+            if (_needsCollection && !loaded.Exists(IsFetching))
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 _needsCollection = false;
@@ -65,11 +65,9 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
             NativeMethods.ws_trim_memory();
             _needsTrim = false;
         }
-        foreach (var torrent in torrents.Loaded.Where(IsStuck)) torrent.Reservations.Release();
-        foreach (var torrent in torrents.Trees.Waiting) torrent.RetryWaitingFiles();
-        var (waiting, bytes) = (torrents.Trees.Waiting, loaded.Sum(torrent => torrent.Owner.Bytes));
+        var bytes = loaded.Sum(torrent => torrent.Owner.Bytes);
         foreach (var torrent in loaded.OrderByDescending(torrent => torrent.Usage.IdleTime))
-            if (torrent.Owner.Loaded == torrent && TryUnload(torrent, waiting, bytes > limits.SoftBytes))
+            if (torrent.Owner.Loaded == torrent && TryUnload(torrent, bytes > limits.SoftBytes))
                 (bytes, _needsTrim) = (bytes - torrent.Owner.Bytes, true);
         if (KeepsAll && loaded.Count < torrents.StoredCount)
             foreach (var torrent in torrents.Stored)
@@ -87,40 +85,27 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         return all < limits.HardBytes && own < limits.PerAddressBytes;
     }
 
-    /// <summary>
-    /// Whether a torrent cannot be unloaded because its disk is full or unresponsive. Its Merkle tree memory
-    /// reservation must then be released, or it would block downloads to every other disk.
-    /// </summary>
-    private bool IsStuck(LoadedTorrent torrent) => torrent.Reservations.UsesBudget && (torrent.Error.Length > 0
-        || torrent.IsAbandoned || torrent.Usage.UnloadDueAt is { } ended
-        && limits.Time.GetElapsedTime(ended) >= limits.IdleTimeout * TurnFactor);
+    private static bool IsFetching(LoadedTorrent torrent) => torrent.Usage.HasFetched && torrent.Owner.IsFetching;
 
-    private bool TryUnload(LoadedTorrent torrent, RegisteredTorrent[] waiting, bool isOverSoftLimit)
+    private bool TryUnload(LoadedTorrent torrent, bool isOverSoftLimit)
     {
         var (owner, usage) = (torrent.Owner, torrent.Usage);
-        var stale = torrent.Reservations.Any ? owner.MeasureStaleTrees() : 0;
-        var isFetching = (torrent.Reservations.Any || waiting.Contains(owner)) && owner.IsFetching;
-        if (isFetching) usage.OnFetching();
-        _needsCollection |= stale >= limits.StaleTreeBytes;
-        var isInTheWay = waiting.Length > 0 && torrent.Reservations.UsesBudget;
-        if (!isInTheWay) usage.UnloadDueAt = null;
-        if (!isInTheWay && (isFetching ? stale < limits.StaleTreeBytes : KeepsAll && stale < NegligibleTreeBytes))
+        if (IsFetching(torrent))
+        {
+            usage.OnFetching();
             return false;
+        }
+        var fetched = torrent.FetchedPieces * owner.Stored!.PieceLength;
+        if (KeepsAll && fetched < UnloadAfterBytes) return false;
         var status = owner.GetStatus();
         usage.OnStatus(status);
-        var turn = torrent.Reservations.ReservationAge;
-        var isTurnOver = isInTheWay && (stale > limits.SmallTreeBytes
-            || turn >= limits.IdleTimeout && usage.IdleTime >= limits.IdleTimeout
-            || turn >= limits.IdleTimeout * TurnFactor && waiting.Any(other => other != owner));
-        if (isTurnOver) usage.UnloadDueAt ??= limits.Time.GetTimestamp();
-        // Without a wait, a large tree would be rebuilt between one slice of its file and the next.
-        if (isTurnOver || stale >= limits.StaleTreeBytes && (isFetching || usage.SinceFetching >= limits.IdleTimeout))
-            return owner.TryUnload(status, reloads: isFetching || status.Peers > 0);
         // Its peers have come and gone, and others may be waiting for the memory.
-        if (isOverSoftLimit && status.Peers == 0 && usage.HasTransferred && !torrent.Reservations.Any)
-            return owner.TryUnload(status, reloads: false);
+        if (isOverSoftLimit && status.Peers == 0 && usage.HasTransferred && !usage.HasFetched)
+            return owner.TryUnload(status);
         var timeout = isOverSoftLimit ? limits.IdleTimeout / (status.Peers > 0 ? 2 : 10)
-            : status.Peers > 0 && stale < NegligibleTreeBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;
-        return usage.IdleTime >= timeout && usage.SinceFetching >= timeout && owner.TryUnload(status, reloads: false);
+            : status.Peers > 0 && fetched < UnloadAfterBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;
+        if (usage.IdleTime < timeout || usage.SinceFetching < timeout || !owner.TryUnload(status)) return false;
+        _needsCollection |= fetched >= CollectAfterBytes;
+        return true;
     }
 }

@@ -33,8 +33,6 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     public IEnumerable<RegisteredTorrent> Stored =>
         _byKey.Select(pair => pair.Value).Where(torrent => torrent.Stored is not null);
 
-    public MerkleTreeMemoryBudget Trees { get; } = new(limits.TreeBytes);
-
     public int StoredCount => Volatile.Read(ref _storedCount);
 
     /// <summary>The estimated memory that the <see cref="Stored"/> torrents would use if all were loaded.</summary>
@@ -80,11 +78,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     }
 
     /// <summary>Drops a torrent that libtorrent has removed.</summary>
-    public void Forget(LoadedTorrent torrent)
-    {
-        torrent.Reservations.Release();
-        _byTag.TryRemove(torrent.Native.Tag, out _);
-    }
+    public void Forget(LoadedTorrent torrent) => _byTag.TryRemove(torrent.Native.Tag, out _);
 
     /// <summary>Remembers a torrent that should be loaded but could not be.</summary>
     public void RetryLater(RegisteredTorrent torrent)
@@ -134,7 +128,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     public LoadedTorrent Create(RegisteredTorrent owner, TorrentSpec spec)
     {
         var native = session.GetTorrent(Interlocked.Increment(ref _lastTag));
-        return _byTag[native.Tag] = new LoadedTorrent(native, owner, spec, Trees, limits);
+        return _byTag[native.Tag] = new LoadedTorrent(native, owner, spec, limits);
     }
 
     /// <exception cref="TorrentEngineException">The count differs from the number of pieces, or a priority is above

@@ -119,6 +119,7 @@ ws_buffer to_buffer(void const* data, std::size_t length);
 ws_endpoint to_endpoint(lt::tcp::endpoint const& endpoint) noexcept;
 lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
+void add_merkle_tree_plugin(lt::session_handle session);
 void add_reconnect_plugin(lt::session_handle session);
 
 // Puts every peer in the members' class, until ws_session_set_members is called.

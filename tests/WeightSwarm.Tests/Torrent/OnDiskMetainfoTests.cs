@@ -172,29 +172,14 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Fetch_MerkleTreesThatDoNotFitTogether_TakeTurnsEvenIfTheFirstHasNoSource()
-    {
-        var node = await StartHolderAsync(OneTreeAtATime);
-        var (stuck, wanted) = (CreateTwoFiles(seed: 1), CreateTwoFiles(seed: 2));
-        var source = await StartSourceAsync(wanted);
-        await node.AddAndCheckAsync(Describe(stuck, "node") with { PiecePriorities = Want(stuck, ..) });
-        await node.AddAndCheckAsync(Describe(wanted, "node") with { PiecePriorities = Want(wanted, ..) });
-        Assert.Equal(0, await CountRequestedAsync(node, wanted));
-
-        await FetchInTurnsAsync(node, source, wanted, wanted.Pieces);
-
-        await node.Engine.FlushAsync(wanted.Key, default);
-        AssertSameFiles(wanted, "node");
-    }
-
-    [Fact]
     public async Task Fetch_FileWithoutASource_DoesNotBlockTheNextFileOfItsTorrent()
     {
-        var (node, torrent) = (await StartHolderAsync(OneTreeAtATime), CreateTwoFiles(seed: 1));
+        var (node, torrent) = (await StartHolderAsync(), CreateTwoFiles(seed: 1));
         var source = await StartSourceAsync(torrent, missing: "a");
         await node.AddAndCheckAsync(Describe(torrent, "node") with { PiecePriorities = Want(torrent, ..) });
 
-        await FetchInTurnsAsync(node, source, torrent, torrent.Pieces / 2);
+        await node.Engine.ConnectPeerAsync(torrent.Key, source.Address, default);
+        await node.WaitForPiecesAsync(torrent.Key, torrent.Pieces / 2);
 
         Assert.Equal(Enumerable.Range(torrent.Pieces / 2, torrent.Pieces / 2), node.Verified(torrent.Key).Order());
     }
@@ -204,7 +189,7 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     public async Task Fetch_WritesNothingToADiskThatWasSwappedIn()
     {
         Prerequisites.RequirePatchedEngine();
-        var (node, torrent) = (await StartHolderAsync(OneTreeAtATime), CreateTwoFiles(seed: 1));
+        var (node, torrent) = (await StartHolderAsync(), CreateTwoFiles(seed: 1));
         var source = await StartSourceAsync(torrent);
         await node.AddAndCheckAsync(Describe(torrent, "disk/models/m") with { PiecePriorities = Want(torrent, ..) });
         Directory.Move(_folder.Make("disk"), Path.Combine(_folder.Make("drawer"), "disk"));
@@ -214,24 +199,6 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
         await node.WaitForAsync<TorrentFileError>("a file error");
 
         Assert.Empty(Directory.GetFileSystemEntries(swappedIn));
-    }
-
-    [Fact]
-    public async Task Fetch_StoppedByAWriteError_LetsOtherFetchesHaveTheTreeBudget()
-    {
-        var node = await StartHolderAsync(OneTreeAtATime);
-        var (failing, next) = (CreateTwoFiles(seed: 1), CreateTwoFiles(seed: 2));
-        var source = await StartSourceAsync(failing);
-        await node.AddAndCheckAsync(Describe(failing, "node") with { PiecePriorities = Want(failing, ..) });
-        Directory.CreateDirectory(failing.GetPath(_folder.Make("node"), "a"));
-        await node.Engine.ConnectPeerAsync(failing.Key, source.Address, default);
-        await node.WaitForAsync<TorrentFileError>("a file error");
-        await node.Engine.SetPiecePrioritiesAsync(failing.Key, Want(failing, ..0), default);
-        await node.AddAndCheckAsync(Describe(next, "node") with { PiecePriorities = Want(next, ..) });
-
-        _time.Advance(TimeSpan.FromSeconds(1));
-
-        Assert.Equal(next.Pieces / 2, await CountRequestedAsync(node, next));
     }
 
     [Fact]
@@ -263,15 +230,8 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
 
     private static int CountLoaded(EngineProbe probe) => ((LibtorrentEngine)probe.Engine).CountLoaded();
 
-    private static TorrentMemoryLimits OneTreeAtATime(TorrentMemoryLimits limits) =>
-        limits with { TreeBytes = 1, SmallTreeBytes = 0 };
-
     private static TestTorrent CreateTwoFiles(int seed) =>
         TestTorrent.Create(seed, $"model-{seed}", 1 << 15, ("a", 1 << 17), ("b", 1 << 17));
-
-    private static async Task<int> CountRequestedAsync(EngineProbe node, TestTorrent torrent) =>
-        (await ((LibtorrentEngine)node.Engine).GetPiecePrioritiesAsync(torrent.Key, default))!
-            .Count(value => value > 0);
 
     private static byte[] Want(TestTorrent torrent, Range pieces)
     {
@@ -342,16 +302,6 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
         await peer.Engine.FlushAsync(torrent.Key, default);
         AssertSameFiles(torrent, "peer");
     }
-
-    private Task FetchInTurnsAsync(EngineProbe node, EngineProbe source, TestTorrent torrent, int pieces) =>
-        Eventually.True(
-            async () =>
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                await node.Engine.ConnectPeerAsync(torrent.Key, source.Address, default);
-                return node.Verified(torrent.Key).Count == pieces;
-            },
-            _timeout, () => $"{node.Verified(torrent.Key).Count} pieces have arrived");
 
     private Task TickUntilAsync(Func<bool> condition, TimeSpan step) => Eventually.True(
         () =>

@@ -10,8 +10,7 @@ public sealed class LoadedTorrentTests
 
     private readonly LoadedTorrent _torrent = new(
         new NativeTorrent(new LibtorrentSessionHandle(0), tag: 1),
-        new RegisteredTorrent(table: null!, _spec, "key", pieces: 4), _spec, new MerkleTreeMemoryBudget(0),
-        new TorrentMemoryLimits());
+        new RegisteredTorrent(table: null!, _spec, "key", pieces: 4), _spec, new TorrentMemoryLimits());
 
     [Fact]
     public void Announce_DuringACheck_IsDeferredUntilItEnds()
