@@ -11,12 +11,11 @@ namespace WeightSwarm.Benchmarks.Copies;
 /// <summary>
 /// Times copying a model from one folder to three machines: with three daemons that have just started and use the
 /// default timers and slice size, and with three plain libtorrent clients. Both times include hashing the folder.
-/// Target: at most 1.25 times libtorrent's time plus 30 s.
+/// Target: no longer than libtorrent's time.
 /// </summary>
 internal static class CopiesBench
 {
     private const int Machines = 3, Shards = 4;
-    private const double AllowedRatio = 1.25, AllowedExtraSeconds = 30;
     private const string Model = "org/model";
 
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(250);
@@ -30,11 +29,10 @@ internal static class CopiesBench
         if (options.GetText("json", "") is { Length: > 0 } path) Report.Save(path, "copies", rounds);
         var ours = Cost.Median(rounds.Select(round => round.Ours.Seconds));
         var theirs = Cost.Median(rounds.Select(round => round.Libtorrent.Seconds));
-        var goal = AllowedRatio * theirs + AllowedExtraSeconds;
         Console.WriteLine(
             $"ours / libtorrent, medians: {ours:0.0} s / {theirs:0.0} s = {ours / theirs:0.00}; " +
-            $"goal {goal:0.0} s: {(ours <= goal ? "met" : "missed")}");
-        return ours <= goal ? 0 : 1;
+            $"goal 1.00: {(ours <= theirs ? "met" : "missed")}");
+        return ours <= theirs ? 0 : 1;
     }
 
     private static async Task<List<Round>> MeasureAsync(BenchOptions options)
