@@ -39,7 +39,6 @@ public static class WebServices
         .Add<ModelDownloadEndpoint>()
         .Add<PinAndRemoveActions>()
         .Add<CataloguePage>()
-        .Add<DownloadTimeEstimator>()
         .Add<MembersPage>()
         .Add<ProposalsPage>()
         .Add<RepositoryLookup>()

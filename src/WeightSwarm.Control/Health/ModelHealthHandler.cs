@@ -110,7 +110,7 @@ public sealed class ModelHealthHandler(
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
                 && next.Estimate(model) is { } copy)
-                info.NextCopy = Map(copy, now);
+                info.NextCopy = CopyProgressFormatter.Map(copy, now);
             info.Needed.AddRange(needed.Map(model.Entry.WeightMetadata?.Related));
             if (loss is not null && health.Risk != ModelLossRisk.Checking) info.LossWithinAYear = loss.Compute(model);
             info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
@@ -169,15 +169,6 @@ public sealed class ModelHealthHandler(
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
         Extent = ModelReplyMapper.FormatExtent(health.Entry),
-    };
-
-    private static NextCopyInfo Map(NextReplicaTimeEstimate copy, Instant now) => new()
-    {
-        Bytes = (ulong)copy.Bytes,
-        BytesDone = (ulong)copy.BytesDone,
-        BeginsMs = copy.StartsInMs > 0 ? (ulong)(now.UnixMs + copy.StartsInMs) : 0,
-        ExpectedMs = copy.EndsInMs is { } ends ? (ulong)(now.UnixMs + ends) : 0,
-        WaitsFor = copy.WaitReason,
     };
 
     private static LifetimeInfo Map(NodeLifetimeEstimate lifetime) => new()

@@ -26,6 +26,7 @@ internal static class DownloadJobMapper
         info.Phase = progress.Phase.ToName();
         info.BytesDone = (ulong)Math.Max(0, progress.Done);
         info.BytesTotal = (ulong)progress.Total;
+        info.BytesPerSecond = (ulong)job.Progress.BytesPerSecond;
         return info;
     }
 

@@ -1,19 +1,23 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Traffic;
 
-/// <summary>Handles <c>jobs</c>, and reports every model that is being downloaded to this node.</summary>
+/// <summary>Handles <c>jobs</c>, and reports every model that is being copied to or from this node.</summary>
 public sealed class JobsHandler(
     IReadOnlyReplicaTable table, DownloadJobManager jobs, TorrentEngineHost engine, TunnelDialer tunnels,
-    TransferLimitExplainer limits, Clock clock) : IControlHandler, IStatusSource
+    TransferLimitExplainer limits, SwarmHandle swarm, Clock clock) : IControlHandler, IStatusSource
 {
     // Below this rate, no completion time is estimated.
     private const long MinBytesPerSecond = 1000;
@@ -24,10 +28,9 @@ public sealed class JobsHandler(
     /// <inheritdoc/>
     public async Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
     {
-        var current = await ListAsync(cancellation);
-        reply.Fetches.AddRange(current.Copies);
+        reply.Fetches.AddRange(await ListCopiesAsync(cancellation));
         reply.Fetches.AddRange(
-            current.Jobs.Where(job => job.GetState() is JobState.Running or JobState.Waiting).Select(MapJob));
+            List().Jobs.Where(job => job.GetState() is JobState.Running or JobState.Waiting).Select(MapJob));
         // The pause and the rates come from sources that are registered earlier.
         if (reply.Paused.Count == 0) limits.Explain(reply.Traffic, reply.Fetches.Any(fetch => fetch.Path.Length > 0));
     }
@@ -35,8 +38,8 @@ public sealed class JobsHandler(
     internal async Task<JobsReply> ListAsync(CancellationToken cancellation)
     {
         var reply = List();
-        foreach (var model in table.All.Where(model => !model.Fetching.IsEmpty))
-            reply.Copies.Add(await MapFetchAsync(model, cancellation));
+        reply.Copies.AddRange(await ListCopiesAsync(cancellation));
+        reply.CopiesElsewhere.AddRange(ListCopiesElsewhere(await swarm.GetSnapshotAsync(cancellation)));
         return reply;
     }
 
@@ -50,22 +53,63 @@ public sealed class JobsHandler(
         return await ListAsync(CancellationToken.None);
     }
 
-    private async Task<FetchInfo> MapFetchAsync(IReadOnlyReplica model, CancellationToken cancellation)
+    private async Task<List<FetchInfo>> ListCopiesAsync(CancellationToken cancellation)
     {
-        var slices = model.Fetching.Slices.ToList();
-        var bytes = slices.Sum(model.Entry.GetSliceBytes);
-        var done = slices.Sum(slice => model.Entry.GetSliceBytes(slice) * model.GetPercent(slice) / 100);
+        var models = table.All.Where(model => !model.Fetching.IsEmpty).ToList();
+        if (models.Count == 0) return [];
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var counter = snapshot?.View is { } view ? new SliceReplicaCounter(view, clock.Now) : null;
+        List<FetchInfo> copies = [];
+        foreach (var model in models)
+        {
+            var isPinned = snapshot?.Pinned.Contains(model.Entry.ModelId) ?? false;
+            var progress = CopyProgress.Measure(model.Entry, slice => GetPercent(model, slice), isPinned, counter);
+            copies.Add(await MapFetchAsync(model, progress, cancellation));
+        }
+        return copies;
+    }
+
+    private IEnumerable<CopyElsewhere> ListCopiesElsewhere(SwarmSnapshot? snapshot)
+    {
+        if (snapshot?.GetReachability(clock.Now) is not { View: var view, Now: var now }) yield break;
+        var next = new NextReplicaTimeEstimator(view, now);
+        foreach (var model in view.Watched.Where(model => model.Claims.Any(claim => claim.Node != view.Self)))
+            if (model.Holders.Any(holder => holder.Node == view.Self)
+                && !snapshot.Fetching.ContainsKey(model.Entry.ModelId)
+                && next.Estimate(model) is { IsRunning: true } copy)
+                yield return new CopyElsewhere
+                {
+                    Name = model.Entry.Model,
+                    Revision = model.Entry.Revision,
+                    NextCopy = CopyProgressFormatter.Map(copy, now),
+                };
+    }
+
+    private static int? GetPercent(IReadOnlyReplica model, int slice) => model[slice] switch
+    {
+        SliceState.Held or SliceState.Flushing => 100,
+        SliceState.Scanning or SliceState.Fetching => model.GetPercent(slice),
+        _ => null,
+    };
+
+    private async Task<FetchInfo> MapFetchAsync(
+        IReadOnlyReplica model, CopyProgress progress, CancellationToken cancellation)
+    {
         var status = model.Key.Length == 0 ? null : await engine.Engine.GetStatusAsync(model.Key, cancellation);
+        // The average is steadier and agrees with `health`, but is missing at first and outlasts a stall.
         var rate = status?.DownloadBytesPerSecond ?? 0;
+        if (rate < MinBytesPerSecond) rate = 0;
+        else if (progress.BytesPerSecond > 0) rate = progress.BytesPerSecond;
+        var share = progress.BytesDone + progress.BytesLeft;
         return new FetchInfo
         {
             Name = model.Entry.Model,
             Revision = model.Entry.Revision,
-            Bytes = (ulong)bytes,
-            BytesDone = (ulong)done,
-            Path = DescribePath(model, status?.Peers ?? 0),
-            ExpectedMs = rate < MinBytesPerSecond ? 0
-                : (ulong)(clock.Now.UnixMs + 1000 * (bytes - done) / rate),
+            Bytes = (ulong)model.Entry.Bytes,
+            BytesDone = (ulong)progress.BytesDone,
+            Path = DescribePath(model, status?.Peers ?? 0)
+                + (share < model.Entry.Bytes ? $"; this node takes about {ByteSize.FormatCompact(share)} of it" : ""),
+            ExpectedMs = (ulong)(clock.Now.UnixMs + ProgressRate.EstimateMs(progress.BytesLeft, rate) ?? 0),
         };
     }
 
@@ -84,12 +128,13 @@ public sealed class JobsHandler(
     private static string GetHost(string url) =>
         Uri.TryCreate(url, UriKind.Absolute, out var uri) && uri.Host.Length > 0 ? uri.Host : "BitTorrent peers";
 
-    private static FetchInfo MapJob(JobInfo job) => new()
+    private FetchInfo MapJob(JobInfo job) => new()
     {
         Name = job.Model,
         Revision = job.Revision,
         Bytes = job.BytesTotal,
         BytesDone = job.BytesDone,
+        ExpectedMs = (ulong)(clock.Now.UnixMs + CopyProgressFormatter.EstimateMs(job) ?? 0),
         WaitsFor = job.Reason,
         Path = job.GetState() == JobState.Running && job.GetPhase() == AddPhase.Downloading
             ? $"from {GetHost(job.Hub)}" : "",

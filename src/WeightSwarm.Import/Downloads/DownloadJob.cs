@@ -7,7 +7,8 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>A running or finished job that downloads a model or its metadata. Readable from any thread.</summary>
-public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection? access) : IDisposable
+public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection? access, TimeProvider time)
+    : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancelled = new();
@@ -23,7 +24,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     public bool IsFinished => Stored.EndedMs > 0;
 
     /// <summary>The phase and bytes of a running job.</summary>
-    public DownloadJobProgress Progress { get; } = new();
+    public DownloadJobProgress Progress { get; } = new(time);
 
     /// <summary>Whether the job only fetches metadata to preview an <c>add</c>. Such a job is not persisted.</summary>
     public bool IsPreview { get; init; }
@@ -89,12 +90,12 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     internal Action<ModelDownloadFolder>? PendingPrepare { get; set; }
 
     /// <summary>Recreates a job from its file. Its token and proxy password were not saved.</summary>
-    internal static DownloadJob Restore(StoredDownloadJob stored)
+    internal static DownloadJob Restore(StoredDownloadJob stored, TimeProvider time)
     {
         HuggingFaceConnection? access = null;
         if (stored is HubJob hub)
             access = new(hub.Source, Token: "", hub.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
-        var job = new DownloadJob(stored, access);
+        var job = new DownloadJob(stored, access, time);
         if (stored.Exit != 0) job.Fail(stored.GetError());
         return job;
     }
@@ -159,10 +160,14 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
 }
 
 /// <summary>Tracks a download job's progress. Thread-safe.</summary>
-public sealed class DownloadJobProgress
+public sealed class DownloadJobProgress(TimeProvider time)
 {
+    private const long WindowMs = 60_000, StallMs = 30_000;
+
+    private readonly long _createdAt = time.GetTimestamp();
     private readonly Lock _lock = new();
     private DownloadProgressSnapshot _current = new(AddPhase.Waiting, "", 0, 0);
+    private ProgressRate _rate;
 
     /// <summary>A consistent snapshot of the progress.</summary>
     public DownloadProgressSnapshot Current
@@ -173,19 +178,41 @@ public sealed class DownloadJobProgress
         }
     }
 
+    /// <summary>The recent rate of the current phase; 0 if it is unknown, or the job is waiting or stalled.</summary>
+    public long BytesPerSecond
+    {
+        get
+        {
+            lock (_lock) return IsStalled || _current.WaitReason.Length > 0 ? 0 : _rate.PerSecond;
+        }
+    }
+
+    private long NowMs => (long)time.GetElapsedTime(_createdAt).TotalMilliseconds;
+
+    private bool IsStalled => NowMs - _rate.AdvancedMs > StallMs;
+
     /// <summary>
     /// Adds to the job's completed bytes; the amount is negative if work has to be repeated. If the bytes were just
     /// downloaded (<paramref name="isFetched"/>), the job is no longer shown as waiting.
     /// </summary>
     internal void Add(long bytes, bool isFetched)
     {
-        lock (_lock) _current =
-            _current with { Done = _current.Done + bytes, WaitReason = isFetched ? "" : _current.WaitReason };
+        lock (_lock)
+        {
+            if (isFetched) Measure(bytes);
+            var reason = isFetched ? "" : _current.WaitReason;
+            _current = _current with { Done = _current.Done + bytes, WaitReason = reason };
+        }
     }
 
     internal void Set(AddPhase phase, long bytes, long totalBytes)
     {
-        lock (_lock) _current = new DownloadProgressSnapshot(phase, "", bytes, totalBytes);
+        lock (_lock)
+        {
+            if (phase == _current.Phase && bytes >= _current.Done) Measure(bytes - _current.Done);
+            else _rate = new ProgressRate(NowMs);
+            _current = new DownloadProgressSnapshot(phase, "", bytes, totalBytes);
+        }
     }
 
     internal void SetWaiting(string reason)
@@ -196,6 +223,8 @@ public sealed class DownloadJobProgress
     /// <summary>Marks the job as waiting, with the reason and the local time of its next attempt.</summary>
     internal void SetWaiting(string reason, DateTimeOffset retryAt) =>
         SetWaiting(string.Create(CultureInfo.InvariantCulture, $"{reason}; retrying at {retryAt:HH:mm:ss}"));
+
+    private void Measure(long bytes) => _rate = IsStalled ? new ProgressRate(NowMs) : _rate.Add(bytes, NowMs, WindowMs);
 }
 
 /// <summary>

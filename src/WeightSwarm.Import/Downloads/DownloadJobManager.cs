@@ -89,10 +89,10 @@ public sealed partial class DownloadJobManager(
         lock (_lock)
             // An earlier attempt that failed may have loaded some.
             foreach (var stored in store.List().Where(stored => !_jobs.ContainsKey(stored.Number)))
-                if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored), stopping);
+                if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored, clock.Time), stopping);
                 else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Exit: not 0 })
                     store.Remove(stored.Number);
-                else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored));
+                else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored, clock.Time));
         _started.SetResult(stopping);
         try
         {
@@ -123,7 +123,10 @@ public sealed partial class DownloadJobManager(
                 && (job.Stored.Licence, job.Stored.Copies, job.Stored.Force)
                 == (wanted.Licence, wanted.Copies, wanted.Force));
             if (same is not null && !isPreview) return same;
-            var started = new DownloadJob(wanted with { Number = GetNextNumber() }, access) { IsPreview = isPreview };
+            var started = new DownloadJob(wanted with { Number = GetNextNumber() }, access, clock.Time)
+            {
+                IsPreview = isPreview,
+            };
             if (!isPreview) store.Save(started.Stored);
             return StartJob(started, ended => LookUpAsync(started, request, wait, ended), stopping);
         }
@@ -170,7 +173,7 @@ public sealed partial class DownloadJobManager(
                 };
                 var isRetry = stored is HubDownloadJob { IsFollowed: true } && job?.Stored.Code != ErrorCode.Unwanted;
                 var earlierProblem = isRetry ? job?.Stored.Problem : null;
-                job = new DownloadJob(stored, plan.Access) { EarlierProblem = earlierProblem ?? "" };
+                job = new DownloadJob(stored, plan.Access, clock.Time) { EarlierProblem = earlierProblem ?? "" };
                 Prepare(job, plan, donation);
                 store.Save(stored);
                 Resume(job, stopping);

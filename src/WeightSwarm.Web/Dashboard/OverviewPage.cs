@@ -21,7 +21,7 @@ internal sealed record OverviewPageData(StatusReply Node, IReadOnlyList<ModelRow
     /// <summary>The total amount that this node has uploaded to peers.</summary>
     public UploadTotal Uploaded { get; init; } = new(0, 0);
 
-    public IReadOnlyList<JobWithTransferRate> Jobs { get; init; } = [];
+    public IReadOnlyList<JobInfo> Jobs { get; init; } = [];
 
     public bool IsTestRestoreRunning { get; init; }
 }
@@ -53,8 +53,7 @@ internal sealed class OverviewPage(
         var (node, now) = (data.Node, data.Now);
         var models = new HealthReply { Models = { data.Models.Select(row => row.Health).OfType<ModelHealth>() } };
         // The status lists jobs among the fetches.
-        var jobs = data.Jobs.Where(timed => timed.Job.EndedMs == 0)
-            .Select(timed => (timed.Job.Model, timed.Job.Revision));
+        var jobs = data.Jobs.Where(job => job.EndedMs == 0).Select(job => (job.Model, job.Revision));
         var fetches = node.Fetches.Where(fetch => !jobs.Contains((fetch.Name, fetch.Revision))).ToList();
         return new DashboardPage(OverviewHeadlineSection.GetTitle(node), Html.Of($"""
             {(node.Network is null ? Html.None : QuickControlsSection.Render(node, controls))}

@@ -22,10 +22,14 @@ internal static class JobsCommand
 
     private static void WriteText(TextOutput text, JobsReply reply)
     {
+        var copies = reply.Copies.Count + reply.CopiesElsewhere.Count;
         if (reply.Jobs.Count > 0) WriteJobs(text, reply);
-        else if (reply.Copies.Count == 0) text.Line("No downloads in progress.");
-        if (reply.Jobs.Count > 0 && reply.Copies.Count > 0) text.Line();
+        else if (copies == 0) text.Line("No downloads in progress.");
+        if (reply.Jobs.Count > 0 && copies > 0) text.Line();
         foreach (var copy in reply.Copies) text.Field("Copying", StatusSummaryPrinter.FormatFetch(copy, text.Clock));
+        foreach (var copy in reply.CopiesElsewhere.Where(copy => copy.NextCopy is not null))
+            text.Field("Copying", $"{copy.Name} to other nodes, "
+                + CopyProgressFormatter.Format(copy.NextCopy, text.Clock.GetUtcNow()));
     }
 
     private static void WriteJobs(TextOutput text, JobsReply reply)
@@ -48,7 +52,7 @@ internal static class JobsCommand
             : FormattableString.Invariant($", {100 * job.BytesDone / job.BytesTotal} %");
         return job.GetState() switch
         {
-            JobState.Running => job.Phase + share,
+            JobState.Running => job.Phase + share + CopyProgressFormatter.FormatTimeLeft(job),
             JobState.Waiting => $"waits{share}: {job.Reason}",
             JobState.Failed => $"failed: {job.Reason}",
             _ => job.State,

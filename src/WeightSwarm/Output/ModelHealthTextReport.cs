@@ -258,11 +258,16 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         if (next.BeginsMs > 0)
             return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, clock)}; for now, {next.WaitsFor}";
-        if (next.WaitsFor.Length > 0) return $"another copy is queued: {next.WaitsFor}";
-        if (next.BytesDone == 0) return hasStarted ? "another copy is in progress" : "another copy is about to start";
-        return $"another copy is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
-            $"{ByteSize.FormatCompact(next.Bytes)}"
-            + (next.ExpectedMs == 0 ? "" : $", should finish around {FriendlyTime.Format(next.ExpectedMs, clock)}");
+        var (amount, now) = (CopyProgressFormatter.FormatAmount(next), clock.GetUtcNow());
+        if (next.WaitsFor.Length > 0)
+            return $"another copy is queued{(next.BytesDone > 0 ? $" at {amount}" : "")}: {next.WaitsFor}";
+        if (next.BytesDone == 0 && !next.Running)
+            return hasStarted ? "another copy is in progress" : "another copy is about to start";
+        if (next is { HasRunning: true, Running: false }) return $"another copy is waiting to continue at {amount}";
+        return $"another copy is in progress, {amount}"
+            + (next.ExpectedMs == 0 ? "" : $", should finish around {FriendlyTime.Format(next.ExpectedMs, clock)}")
+            + CopyProgressFormatter.FormatTimeLeft(next.ExpectedMs, now)
+            + CopyProgressFormatter.FormatTarget(next, now);
     }
 
     private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);

@@ -130,7 +130,9 @@ internal static class StatusSummaryPrinter
         var progress = fetch.Bytes == 0 ? ""
             : $", {ByteSize.FormatCompact(fetch.BytesDone)} of {ByteSize.FormatCompact(fetch.Bytes)}";
         var end = fetch.WaitsFor.Length > 0 ? $", waiting: {fetch.WaitsFor}"
-            : fetch.ExpectedMs > 0 ? $", expected around {FriendlyTime.Format(fetch.ExpectedMs, clock)}" : "";
+            : fetch.ExpectedMs == 0 ? ""
+            : $", expected around {FriendlyTime.Format(fetch.ExpectedMs, clock)}"
+                + CopyProgressFormatter.FormatTimeLeft(fetch.ExpectedMs, clock.GetUtcNow());
         return fetch.Name + progress + end + (fetch.Path.Length > 0 ? $"; {fetch.Path}" : "");
     }
 

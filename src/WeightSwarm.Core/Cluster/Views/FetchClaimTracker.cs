@@ -30,6 +30,8 @@ internal sealed class FetchClaimTracker(NodeId self)
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
         var percent = (int)Math.Min(body.ProgressPercent, 100);
         var attempt = GetAttempt(model, key, percent, SliceProgressMap.FromBitmap(body.Parts.Span), timings, now);
+        var gained = attempt.Best - model.Attempts.GetValueOrDefault(key, attempt).Best;
+        FetchRateMeter.Record(model, record.Author, gained, timings, now);
         model.Attempts[key] = attempt;
         model.Claims[key] = WithAcceptedProgress(
             new FetchClaim(record.Author, key.Item1, body.Epoch, body.Score, percent, attempt.BestAtMs),
@@ -42,6 +44,7 @@ internal sealed class FetchClaimTracker(NodeId self)
     {
         var key = (RecordBodyCodec.GetSlice(record), record.Author);
         model.Claims.Remove(key);
+        FetchRateMeter.Prune(model, record.Author);
         if (model.Attempts.TryGetValue(key, out var attempt)) model.Attempts[key] = attempt.AsEnded(now.MonotonicMs);
     }
 
@@ -61,6 +64,7 @@ internal sealed class FetchClaimTracker(NodeId self)
             if (!Has(after, slice) || Has(before, slice)) continue;
             if (node != holder && !IsAbandoned(attempt, node, timings, now)) continue;
             model.Attempts.Remove((slice, node));
+            if (node == holder) FetchRateMeter.Record(model, node, 100 - attempt.Best, timings, now);
             // A node does not rate itself.
             if (node == self) continue;
             if (node == holder ? Reputation.RecordKept(node, now.MonotonicMs)

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
@@ -12,6 +13,9 @@ internal sealed class GossipedModelRecords
     public SortedDictionary<(int Slice, NodeId Node), FetchClaim> Claims { get; } = [];
     /// <summary>The observed progress of each fetch claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaimProgress> Attempts { get; } = [];
+    /// <inheritdoc cref="ModelView.FetchRates"/>
+    public ImmutableSortedDictionary<NodeId, ProgressRate> FetchRates { get; set; } =
+        ImmutableSortedDictionary<NodeId, ProgressRate>.Empty;
     public SortedDictionary<(int Slice, NodeId Node), AnnouncedRelease> Intents { get; } = [];
     /// <summary>Each node's report on whether the model is still at its download origin.</summary>
     public SortedDictionary<NodeId, OriginCheckResult> OriginReports { get; } = [];

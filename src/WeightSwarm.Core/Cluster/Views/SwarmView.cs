@@ -181,6 +181,9 @@ public sealed record ModelView(
 {
     /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
     public ImmutableArray<AnnouncedRelease> Intents { get; init; } = [];
+    /// <summary>How fast nodes are copying the model. Read it with <see cref="FetchRateMeter"/>.</summary>
+    internal ImmutableSortedDictionary<NodeId, ProgressRate> FetchRates { get; init; } =
+        ImmutableSortedDictionary<NodeId, ProgressRate>.Empty;
     /// <summary>When the model's catalogue entry was last changed, in Unix milliseconds; 0 if unknown.</summary>
     public long ChangedMs { get; init; }
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>

@@ -346,6 +346,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         records.View = new ModelView(entry, holders, [.. claims])
         {
             Intents = [.. records.Intents.Values.Where(i => i.Slice < entry.Slices)],
+            FetchRates = records.FetchRates,
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
             IsFounderEntry = choice.Author == _founder,

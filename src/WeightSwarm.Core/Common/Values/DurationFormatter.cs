@@ -31,6 +31,13 @@ public static class DurationFormatter
         return $"{Count(unit.Ms)} {unit.Symbol}";
     }
 
+    /// <summary>Formats an estimate, rounded to the largest unit of which it has two: "30 hours", "3 days".</summary>
+    public static string FormatApproximate(long ms)
+    {
+        var unit = _units.LastOrDefault(unit => ms >= 2 * unit.Ms, _units[0]);
+        return Plural.Format(Math.Max(1, (ms + unit.Ms / 2) / unit.Ms), unit.Name);
+    }
+
     /// <summary>Returns "3 days ago", or "just now" for an age below <paramref name="resolution"/>.</summary>
     public static string FormatAge(TimeSpan age, TimeSpan resolution) =>
         age < resolution ? "just now" : $"{Format(age)} ago";

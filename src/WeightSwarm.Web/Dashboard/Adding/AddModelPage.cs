@@ -12,8 +12,7 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Dashboard.Adding;
 
 /// <summary>Serves /add, whose forms look up a model, add it and cancel its download.</summary>
-internal sealed class AddModelPage(
-    AddHandler adder, JobsHandler downloads, DownloadTimeEstimator estimator, RepositoryLookup lookup)
+internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, RepositoryLookup lookup)
     : IHttpRouteProvider
 {
     public const string Path = "/add";
@@ -26,7 +25,7 @@ internal sealed class AddModelPage(
         app.MapAction("cancel", (form, _) => CancelAsync(form));
     }
 
-    public IReadOnlyList<JobWithTransferRate> ListJobs() => estimator.Estimate(downloads.List().Jobs);
+    public IReadOnlyList<JobInfo> ListJobs() => [.. downloads.List().Jobs.Where(job => !job.Preview)];
 
     private Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {

@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Listing;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -11,30 +12,29 @@ internal static class DownloadJobsSection
     private const int MaxListed = 50, MaxOnOverview = 3;
 
     /// <summary>Renders the unfinished jobs, then the failed and the completed ones, newest first.</summary>
-    public static Html RenderAll(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls controls) =>
+    public static Html RenderAll(IReadOnlyList<JobInfo> jobs, DashboardActionControls controls) =>
         jobs.Count == 0 ? Html.None : Html.Card("jobs", "Downloads", "", $"""
             {RenderList(jobs, MaxListed, controls, ShellCommandMarkup.Inline("`weightswarm jobs`"))}
             """);
 
-    public static Html RenderUnfinished(IReadOnlyList<JobWithTransferRate> jobs, DashboardActionControls controls) =>
+    public static Html RenderUnfinished(IReadOnlyList<JobInfo> jobs, DashboardActionControls controls) =>
         RenderList(
-            [.. jobs.Where(timed => timed.Job.EndedMs == 0)], MaxOnOverview, controls,
+            [.. jobs.Where(job => job.EndedMs == 0)], MaxOnOverview, controls,
             Html.Of($"<a href=\"/add\">all downloads</a>"));
 
     private static Html RenderList(
-        IReadOnlyList<JobWithTransferRate> jobs, int max, DashboardActionControls controls, Html all)
+        IReadOnlyList<JobInfo> jobs, int max, DashboardActionControls controls, Html all)
     {
-        var shown = jobs.OrderBy(timed => timed.Job.EndedMs > 0).ThenBy(timed => timed.Job.GetState() == JobState.Done)
-            .ThenByDescending(timed => timed.Job.EndedMs).Take(max);
+        var shown = jobs.OrderBy(job => job.EndedMs > 0).ThenBy(job => job.GetState() == JobState.Done)
+            .ThenByDescending(job => job.EndedMs).Take(max);
         return jobs.Count == 0 ? Html.None : Html.Of($"""
-            <ul class="jobs">{Html.Each(shown, timed => Render(timed, controls))}</ul>
+            <ul class="jobs">{Html.Each(shown, job => Render(job, controls))}</ul>
             {(jobs.Count <= max ? Html.None : Html.Of($"<p class=\"small\">And {jobs.Count - max} more: {all}</p>"))}
             """);
     }
 
-    private static Html Render(JobWithTransferRate timed, DashboardActionControls controls)
+    private static Html Render(JobInfo job, DashboardActionControls controls)
     {
-        var job = timed.Job;
         Html RenderButton(string label) => controls.Form(
             "cancel", label, $"weightswarm jobs cancel {job.Number}", Html.Of($"""
             {DashboardActionControls.Hidden("job", $"{job.Number}")}{DashboardActionControls.Hidden("model", job.Model)}
@@ -53,7 +53,7 @@ internal static class DownloadJobsSection
             _ => Html.Of($"""
                 <progress max="100" value="{(job.BytesTotal == 0 ? 0 : 100.0 * job.BytesDone / job.BytesTotal)}"
                     aria-label="{job.Model}"></progress>
-                <p class="small">{ShellCommandMarkup.Inline(DescribeProgress(timed))}</p>
+                <p class="small">{ShellCommandMarkup.Inline(DescribeProgress(job))}</p>
                 <details><summary>Cancel</summary><p>This deletes what has been downloaded so far.</p>
                 {RenderButton("Cancel the download")}</details>
                 """),
@@ -65,14 +65,12 @@ internal static class DownloadJobsSection
             """);
     }
 
-    private static string DescribeProgress(JobWithTransferRate timed)
+    private static string DescribeProgress(JobInfo job)
     {
-        var job = timed.Job;
         var amount = job.BytesTotal == 0 ? ""
             : $"{ByteSize.Format(job.BytesDone)} of {ByteSize.Format(job.BytesTotal)}";
         if (job.Reason.Length > 0) return $"Waiting{(amount.Length > 0 ? $" at {amount}" : "")}: {job.Reason}";
-        var left = timed.LeftMs is not { } ms ? ""
-            : $" at {ByteSize.Format((ulong)timed.Rate)}/s, about {DurationFormatter.FormatCompact(ms)} left";
+        var left = CopyProgressFormatter.FormatTimeLeft(job);
         return $"{SentenceFormatter.Capitalise(job.Phase)}{(amount.Length > 0 ? $": {amount}" : "")}{left}";
     }
 }

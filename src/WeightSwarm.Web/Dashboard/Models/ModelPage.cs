@@ -41,7 +41,7 @@ internal sealed class ModelPage(
         var now = clock.Time.GetLocalNow();
         return new DashboardPage(name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
-            {ModelStatusHeadline.Render(show, copies)}
+            {ModelStatusHeadline.Render(show, copies, now)}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
             {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), controls)}

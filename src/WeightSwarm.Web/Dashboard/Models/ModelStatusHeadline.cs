@@ -11,7 +11,8 @@ internal static class ModelStatusHeadline
 {
     /// <param name="show">The result of <c>show</c>.</param>
     /// <param name="health">The result of <c>health</c>; null if only other nodes monitor the model.</param>
-    public static Html Render(ShowReply show, ModelHealth? health)
+    /// <param name="now">The current time.</param>
+    public static Html Render(ShowReply show, ModelHealth? health, DateTimeOffset now)
     {
         var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
         return Html.Of($"""
@@ -22,6 +23,8 @@ internal static class ModelStatusHeadline
                 <p class="lead">{DescribeHealth(health)}</p>
                 {ModelReplicaCountDiagram.Render(health, show.Read)}
                 """))}
+            {(health?.NextCopy is not { Running: true } copy ? Html.None
+                : Html.Of($"<p>Next copy: {CopyProgressFormatter.Format(copy, now)}.</p>"))}
             {(health?.GetRisk() != ModelLossRisk.Lost ? Html.None
                 : Html.Of($"<p>{ShellCommandMarkup.Inline(LostModelRemedy.Format(health.InfoHashV2))}.</p>"))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(

@@ -77,6 +77,8 @@ internal static class ModelList
             model.Revision[..Math.Min(model.Revision.Length, RevisionLength)], model.Pinned ? "pinned" : "",
             slices == 0 ? "" : $"{ModelShareFormatter.Format(slices, model.Slices)} here",
             row.Read is null ? "" : $"verified {DashboardTimeFormatter.FormatAge(row.Read.ReadMs, now)}",
+            row.Health?.NextCopy is { Running: true } copy
+                ? $"next copy: {CopyProgressFormatter.Format(copy, now)}" : "",
         ];
         return string.Join(" · ", facts.Where(fact => fact.Length > 0));
     }

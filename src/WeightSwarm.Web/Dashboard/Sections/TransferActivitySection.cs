@@ -28,9 +28,8 @@ internal static class TransferActivitySection
         <li data-key="{fetch.Name} {fetch.Revision}"><bdi>{fetch.Name}</bdi>
         <progress max="100" value="{(fetch.Bytes == 0 ? 0 : 100.0 * fetch.BytesDone / fetch.Bytes)}"
             aria-label="{fetch.Name}"></progress>
-        <p class="small">{(fetch.WaitsFor.Length > 0 ? $"Waiting: {fetch.WaitsFor}"
-            : fetch.ExpectedMs > 0 ? $"Expected at about {DashboardTimeFormatter.FormatClock(fetch.ExpectedMs, now)}"
-            : $"{ByteSize.Format(fetch.BytesDone)} of {ByteSize.Format(fetch.Bytes)}")}</p></li>
+        <p class="small">{ByteSize.Format(fetch.BytesDone)} of {ByteSize.Format(fetch.Bytes)}{(fetch.WaitsFor.Length > 0
+            ? $". Waiting: {fetch.WaitsFor}" : CopyProgressFormatter.FormatTimeLeft(fetch.ExpectedMs, now))}</p></li>
         """);
 
     private static string FormatRate(ulong bytesPerSecond) => $"{ByteSize.Format(bytesPerSecond)}/s";

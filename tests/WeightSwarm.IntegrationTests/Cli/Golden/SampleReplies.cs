@@ -48,7 +48,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
     private static readonly string[] _futureTimes =
     [
         "begins_ms", "deadline_ms", "emptied_ms", "expected_ms", "expires_ms", "next_change_ms", "resets_ms",
-        "until_ms",
+        "target_ms", "until_ms",
     ];
 
     private static readonly Dictionary<string, string> _choices = new()

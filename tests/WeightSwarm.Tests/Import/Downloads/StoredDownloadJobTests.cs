@@ -18,7 +18,7 @@ public sealed class StoredDownloadJobTests
     public void JobOfAReleasedVersion_KeepsItsSourceFolderOptionsAndFormat(string source, string folder)
     {
         var fields = Released.Replace("SOURCE", source, StringComparison.Ordinal).ReplaceLineEndings("");
-        using var job = DownloadJob.Restore(Parse(fields + "}"));
+        using var job = DownloadJob.Restore(Parse(fields + "}"), TimeProvider.System);
 
         var options = job.Stored.GetOptions();
         Assert.Equal(

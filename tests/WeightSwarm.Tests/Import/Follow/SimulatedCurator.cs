@@ -198,7 +198,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
     {
         var problems = FollowDiagnostics.Check(_follower, new Instant(lab.NowMs, lab.NowMs), _checkMs, "self");
         var jobProblems = _downloads.Where(one => one.Job.Exit != 0)
-            .Select(one => DownloadJob.Restore(one.Job).Diagnose()!);
+            .Select(one => DownloadJob.Restore(one.Job, TimeProvider.System).Diagnose()!);
         var alerts = Alert.FromDiagnostics(problems.Concat(jobProblems));
         Notifications.AddRange(alerts.Where(alert => !_alerts.Contains(alert.Key)));
         foreach (var alert in alerts) NamedMs[alert.About] = lab.NowMs;

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Forecasts;
@@ -15,12 +16,22 @@ public sealed class NextReplicaTimeEstimatorTests
     [Fact]
     public void CopyInProgress_EndIsExtrapolatedFromItsRate()
     {
-        // Half of one of the two slices took a minute, so three minutes remain.
-        var next = Estimate(TwoSlices.Claims(2, 0, progress: 50, quietMs: 60_000).SeenBy(1));
+        var next = Estimate(WithRate(TwoSlices.Claims(2, 0, progress: 50).SeenBy(1)));
         Assert.Equal((128 * Mebibyte, 32 * Mebibyte), (next!.Bytes, next.BytesDone));
-        Assert.Equal((0, 180_000L, "", true), (next.StartsInMs, next.EndsInMs, next.WaitReason, next.IsExpected));
+        Assert.Equal((0, 96_000L, "", true), (next.StartsInMs, next.EndsInMs, next.WaitReason, next.IsExpected));
         Assert.Null(Estimate(TwoSlices.Claims(2, 0).SeenBy(1))!.EndsInMs);
     }
+
+    [Fact]
+    public void CopyBetweenTwoSlices_IsRunning_AndCountsTheFinishedOne()
+    {
+        var next = Estimate(WithRate(TwoSlices.Holds(2, 0).Claims(2, 0, progress: 90).SeenBy(1)))!;
+        Assert.Equal((true, 64 * Mebibyte, 64_000L), (next.IsRunning, next.BytesDone, next.TargetInMs));
+    }
+
+    [Fact]
+    public void StalledCopy_HasNoEnd() =>
+        Assert.Null(Estimate(WithRate(TwoSlices.Claims(2, 0, progress: 50).SeenBy(1), quietMs: 600_000))!.EndsInMs);
 
     [Fact]
     public void Copy_WaitsForNodesThatHaveJustStarted()
@@ -59,6 +70,14 @@ public sealed class NextReplicaTimeEstimatorTests
 
     private static NextReplicaTimeEstimate? Estimate(SwarmView view) =>
         new NextReplicaTimeEstimator(view, SwarmFixture.Now).Estimate(view.Models[0]);
+
+    /// <summary>Gives the fetching node a rate of 1 MiB/s.</summary>
+    private static SwarmView WithRate(SwarmView view, long quietMs = 0)
+    {
+        var model = view.Models[0];
+        var rate = new ProgressRate(SwarmFixture.Now.MonotonicMs - quietMs, FetchRateMeter.UnitsPerSlice, 64_000);
+        return view with { Models = [model with { FetchRates = model.FetchRates.Add(model.Claims[0].Node, rate) }] };
+    }
 
     private static SwarmView WithNodesStarted(SwarmView view, long agoMs) => view with
     {
