@@ -136,6 +136,10 @@ public static class DiskFiles
     /// <inheritdoc cref="FileFlusher.FlushFile"/>
     public static void FlushFile(string path) => Disk.Access(path, DiskAccess.Write, () => FileFlusher.FlushFile(path));
 
+    /// <inheritdoc cref="FileFlusher.StartWriteBack"/>
+    public static void StartWriteBack(string path) =>
+        Disk.Access(path, DiskAccess.Write, () => FileFlusher.StartWriteBack(path));
+
     /// <inheritdoc cref="FileFlusher.FlushFolder"/>
     public static void FlushFolder(string path) =>
         Disk.Access(path, DiskAccess.Metadata, () => FileFlusher.FlushFolder(path));

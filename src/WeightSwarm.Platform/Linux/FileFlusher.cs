@@ -13,6 +13,15 @@ public static class FileFlusher
             throw new IOException($"'{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
     }
 
+    /// <summary>Starts writing a file to disk. Any write error is left for <see cref="FlushFile"/> to report.</summary>
+    public static void StartWriteBack(string path)
+    {
+        // The flags that wait would also consume the error.
+        const uint WriteOnly = 2;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        _ = Libc.SyncFileRange(file, 0, 0, WriteOnly);
+    }
+
     /// <summary>Blocks until the folder's entries are on disk, if the file system supports fsync.</summary>
     public static void FlushFolder(string path)
     {

@@ -29,6 +29,9 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
     internal static extern int Flock(SafeHandle file, int operation);
 
+    [DllImport("libc", EntryPoint = "sync_file_range")]
+    internal static extern int SyncFileRange(SafeHandle file, long offset, long bytes, uint flags);
+
     [DllImport("libc", EntryPoint = "posix_fadvise")]
     internal static extern int Fadvise(SafeHandle file, long offset, long bytes, int advice);
 

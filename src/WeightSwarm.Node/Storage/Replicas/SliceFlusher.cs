@@ -15,6 +15,21 @@ internal sealed class SliceFlusher(
     TorrentEngineHost host, ReplicaWorkQueue queue, StoredSliceTracker tracker, SharedFileCorruptionHandler shared,
     ExportedFileWriteProtector exported, DiskErrorHandler diskErrors)
 {
+    // Pieces arrive in any order, so smaller batches would cost a hard disk more seeks.
+    private const long WriteBackBytes = 256 << 20;
+
+    /// <summary>
+    /// Counts downloaded bytes, and has the kernel write them in batches. It would otherwise leave gigabytes from a
+    /// fast line for the fsync, during which the line may be idle.
+    /// </summary>
+    public static void StartWriteBack(LocalReplica replica, long newBytes)
+    {
+        var (job, bytes) = (replica.WriteBack.Job, replica.WriteBack.BytesSince + newBytes);
+        replica.WriteBack = bytes < WriteBackBytes || !job.IsCompleted ? (job, bytes)
+            : (Task.WhenAll(replica.Fetching.Slices.GroupBy(replica.GetFolder)
+                .Select(slices => WriteBackAsync(replica, slices.Key, slices))), 0);
+    }
+
     /// <summary>Starts flushing each slice that has all of its pieces and is not being flushed yet.</summary>
     public void FlushComplete(LocalReplica replica, CancellationToken stopping)
     {
@@ -29,6 +44,17 @@ internal sealed class SliceFlusher(
             queue.Watch(replica.Entry.ModelId, job, problem => replica.IsLoaded && slice.Job == job
                 ? OnFlushedAsync(replica, slice.Index, problem, stopping) : Task.CompletedTask);
         }
+    }
+
+    private static async Task WriteBackAsync(LocalReplica replica, ReplicaFolder folder, IEnumerable<int> slices)
+    {
+        var model = replica.GetSnapshot(folder);
+        var files = slices.Select(replica.Entry.GetPieceRange)
+            .SelectMany(pieces => model.Files.GetFiles(pieces.First, pieces.Count)).Where(file => file.Pieces > 1);
+        // A file may not exist yet. The flush of the complete slice reports any real error.
+        foreach (var path in files.Select(file => Path.Combine(model.Root, file.Path)).Distinct().ToList())
+            await folder.Disk.RunAsync(() => DiskFiles.StartWriteBack(path), Disk.BackgroundSeconds)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static async Task WaitForBothAsync(Task earlier, Task later) =>

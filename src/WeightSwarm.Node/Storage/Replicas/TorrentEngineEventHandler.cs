@@ -50,13 +50,14 @@ internal sealed class TorrentEngineEventHandler(
     /// <summary>Records verified pieces, unless their torrent was removed since.</summary>
     private async Task OnVerifiedAsync(VerifiedPieceBatch batch, CancellationToken stopping)
     {
-        var pieces = batch.Close();
+        var pieces = batch.Close().ToList();
         if (FindReplica(batch.First) is not { } replica) return;
         foreach (var piece in pieces)
             // This event may predate the discovery that the piece is corrupt.
             if (!replica.Pieces.IsBad(piece)
                 || (await host.Engine.GetPiecesAsync(replica.Key, stopping))?[piece] == true)
                 replica.Pieces.MarkPresent(piece);
+        SliceFlusher.StartWriteBack(replica, pieces.Count * replica.Entry.PieceLength);
         if (replica.Fetching.Slices.Any(replica.Pieces.IsComplete)) replica.MarkDirty();
     }
 

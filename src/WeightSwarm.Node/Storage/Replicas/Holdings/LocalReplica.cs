@@ -96,6 +96,9 @@ internal sealed class LocalReplica(
     /// </summary>
     public Task EngineFlush { get; set; } = Task.CompletedTask;
 
+    /// <summary>The latest write-back of unfinished slices, and the bytes downloaded since it started.</summary>
+    public (Task Job, long BytesSince) WriteBack { get; set; } = (Task.CompletedTask, 0);
+
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
 
