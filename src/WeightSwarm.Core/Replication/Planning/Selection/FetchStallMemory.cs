@@ -1,4 +1,3 @@
-using System.Text;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Values;
