@@ -234,6 +234,7 @@ public sealed class SimulatorTests
         var entry = world.AddModel(0, 1, 4, 1 << 20);
         world.RunFor(1_000);
         world.Nodes[0].Disk.Intact.Remove((entry.ModelId, 2));
+        world.Nodes[0].Handle(new CoreInput.SliceLost(entry.ModelId, 2), EventKind.Verified);
         world.Nodes[0].Handle(
             new CoreInput.HeldSlicesReported(entry.ModelId, SliceSet.All(4), true), EventKind.Verified);
         var thrown = Assert.Throws<ScenarioFailedException>(() => world.RunFor(5_000));

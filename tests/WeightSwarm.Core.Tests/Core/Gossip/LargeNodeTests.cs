@@ -45,6 +45,7 @@ public sealed class LargeNodeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("takes", "medium")]
     public void TwentyThousandModels_ReachTwoPeersWithinAMinute_WithoutAViolation(bool connectsFirst)
     {
         const int Models = 20_000;
