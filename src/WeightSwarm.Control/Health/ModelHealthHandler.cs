@@ -108,8 +108,10 @@ public sealed class ModelHealthHandler(
             else if (failure is { SharesDomain: true } && sharesSubnet)
                 info.StalledBy = DiagnosticKinds.SharedSubnet.Name;
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
-            if (health.Risk != ModelLossRisk.Safe && info.WantedByNobody.Length == 0
-                && next.Estimate(model) is { } copy)
+            // One copy may be under way although no node can take the one after it.
+            var mayGrow = failure is null || failure is { LacksPath: false } && !model.Claims.IsEmpty;
+            if (health.Risk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
+                && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
             info.Needed.AddRange(needed.Map(model.Entry.WeightMetadata?.Related));
             if (loss is not null && health.Risk != ModelLossRisk.Checking) info.LossWithinAYear = loss.Compute(model);

@@ -236,7 +236,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
         if (model.Counted == 0 && model.NextCopy is null)
             return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";
-        if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
+        if (model.NextCopy is { } next) copies += $", {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
+        if (model.NextCopy is not null && model.WantedByNobody.Length == 0) return copies;
         if (model.WantedByNobody.Length > 0)
             return $"{copies}, and no other node can take one: {model.WantedByNobody}"
                 + (model.StalledBy.Length > 0 ? "" : $". To add a node, {Invite}");
