@@ -10,10 +10,7 @@ namespace WeightSwarm.Tests.Torrent;
 public sealed class MerkleTreeMemoryTests : IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
-    private readonly EngineProbe _source = new(LibtorrentEngine.Create(LibtorrentTestFactory.Options));
-    // With more threads, libtorrent may reject piece hashes that arrive during a download.
-    private readonly EngineProbe _node =
-        new(LibtorrentEngine.Create(LibtorrentTestFactory.Options with { DiskThreads = 1 }));
+    private readonly EngineProbe _source = StartEngine(), _node = StartEngine();
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -95,4 +92,8 @@ public sealed class MerkleTreeMemoryTests : IAsyncLifetime
         await _node.Engine.ConnectPeerAsync(key, _source.Address, default);
         return key;
     }
+
+    // With more threads, libtorrent may reject piece hashes that arrive during a download.
+    private static EngineProbe StartEngine() =>
+        new(LibtorrentEngine.Create(LibtorrentTestFactory.Options with { DiskThreads = 1 }));
 }
