@@ -78,14 +78,12 @@ internal sealed partial class CopyChallenger(
         // Callers also need a fresh sample, which covers the only piece.
         if (coverage.PiecesLeft == 1) return true;
 
-        var (unanswered, isPaced) = (0, false);
+        var unanswered = 0;
         while (coverage.FindNext(CreateNonce) is { } challenge)
         {
+            // A current holder does not charge for a handover.
             var isOlder = swarm.Current?.Peers.Any(peer => peer.Peer == copy.Holder && peer.ScalesLimits) != true;
-            // A current holder does not charge for a handover, until the slice's allowance is used up.
-            isPaced |= unanswered > 0;
-            while ((isOlder || isPaced) && !queue.TryTake(challenge, NowMs))
-                await Task.Delay(_rateWait, clock.Time, stopping);
+            while (isOlder && !queue.TryTake(challenge, NowMs)) await Task.Delay(_rateWait, clock.Time, stopping);
             var verdict = await SendAsync(copy, challenge, stopping);
             if (verdict.Outcome == StorageChallengeOutcome.Proven)
             {
