@@ -27,7 +27,8 @@ internal sealed class RecentModelsLoop(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (backups.Latest is not { } backup || !store.Writability.IsWritable) return;
-        var inputs = (backup, swarm.CatalogueVersion, store.OffersVersion, table.Count, swarm.Current?.Nodes.Count ?? 0);
+        var inputs =
+            (backup, swarm.CatalogueVersion, store.OffersVersion, table.Count, swarm.Current?.Nodes.Count ?? 0);
         if (inputs == _inputs) return;
         var signed = await swarm.QueryAsync(
             core => core?.ListRecords(record => record.Kind == RecordKind.Entry
