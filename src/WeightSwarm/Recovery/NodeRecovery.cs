@@ -148,6 +148,6 @@ internal sealed class NodeRecovery(CliSession session)
         var how = ManagesService ? $" with {ServiceAdvice.Start(session.Machine)}" : "";
         if (!isRunning) text.Line($"Start the daemon{how}.");
         if (_node is { KeptDatabase: false, Donations.Count: > 0 })
-            text.Line("Copies count as missing until they have been read again. `weightswarm ls` shows the progress.");
+            text.Line("Copies count again once they have been read. `weightswarm status` shows the progress.");
     }
 }
