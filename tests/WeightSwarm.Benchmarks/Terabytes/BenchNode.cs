@@ -19,7 +19,7 @@ internal sealed record StartCost(double AnswerSeconds, double CpuSeconds);
 /// <param name="timeout">The longest wait for a start or a fetch.</param>
 internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposable
 {
-    // Donations count allocated blocks, so sparse models take almost none of this.
+    // Planted models come on top of this.
     private const long DonationBytes = 20_000_000_000;
 
     private static readonly TimeSpan _fetchPollInterval = TimeSpan.FromSeconds(1);

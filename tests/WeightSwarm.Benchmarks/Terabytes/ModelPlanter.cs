@@ -32,6 +32,9 @@ internal static class ModelPlanter
                 var entry = model.Entry with { Origin = origin?.GetUrl(Path.Combine(folder, model.TorrentName)) ?? "" };
                 planted.Add(new PlantedModel(entry, Path.Combine(state, "content", hash[..2], hash), folder));
             }
+            // Sparse models count by their size, and `donate` accepts no more than the disk has.
+            var bytes = planted.Sum(model => model.Entry.Bytes);
+            store.Donations.Save(donation with { QuotaBytes = donation.QuotaBytes + bytes });
             if (founderState is not null) AddToCatalogue(store, founderState, planted);
         }
         MarkVerified(state, planted);
