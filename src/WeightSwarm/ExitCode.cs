@@ -12,7 +12,7 @@ internal enum ExitCode
     Incomplete = 7,
     NoSpace = 8,
 
-    /// <summary><c>health</c> found a model whose risk level is unreachable, endangered, critical or lost.</summary>
+    /// <summary><c>health</c> found a model whose risk level is neither safe nor thin.</summary>
     ModelAtRisk = 10,
 
     /// <summary><c>doctor</c> found a problem that needs attention.</summary>

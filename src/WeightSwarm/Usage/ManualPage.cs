@@ -34,7 +34,8 @@ internal static class ManualPage
         not enough free space
         .TP
         10
-        \fBhealth\fR found a model that is \fBunreachable\fR, \fBendangered\fR, \fBcritical\fR or \fBlost\fR
+        \fBhealth\fR found a model that is \fBunreachable\fR, \fBendangered\fR, \fBcritical\fR,
+        \fBchecking\fR or \fBlost\fR
         .TP
         11
         \fBdoctor\fR found a problem that needs attention
