@@ -64,7 +64,6 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
             if (known?.Any(old => old.Id == folder.Marker.Donation || old.Path == folder.Path) != true)
                 store.Donations.Save(CreateDonation(folder.Marker.Donation, folder.Path, quota));
         if (node.Donations.TryGetValue("", out var defaultQuota)) RecreateDefaultFolder(store, defaultQuota);
-        store.SaveBackup(CancellationToken.None);
         return new RestoredNode(store.Values.Name.Get() ?? "", ReadNetworkName(store), store.Donations.List(), isKept);
     }
 
