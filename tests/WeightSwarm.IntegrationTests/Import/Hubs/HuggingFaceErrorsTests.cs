@@ -83,6 +83,8 @@ public sealed class HuggingFaceErrorsTests
                 !line.StartsWith("signed model-", StringComparison.Ordinal),
                 line.EndsWith(" token", StringComparison.Ordinal));
         Assert.DoesNotContain(hub.Token, swarm[0].Log, StringComparison.Ordinal);
+        // A running daemon renames files, and a clean stop would remove the temporary ones.
+        await swarm[0].KillAsync();
         foreach (var file in Directory.EnumerateFiles(swarm[0].State, "*", SearchOption.AllDirectories)
             .Where(file => Path.GetExtension(file) is not (".sock" or ".lock")))
             Assert.DoesNotContain(
