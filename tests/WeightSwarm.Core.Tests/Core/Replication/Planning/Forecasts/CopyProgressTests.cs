@@ -7,7 +7,7 @@ public sealed class CopyProgressTests
 {
     private const long Mebibyte = 1 << 20;
 
-    /// <summary>Of four slices of 64 MiB, one is held, one is half here, one lacks a copy and one does not.</summary>
+    /// <summary>Four slices of 64 MiB: one stored, one half downloaded, one below its target and one at it.</summary>
     [Theory]
     [InlineData(false, 1000, 96)]
     [InlineData(true, 1000, 160)]
