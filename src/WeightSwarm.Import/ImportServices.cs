@@ -22,6 +22,7 @@ public static class ImportServices
         return services
             .AddSingleton<FilePublishPermissionCheck>()
             .AddSingleton<CatalogueMatcher>()
+            .AddSingleton<LicenceInheritance>()
             .AddSingleton<AddModelPlanner>()
             .AddSingleton<ModelSeeder>()
             .AddSingleton<PublishingTurns>()

@@ -10,15 +10,31 @@ public sealed record ModelLicence(string Id, string Problem = "")
     /// <summary>The identifier for terms that have no name of their own.</summary>
     public const string Other = "LicenseRef-other";
 
+    /// <summary>The size of the largest licence file that is hashed for <see cref="Files"/>.</summary>
+    public const int MaxFileBytes = 1 << 20;
+
     /// <summary>Lower-case patterns of the licences that allow anyone to redistribute files, for any purpose.</summary>
     public static ImmutableArray<string> Permissive { get; } =
     [
         "apache-2.0", "mit", "mit-0", "bsd-2-clause", "bsd-3-clause", "bsd-3-clause-clear", "0bsd", "isc", "unlicense",
-        "cc0-1.0", "cc-by-?.?", "cc-by-sa-?.?", "openmdw-1.0",
+        "cc0-1.0", "cc-by-?.?", "cc-by-sa-?.?", "openmdw-1.0", "licenseref-openmdw-1.1",
     ];
 
     /// <summary>How a licence file contradicts the card; usually empty. <see cref="Id"/> then names both.</summary>
     public string Conflict { get; init; } = "";
+
+    /// <summary>The card's licence; see <see cref="ParseTag"/>.</summary>
+    public string Tag { get; private init; } = "";
+
+    /// <summary>The files for which <see cref="CoversWeights"/> holds. A hash is in hex, or empty if unknown.</summary>
+    public IReadOnlyList<(string Path, string Sha256)> Files { get; init; } = [];
+
+    /// <summary>Whether <see cref="Id"/> is that of a catalogued revision with the same tag and files.</summary>
+    public bool IsInherited { get; init; }
+
+    /// <summary>Returns a card's licence as an SPDX expression; empty only if the card names none.</summary>
+    public static string ParseTag(IReadOnlyList<string> tags, string name) =>
+        tags.Count == 0 ? "" : LicenceNameParser.ParseCard(tags, name).Licence ?? "LicenseRef-unknown";
 
     /// <summary>Whether a relative path is a licence file that may cover the weights, unlike LICENSE-CODE.</summary>
     public static bool CoversWeights(string path) =>
@@ -32,12 +48,13 @@ public sealed record ModelLicence(string Id, string Problem = "")
     {
         if (tags.Count == 0) return new(LicenceTextDetector.IdentifyAll(texts) ?? "");
         var card = LicenceNameParser.ParseCard(tags, name);
-        if (card.Licence is not { } tagged) return new("", card.Reason);
+        if (card.Licence is not { } tagged) return new("", card.Reason) { Tag = ParseTag(tags, name) };
         var stated = texts.Select(text => FindOtherTerms(tagged, text)).FirstOrDefault(terms => terms is not null);
-        if (stated is null) return new(tagged);
+        if (stated is null) return new(tagged) { Tag = tagged };
         var both = tagged.Contains(" OR ", StringComparison.Ordinal) ? $"({tagged})" : tagged;
         return new($"{both} AND {stated}")
         {
+            Tag = tagged,
             Conflict = $"its card says {tagged}, but its licence file " +
                 (stated == Other ? "has other terms" : $"says {stated}"),
         };
@@ -47,14 +64,16 @@ public sealed record ModelLicence(string Id, string Problem = "")
     public static bool AreSame(string left, string right) =>
         left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
 
+    internal static bool IsPermissive(string licence) => LicenceExpression.Parse(licence).IsCoveredBy(Permissive);
+
     /// <summary>Returns the licence of a text that contradicts the tagged one; null if it does not.</summary>
     private static string? FindOtherTerms(string tagged, string text)
     {
+        var isPermissive = IsPermissive(tagged);
         // Such a tag already tells everyone to read the terms, and their titles vary too much to compare.
-        if (tagged.Contains("LicenseRef-", StringComparison.Ordinal)) return null;
+        if (!isPermissive && tagged.Contains("LicenseRef-", StringComparison.Ordinal)) return null;
         if (LicenceTextDetector.Identify(text) is { } stated)
             return tagged.Split(' ', '(', ')').Any(one => AreSame(one, stated)) ? null : stated;
-        var isPermissive = LicenceExpression.Parse(tagged).IsCoveredBy(Permissive);
-        return isPermissive && LicenceTextDetector.DiffersFrom(tagged, text) ? Other : null;
+        return isPermissive && LicenceTextDetector.HasTerms(text) ? Other : null;
     }
 }

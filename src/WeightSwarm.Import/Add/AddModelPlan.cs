@@ -50,7 +50,10 @@ public sealed record AddModelPlan(
     internal Manifest? Completes { get; init; }
 
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
-    internal string CardProblem { get; init; } = "";
+    internal string CardProblem => Declared.Problem;
+
+    /// <summary>The licence according to the model's own files.</summary>
+    internal ModelLicence Declared { get; init; } = new("");
 
     /// <summary>The catalogue entries that the files may match.</summary>
     internal CandidateCatalogueEntries Candidates { get; init; } = new([], []);
@@ -100,7 +103,7 @@ public sealed record AddModelPlan(
                 ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Filter = filter,
-            CardProblem = found.Problem,
+            Declared = found,
             PartialName = source.Name,
             IsNameGuessed = request.Options.Name.Length == 0 && source.IsNameGuessed,
         };

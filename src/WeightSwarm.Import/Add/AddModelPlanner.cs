@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Add;
 /// </summary>
 public sealed class AddModelPlanner(
     SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions, SigningKeySelector keys,
-    OriginRegistry origins, Clock clock)
+    OriginRegistry origins, LicenceInheritance licences, Clock clock)
 {
     /// <summary>Plans the <c>add</c> of one model.</summary>
     /// <exception cref="CommandException">The request or the folder is invalid, or the node has no network.</exception>
@@ -87,6 +87,7 @@ public sealed class AddModelPlanner(
     {
         var plan = await request.ReadAsync(() => AddModelPlan.Create(request, cancellation), cancellation);
         await request.ReadAsync(() => permissions.Check(plan.Scan, request.Caller), cancellation);
+        if (request.Options.Licence.Length == 0) plan = await InheritLicenceAsync(plan, cancellation);
         if (request.HubModel is null)
             plan = await CompareWithOlderEntryAsync(plan, cancellation) with
             {
@@ -99,6 +100,17 @@ public sealed class AddModelPlanner(
             Candidates = await matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation),
         };
         return plan is { Name: null, Match: null } ? throw plan.CreateNoNameError() : plan;
+    }
+
+    private async Task<AddModelPlan> InheritLicenceAsync(AddModelPlan plan, CancellationToken cancellation)
+    {
+        if (GitCommitProofVerifier.GetCommitId(plan.Revision) is null) return plan;
+        var licence = await licences.ApplyAsync(plan.Declared, [$"{plan.Name}"], cancellation);
+        return !licence.IsInherited ? plan : plan with
+        {
+            Licence = licence.Id,
+            Notes = [.. plan.Notes.Except(LicenceDetector.WarnOfConflict(plan.Declared, given: ""))],
+        };
     }
 
     /// <summary>

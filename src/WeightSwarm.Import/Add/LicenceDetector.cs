@@ -17,9 +17,12 @@ internal static class LicenceDetector
         var files = FolderLister.ListOrEmpty(() => Directory.EnumerateFiles(scan.Root)
             .Where(path => CompanionFileFinder.IsLicence(Path.GetFileName(path))).Order(StringComparer.Ordinal));
         if (card is { Licences.IsEmpty: false } || files.Count > 0)
-            return ModelLicence.Decide(
-                card?.Licences ?? [], card?.LicenceName ?? "",
-                [.. files.Where(path => ModelLicence.CoversWeights(Path.GetFileName(path))).Select(ReadText)]);
+        {
+            var covering = files.Where(path => ModelLicence.CoversWeights(Path.GetFileName(path))).ToList();
+            var found = ModelLicence.Decide(
+                card?.Licences ?? [], card?.LicenceName ?? "", covering.ConvertAll(ReadText));
+            return found with { Files = covering.ConvertAll(path => (Path.GetFileName(path), Hash(path))) };
+        }
         var gguf = scan.Files.FirstOrDefault(file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Gguf);
         return new(gguf is null ? "" : FromGguf(gguf.FullPath, cancellation) ?? "");
     }
@@ -44,6 +47,9 @@ internal static class LicenceDetector
             yield return $"warning: the model says {found.Id}, but --licence says {given}; the catalogue uses " +
                 "--licence";
     }
+
+    private static string Hash(string path) =>
+        BoundedFileReader.TryRead(path, ModelLicence.MaxFileBytes) is { } bytes ? $"{Hash256.Compute(bytes)}" : "";
 
     private static string ReadText(string path) =>
         Encoding.UTF8.GetString(BoundedFileReader.ReadStart(path, LicenceTextDetector.MaxBytes));

@@ -227,6 +227,8 @@ public sealed class ModelAdder(
         {
             WeightMetadata = inspection.WeightMetadata,
             KeepsHiddenFiles = true,
+            LicenceTag = request.HubModel is { } hub
+                ? ModelLicence.ParseTag(hub.Licences, hub.LicenceName) : add.Plan.Declared.Tag,
             Source = DatasetName.ToSource(request.HubModel?.Name ?? "") ?? request.Source,
             OllamaLayers = request.OllamaLayers,
             Copies = add.Options.Copies,

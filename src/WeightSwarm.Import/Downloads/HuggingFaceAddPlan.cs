@@ -82,7 +82,8 @@ public sealed record HuggingFaceAddPlan(
         var licence = model.Licence ?? ModelLicence.Decide(model.Licences, model.LicenceName, []);
         var given = request.Options.ParseLicence();
         notes.AddRange(LicenceDetector.WarnOfConflict(licence, given));
-        if (given.Length == 0 && model.Licences.IsEmpty && licence.Id.Length > 0)
+        if (licence.IsInherited) notes.Add($"its licence has not changed since it was catalogued as {licence.Id}");
+        else if (given.Length == 0 && model.Licences.IsEmpty && licence.Id.Length > 0)
             notes.Add($"the model card names no licence; the licence file was recognised as {licence.Id}");
         if (!choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
             notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");

@@ -25,7 +25,7 @@ internal sealed record HuggingFaceLookupResult(
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 public sealed class HuggingFaceAddPlanner(
     HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
-    DownloadSpace space, SwarmHandle swarm, Clock clock)
+    DownloadSpace space, LicenceInheritance licences, SwarmHandle swarm, Clock clock)
 {
     /// <summary>Describes the job that looks a model up in the background.</summary>
     internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
@@ -75,6 +75,8 @@ public sealed class HuggingFaceAddPlanner(
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
         var model = await reader.ReadAsync(cancellation);
         if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
+        if (request.Options.Licence.Length == 0 && model.Licence is { } read)
+            model = model with { Licence = await licences.ApplyAsync(read, [model.Name, choice.Model], cancellation) };
         var inspector = new HuggingFaceModelInspector(client, choice, model);
         var plan = HuggingFaceAddPlan.Create(request, choice, model, await inspector.ListRequiredAsync(cancellation));
         if (!request.Options.Force && request.Files.Count + choice.Path.Length == 0)

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 
@@ -46,11 +47,13 @@ internal static class CommitInspector
         if (!files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes))) return Record(null, NoWeights);
         if (await commit.FindMissingAsync(files, cancellation) is { } missing)
             return Record(null, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(missing)}"));
-        var licence = await commit.ReadLicenceAsync(files, cancellation);
+        var licence = await LicenceInheritance.ApplyAsync(
+            await commit.ReadLicenceAsync(files, cancellation), revisions,
+            entry => commit.ListCataloguedAsync(entry, cancellation));
         var newest = revisions.OrderByDescending(model => model.AddedMs).Take(MaxCompared).Select(model => model.Entry);
         var (newBytes, same) = await CompareAsync(commit, files, newest, cancellation);
         return Record(
-            new(newBytes, licence.Id, same?.ModelId.ToString()),
+            new(newBytes, licence.Id, same?.ModelId.ToString()) { InheritsLicence = licence.IsInherited },
             licence.Conflict.Length > 0 ? new(FollowCode.Licence, licence.Conflict) : new(FollowCode.Ready));
     }
 

@@ -58,6 +58,9 @@ public sealed class FollowHubReader(
             await RecordHeadAsync(listed, same, cancellation);
             return null;
         }
+        // The lookup does not know the repository's former names.
+        if (repository.Head?.InheritsLicence == true)
+            request = request with { Options = request.Options with { Licence = repository.Licence } };
         var found = await adds.LookUpAsync(request, isPreview: false, CreateWait(follower), cancellation);
         await CheckAsync(found.Plan.Model.Name, found.Plan.Model.Commit, found.Plan.Licence);
         clients.GetQuota(found.Access).CountFiles(found.Plan.Model.Files.Length);

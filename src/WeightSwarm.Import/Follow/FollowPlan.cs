@@ -98,7 +98,7 @@ public sealed class FollowPlan
     internal bool IsLeftOutByOwner(FollowedRepository repository) =>
         (FindExclusion(repository) ?? FindFilter(repository)) is not null
         || !_rule.Licences.Contains(FollowRule.DefaultLicences) && repository.Licence.Length > 0
-            && !_rule.Accepts(repository.Licence);
+            && !_rule.Accepts(repository.Licence) && repository.Head?.InheritsLicence != true;
 
     private FollowDecision Decide(FollowedRepository repository)
     {
@@ -207,6 +207,9 @@ public sealed class FollowPlan
         // Only the inspection reads a licence file.
         var mayBeInFile = licence.Length == 0 && listed.Site is null && repository.Head is null;
         if (listed.Commit.Length == 0 || mayBeInFile || _rule.Accepts(licence)) return null;
+        var mayInherit = listed.Site is null && repository is { Head: null, Revisions: > 0 }
+            && (_hasToken || !listed.IsGated);
+        if (mayInherit || repository.Head?.InheritsLicence == true) return null;
         if (repository.Verdict?.Code == FollowCode.Licence) return repository.Verdict;
         return new(FollowCode.Licence, licence.Length == 0
             ? "no recognised licence" : $"the licence {licence} is not accepted; see --licence");

@@ -56,6 +56,7 @@ internal static class FollowProgress
     private static FollowedRepository Reconcile(FollowedRepository repository, FollowContext context)
     {
         var revisions = context.GetRevisions(repository);
+        if (MayHaveOtherLicence(repository, revisions)) repository = repository with { Head = null, Verdict = null };
         // The verdict came from a comparison with the catalogued revisions.
         var isStale = repository.Verdict?.Code == FollowCode.Ready && revisions.Count != repository.Revisions
             || repository.Verdict?.Code == FollowCode.Unchanged && revisions.Count < repository.Revisions;
@@ -87,6 +88,13 @@ internal static class FollowProgress
                 : new(FollowCode.Unchanged, "its files are catalogued"),
         };
     }
+
+    /// <summary>Whether a curator may have decided the licence since the inspection, or this version would.</summary>
+    private static bool MayHaveOtherLicence(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
+        repository is { Head: { } head, JobRevision: null, Verdict.Code: FollowCode.Ready or FollowCode.Licence }
+        && (revisions.Count != repository.Revisions
+            || head.InheritsLicence is null && head.Licence != repository.Listed.Licence
+            || head is { InheritsLicence: null, Licence: "" });
 
     private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
         repository.Listed.Site is null

@@ -90,7 +90,11 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
 /// <param name="NewBytes">The size of the files that none of the repository's catalogued revisions has.</param>
 /// <param name="Licence">An SPDX expression; empty if unknown.</param>
 /// <param name="SameAs">The id, in hex, of a catalogued revision with exactly these files; usually null.</param>
-public sealed record InspectedCommit(long NewBytes, string Licence, string? SameAs = null);
+public sealed record InspectedCommit(long NewBytes, string Licence, string? SameAs = null)
+{
+    /// <summary>Whether a catalogued revision decides the licence; null if an older version inspected it.</summary>
+    public bool? InheritsLicence { get; init; }
+}
 
 /// <summary>The discovery that a repository is not the one whose files the catalogue has under its name.</summary>
 /// <param name="SinceMs">When it was noticed, in Unix milliseconds.</param>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 using static WeightSwarm.Import.HuggingFace.HuggingFaceJsonParser;
@@ -15,9 +16,6 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
 {
     private const int MaxRepositories = 20_000, MaxPages = 1_000;
 
-    // A licence file must not decide for a card whose own licence cannot be parsed.
-    private const string UnknownLicence = "LicenseRef-unknown";
-
     // With any other order, a row that moves between two pages is missed.
     private const string Query = "sort=createdAt&limit=1000&expand=sha&expand=private&expand=gated&expand=disabled" +
         "&expand=likes&expand=createdAt&expand=lastModified&expand=tags&expand=cardData";
@@ -28,15 +26,19 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
             target.Hub.Root,
             rule.Organisation is { } author ? $"api/models?author={author}&{Query}" : $"api/{rule.Source}");
         List<ListedRepository> listing = [];
-        for (var pages = 1; page is not null; pages++)
+        var pages = new ListingPages(target, $"the models of {rule.Source}", key: "id");
+        while (page is not null)
         {
             (var json, page) = await client.GetJsonAsync(page, cancellation);
             using (json)
+            {
+                pages.Add(ReadRows(json.RootElement));
                 foreach (var row in ReadRows(json.RootElement))
                     if (Read(row) is { } listed && rule.Covers(listed.Name)
                         && await CompleteAsync(listed, cancellation) is var complete && rule.Covers(complete.Name))
                         listing.Add(complete);
-            if (listing.Count > MaxRepositories || pages > MaxPages)
+            }
+            if (listing.Count > MaxRepositories || pages.Count > MaxPages)
                 throw CommandException.Usage(
                     ErrorCode.TooManyModels,
                     $"{rule.Source} has more than {MaxRepositories} repositories or {MaxPages} pages of them: " +
@@ -77,8 +79,7 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
 
         if (ModelName.Parse(ReadString(row, "id"), out _) is not { } name || IsSet("private")) return null;
         var (commit, card) = (ReadString(row, "sha"), GetValue(row, "cardData"));
-        var licence = ReadLicences(card, row) is { IsEmpty: false } licences
-            ? LicenceNameParser.ParseCard(licences, ReadString(card, "license_name")).Licence ?? UnknownLicence : "";
+        var licence = ModelLicence.ParseTag(ReadLicences(card, row), ReadString(card, "license_name"));
         var likes = GetValue(row, "likes") is { ValueKind: JsonValueKind.Number } number
             && number.TryGetUInt32(out var count) ? count : 0;
         return new ListedRepository(

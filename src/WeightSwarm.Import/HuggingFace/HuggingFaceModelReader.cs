@@ -9,7 +9,7 @@ namespace WeightSwarm.Import.HuggingFace;
 /// <summary>Reads a model's current commit, licence and file list from Hugging Face or a compatible server.</summary>
 public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFaceModelReference target, bool hasToken)
 {
-    private const int MaxPages = 4_000, MaxLicenceFiles = 4, MaxLicenceBytes = 1 << 20;
+    private const int MaxPages = 4_000, MaxLicenceFiles = 16;
 
     /// <summary>
     /// The client used to list branches and tags. It may stop retrying sooner than the main client, because not every
@@ -110,15 +110,22 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
         var files = model.Files.RemoveAll(file => !ModelLicence.CoversWeights(file.Path));
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(model.Name, model.Commit), out _);
         var texts = new List<string>();
+        var hashes = new List<(string, string)>();
         foreach (var file in files)
         {
-            // An empty text is not recognised, so the other files cannot decide without it.
-            var bytes = origin is null || texts.Count >= MaxLicenceFiles || file.Bytes > MaxLicenceBytes
-                ? default : await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+            if (origin is null || texts.Count >= MaxLicenceFiles || file.Bytes > ModelLicence.MaxFileBytes)
+            {
+                // A file that is not read may have any terms.
+                texts.Add("Unread terms");
+                hashes.Add((file.Path, file.Sha256));
+                continue;
+            }
+            var bytes = await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
             texts.Add(Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, LicenceTextDetector.MaxBytes)]));
+            hashes.Add((file.Path, $"{Hash256.Compute(bytes.Span)}"));
         }
 
-        return ModelLicence.Decide(model.Licences, model.LicenceName, texts);
+        return ModelLicence.Decide(model.Licences, model.LicenceName, texts) with { Files = hashes };
     }
 
     /// <summary>Fetches the file list of a commit.</summary>
@@ -126,17 +133,22 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
         string name, string commit, CancellationToken cancellation)
     {
         var files = ImmutableArray.CreateBuilder<HuggingFaceFile>();
-        var pages = 0;
+        var pages = new ListingPages(target, $"the file list of {name}", key: "path");
         for (var page = target.Hub.GetTreeUrl(name, commit); page is not null;)
         {
-            if (++pages > MaxPages)
+            if (pages.Count >= MaxPages)
                 throw HuggingFaceJsonParser.NotAHubError(target, $"the file list has more than {MaxPages} pages");
             var (list, next) = await client.GetJsonAsync(page, cancellation);
-            using (list) files.AddRange(HuggingFaceJsonParser.ReadFiles(list.RootElement, target));
+            using (list)
+            {
+                files.AddRange(HuggingFaceJsonParser.ReadFiles(list.RootElement, target));
+                pages.Add(list.RootElement.EnumerateArray());
+            }
             CheckFileCount(name, files.Count);
             page = next;
         }
-        return files.ToImmutable();
+        // Pages may overlap.
+        return [.. files.Distinct()];
     }
 
     private static void CheckFileCount(string name, int files)

@@ -47,6 +47,12 @@ public sealed record CatalogueEntry
     public required int Files { get; init; }
     /// <summary>The model's licence: an SPDX identifier, or LicenseRef-… for a licence that has none.</summary>
     public required string Licence { get; init; }
+    /// <summary>The licence that the model card named; empty if it named none, and null if not recorded.</summary>
+    public string? LicenceTag
+    {
+        get;
+        init => field = value?.Length <= SpdxLicenceValidator.MaxLength ? value : null;
+    }
     /// <summary>Where the model came from, as text or a URI; may be empty.</summary>
     public string Source { get; init; } = "";
     /// <summary>

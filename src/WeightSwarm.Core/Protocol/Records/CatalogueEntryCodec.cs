@@ -45,6 +45,7 @@ internal static class CatalogueEntryCodec
         Source = PlainText.Sanitise(body.Source),
         Origin = body.Origin.Contains('`') ? "" : body.Origin,
         KeepsHiddenFiles = body.KeepsHiddenFiles,
+        LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
         IsOldCommit = body.OldCommit,
         Tags = [.. body.Tags.Select(PlainText.Sanitise)],
         OllamaLayers = [.. body.OllamaLayers],
@@ -94,6 +95,7 @@ internal static class CatalogueEntryCodec
             State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
             Facts = entry.WeightMetadata is null ? null : WeightMetadataCodec.Map(entry.WeightMetadata),
         };
+        if (entry.LicenceTag is { } tag) body.LicenceTag = tag;
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         // Only the entry of a model of several terabytes can be too large for its aliases.
         if (body.CalculateSize() > MaxBytesWithoutAliases) return body;

@@ -8,8 +8,7 @@ namespace WeightSwarm.Tests.Formats.Metadata;
 /// <summary>Tests configuration and licence files as model authors write them.</summary>
 public sealed class PublishedFileTests
 {
-    private const string Grant =
-        "Permission is hereby granted, free of charge, to any person obtaining a copy of this software";
+    private const string Grant = MitLicence.Terms;
     private const string Apache = "Apache License\nVersion 2.0, January 2004\n";
 
     [Fact]

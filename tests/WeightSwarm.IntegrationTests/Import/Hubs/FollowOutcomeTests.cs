@@ -152,6 +152,30 @@ public sealed class FollowOutcomeTests
                 new Uri($"http://127.0.0.1:{swarm[0].HttpPort}/datasets/lab/m/resolve/main/samples.jsonl")));
     }
 
+    [Fact]
+    public async Task DecidedLicence_Holds_UntilItsTagOrFileChanges()
+    {
+        await using var swarm = await StartAsync();
+        HubRepository Commit(int seed, string tag = "other", string terms = "Acme Model Terms")
+        {
+            var folder = Create(swarm, $"commit{seed}", seed).Folder;
+            GeneratedRepository.Write(folder, "LICENSE", terms);
+            return new HubRepository("lab/m", folder) { Licence = tag };
+        }
+        await using var hub = await HubUnderTest.StartAsync(Commit(1));
+        async Task<string> PreviewAsync(HubRepository commit)
+        {
+            hub.Add(commit);
+            return $"{await swarm[0].AskAsync("add", "lab/m", "--hub", hub.Url, "--dry-run")}";
+        }
+        await swarm[0].AskAsync("add", "lab/m", "--hub", hub.Url, "--licence", "LicenseRef-acme");
+
+        Assert.DoesNotContain("LicenseRef-acme", await PreviewAsync(Commit(2, tag: "gemma")), Ordinal);
+        Assert.DoesNotContain("LicenseRef-acme", await PreviewAsync(Commit(3, terms: "Acme Other Terms")), Ordinal);
+        Assert.Contains("LicenseRef-acme", await PreviewAsync(Commit(4)), Ordinal);
+        await FollowAsync(swarm, 0, hub, models: 2);
+    }
+
     private static async Task<Swarm> StartAsync(int nodes = 1)
     {
         var swarm = await Swarm.StartAsync(nodes, copies: 1);

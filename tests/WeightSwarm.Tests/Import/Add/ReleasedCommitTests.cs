@@ -3,6 +3,7 @@ using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Formats.Metadata;
 
 namespace WeightSwarm.Tests.Import.Add;
 
@@ -10,7 +11,7 @@ namespace WeightSwarm.Tests.Import.Add;
 public sealed class ReleasedCommitTests
 {
     private const string Apache = "Apache License\nVersion 2.0, January 2004";
-    private const string Mit = "MIT License\nPermission is hereby granted, free of charge, to any person";
+    private const string Mit = "MIT License\n" + MitLicence.Terms;
 
     [Theory]
     [InlineData("", Apache, "Apache-2.0", false)]

@@ -17,6 +17,7 @@ public sealed class HuggingFaceModelReaderTests
     private const string Head = "cccccccccccccccccccccccccccccccccccccccc";
 
     private readonly List<CancellationToken> _waits = [];
+    private Func<string?> _getLink = () => null;
     private Func<string, int> _getStatus = _ => 200;
 
     [Theory]
@@ -28,6 +29,19 @@ public sealed class HuggingFaceModelReaderTests
         var model = await ReadAsync(revision);
 
         Assert.Equal((Head, isOld), (model.MainCommit, model.IsOldCommit));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task RepeatedPage_IsAnError_WhateverItsCursor(int step)
+    {
+        var pages = 0;
+        _getLink = () => $"<?cursor={step * ++pages}>; rel=\"next\"";
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => ReadAsync(""));
+
+        Assert.Contains("page 2 of the file list of org/m repeats", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,6 +101,7 @@ public sealed class HuggingFaceModelReaderTests
     {
         var path = context.Request.Path.Value!;
         context.Response.StatusCode = _getStatus(path);
+        context.Response.Headers.Link = _getLink();
         return context.Response.WriteAsync(path.Split('/') switch
         {
             [.., "refs"] => $$"""{"branches":[{"name":"main","targetCommit":"{{Old}}"}]}""",

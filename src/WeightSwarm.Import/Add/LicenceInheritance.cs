@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>
+/// Gives a commit the licence under which its repository is catalogued, while the tag and the licence files stay the
+/// same. The catalogue is the only record of that decision, so it holds for every curator.
+/// </summary>
+public sealed class LicenceInheritance(SwarmHandle swarm, ModelContentProvider contents)
+{
+    private const int MaxCompared = 8;
+
+    /// <summary>Returns the inherited licence, or else <paramref name="found"/>, for a repository's names.</summary>
+    internal async Task<ModelLicence> ApplyAsync(ModelLicence found, string[] names, CancellationToken cancellation)
+    {
+        var revisions = ((await swarm.GetViewAsync(cancellation))?.Models ?? [])
+            .Where(model => names.Contains(model.Entry.Repository, StringComparer.OrdinalIgnoreCase)).ToList();
+        // A file list may have to come from another node.
+        if (revisions.TrueForAll(model => model.Entry.Licence == found.Id)) return found;
+        return await ApplyAsync(
+            found, revisions,
+            async entry => (await contents.GetAsync(entry, cancellation)).Content?.Manifest.Files ?? []);
+    }
+
+    /// <summary>Compares with the given revisions. An empty file list means that it is unavailable.</summary>
+    internal static async Task<ModelLicence> ApplyAsync(
+        ModelLicence found, IEnumerable<ModelView> revisions,
+        Func<CatalogueEntry, Task<IReadOnlyList<ManifestFile>>> listFiles)
+    {
+        var newest = revisions.OrderByDescending(model => model.AddedMs).Select(model => model.Entry);
+        foreach (var entry in newest.Where(entry => HasSameTag(found, entry)).Take(MaxCompared))
+            if (HasSameFiles(found, await listFiles(entry)))
+                return found with { Id = entry.Licence, Problem = "", Conflict = "", IsInherited = true };
+        return found;
+    }
+
+    // An older entry has no record of its tag. The files decide alone if the tag names no terms.
+    private static bool HasSameTag(ModelLicence found, CatalogueEntry entry) => entry.LicenceTag is { } tag
+        ? tag == found.Tag
+        : entry.Licence == found.Id || entry.Licence == found.Tag
+            || found is { Tag: "" or ModelLicence.Other, Files.Count: > 0 };
+
+    private static bool HasSameFiles(ModelLicence found, IReadOnlyList<ManifestFile> files) => files.Count > 0
+        && files.Where(file => ModelLicence.CoversWeights(file.Path)).Select(file => (file.Path, $"{file.Sha256}"))
+            .ToHashSet().SetEquals(found.Files);
+}
