@@ -5,10 +5,10 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Export.Restore;
 
 /// <summary>
-/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns true if the
+/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns when the
 /// download origin is to be used as well.
 /// </summary>
-internal delegate Task<bool> RestoreSourceConnector(string key, CancellationToken cancellation);
+internal delegate Task<OriginUse> RestoreSourceConnector(string key, CancellationToken cancellation);
 
 /// <summary>A .torrent to download, with a priority for each piece: 1 if it is wanted, otherwise 0.</summary>
 public sealed record RestoreTorrent(string Name, byte[] Metainfo, byte[] Priorities)
@@ -47,7 +47,7 @@ internal sealed class RestoreDownloader(
 
     /// <summary>Returns true once every wanted piece is written, or false if no data arrives in time.</summary>
     /// <exception cref="CommandException">The disk is full or faulty.</exception>
-    public Task<bool> RunAsync(RestoreSourceConnector sources, TimeSpan timeout, CancellationToken cancellation)
+    public Task<bool> RunAsync(RestoreSourceConnector? sources, TimeSpan timeout, CancellationToken cancellation)
     {
         _sources = sources;
         if (Buffer is not null || torrent.Selection is null) return RunAsync(timeout, cancellation);
@@ -80,8 +80,8 @@ internal sealed class RestoreDownloader(
         return false;
     }
 
-    protected override Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation) =>
-        _sources!(key, cancellation);
+    protected override Task<OriginUse> ConnectOthersAsync(string key, CancellationToken cancellation) =>
+        _sources?.Invoke(key, cancellation) ?? base.ConnectOthersAsync(key, cancellation);
 
     protected override Exception CreateError(TorrentFileError error) =>
         staging.CreateWriteError(error.File.Length > 0 ? error.File : "a file", error.Message, error.NoSpace);

@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
@@ -21,8 +22,6 @@ public sealed class RestorePieceFetcher(
     OriginRegistry origins, WebSeedProxyServer proxy, ReplicaPeerConnector connector, DaemonOptions options,
     Clock clock)
 {
-    private const long HolderHeadStartMs = 15_000;
-
     // Each download has its own engine, and the descriptors for those belong to the process.
     private static readonly ConcurrencyLimiter _engineSlots = new(new ConcurrencyLimiterOptions
     {
@@ -118,9 +117,8 @@ public sealed class RestorePieceFetcher(
         // A model under review is not announced, and the URL that its proposer chose is not contacted.
         fetch.Origin = plan.SwarmOnly || !isCatalogued ? null : (origin, plan.Content);
         fetch.IsPrivate = swarm.IsPrivate || !isCatalogued;
-        var startMs = clock.Now.MonotonicMs;
         if (await fetch.RunAsync(
-            (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, startMs, engine, key, token), timeout,
+            (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, engine, key, token), timeout,
             cancellation))
             return fetch.FetchedBytes;
         // This node may have fetched the rest for itself, or got a disk back, in the meantime.
@@ -156,15 +154,14 @@ public sealed class RestorePieceFetcher(
     }
 
     /// <inheritdoc cref="RestoreSourceConnector"/>
-    private async Task<bool> ConnectAsync(
-        Hash256 model, SliceSet wanted, long startMs, ITorrentEngine engine, string key, CancellationToken cancellation)
+    private async Task<OriginUse> ConnectAsync(
+        Hash256 model, SliceSet wanted, ITorrentEngine engine, string key, CancellationToken cancellation)
     {
         await connector.ConnectAsync(engine, key, model, [.. wanted.Slices], cancellation);
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        // A restore that the holders finish quickly stays within the network.
-        return clock.Now.MonotonicMs - startMs < HolderHeadStartMs
-            ? wanted.Slices.Any(ModelSourceFinder.GetScarceSlices(snapshot, model).Contains)
-            : ModelSourceFinder.UsesOrigin(snapshot, model, wanted.Slices);
+        if (wanted.Slices.Any(ModelSourceFinder.GetScarceSlices(snapshot, model).Contains)) return OriginUse.Now;
+        return ModelSourceFinder.UsesOrigin(snapshot, model, wanted.Slices)
+            ? OriginUse.AfterHeadStart : OriginUse.Never;
     }
 
     private async Task<CommandException> CreateStallErrorAsync(

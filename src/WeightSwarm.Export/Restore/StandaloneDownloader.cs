@@ -113,13 +113,13 @@ public sealed class StandaloneDownloader
         var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
         {
             SiteWebSeeds = webSeeds,
+            OriginAfterIdleMs = OriginAfterMs,
             Seeders = _seeders,
             MaxSearchIntervalMs = AnnounceIntervalMs,
             WarnAfterMs = WarnAfterMs,
             IsPrivate = _options.IsPrivate,
         };
-        var needsOrigin = false;
-        if (await download.RunAsync(PrepareWebSeedsAsync, Timeout, cancellation)) return download.FetchedBytes;
+        if (await download.RunAsync(sources: null, Timeout, cancellation)) return download.FetchedBytes;
 
         var reason = download.ReceivedCorruptPiece ? "a seeder sent damaged data"
             : download.Peers == 0 ? "no seeder could be reached" : "no seeder with the missing parts could be reached";
@@ -128,13 +128,6 @@ public sealed class StandaloneDownloader
         if (staging.GetAllocatedBytes() == 0) staging.Delete();
         else reason += $"; the partial download is kept in {staging.Folder}";
         throw CreateStallError(torrent.Name, reason);
-
-        async Task<bool> PrepareWebSeedsAsync(string key, CancellationToken token)
-        {
-            needsOrigin |= download.IdleMs >= OriginAfterMs;
-            if (proxy.Port == 0 && listed.Exists(seed => needsOrigin || !seed.IsOrigin)) await proxy.StartAsync(token);
-            return needsOrigin;
-        }
     }
 
     private TorrentEngineOptions CreateEngineOptions()

@@ -13,7 +13,7 @@ internal interface IFollowedWebSeeds
     IEnumerable<SiteWebSeed> Find(ModelContent content);
 }
 
-/// <summary>Downloads a catalogued model from outside seeders and gateways, or else from its origin.</summary>
+/// <summary>Downloads a catalogued model from outside seeders, gateways and its origin.</summary>
 internal sealed class CataloguedModelDownloader(
     TorrentDownloader torrents, CataloguedModelAdder adder, OriginRegistry origins, SwarmHandle swarm, Clock clock,
     IFollowedWebSeeds webSeeds) : IDownloadSource

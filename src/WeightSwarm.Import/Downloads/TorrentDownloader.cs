@@ -14,7 +14,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>How the download of a catalogued model differs from that of another torrent.</summary>
 /// <param name="IsPrivate">Whether the download is not announced, and uses only its saved peers.</param>
 /// <param name="Content">The model, which is needed to use its origin; null if its manifest is unavailable.</param>
-/// <param name="OriginAfterMs">The idle time after which the origin is asked.</param>
+/// <param name="OriginAfterMs">The idle time after which the origin is asked early.</param>
 /// <param name="CheckIdle">Receives the idle time in milliseconds, and throws to give up.</param>
 /// <param name="WebSeeds">Finds the gateways of followed sites.</param>
 internal sealed record CataloguedTorrentRules(
@@ -54,6 +54,7 @@ internal sealed class TorrentDownloader(
                 Seeders = [.. torrent.Peers.Select(peer => IPEndPoint.Parse(peer))],
                 MaxSearchIntervalMs = MaxSearchIntervalMs,
                 Origin = rules?.Content is { } content ? (origin, content) : null,
+                OriginAfterIdleMs = rules?.OriginAfterMs,
             };
             await download.RunAsync(cancellation);
         }
@@ -88,7 +89,7 @@ internal sealed class TorrentDownloader(
         ITorrentEngine engine, Clock clock, DownloadAttempt attempt, SavedTorrentDownload torrent,
         CataloguedTorrentRules? rules) : TorrentDownloadLoop(engine, clock)
     {
-        private bool _hasSkippedHashing, _needsOrigin;
+        private bool _hasSkippedHashing;
 
         protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(500);
 
@@ -137,9 +138,6 @@ internal sealed class TorrentDownloader(
             await Engine.FlushAsync(key, cancellation);
             return true;
         }
-
-        protected override Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation) =>
-            Task.FromResult(_needsOrigin |= IdleMs > rules?.OriginAfterMs);
 
         protected override Exception CreateError(TorrentFileError error) => new IOException(
             error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"

@@ -131,9 +131,6 @@ public sealed class HashConflictTests : EngineContract<LibtorrentTestFactory>
             return IsComplete(status);
         }
 
-        protected override Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation) =>
-            Task.FromResult(false);
-
         protected override Exception CreateError(TorrentFileError error) => new IOException(error.Message);
     }
 }

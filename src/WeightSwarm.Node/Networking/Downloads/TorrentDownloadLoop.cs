@@ -7,6 +7,17 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Downloads;
 
+/// <summary>When a download uses the model's origin besides its peers.</summary>
+public enum OriginUse
+{
+    /// <summary>Once the peers have had their head start, so that a quick download does not reach the origin.</summary>
+    AfterHeadStart,
+    /// <summary>Immediately, because too few peers have the data.</summary>
+    Now,
+    /// <summary>Not at all, because the model has vanished there and enough peers have it.</summary>
+    Never,
+}
+
 /// <summary>
 /// Downloads the only torrent of a temporary engine, for a restore, an <c>add</c> or a mirror. Looks for sources, lifts
 /// peer bans, saves progress and detects a stall. A subclass says where the data goes.
@@ -14,7 +25,7 @@ namespace WeightSwarm.Node.Networking.Downloads;
 public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 {
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
-    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000;
+    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000, PeerHeadStartMs = 15_000;
     private const int MaxRechecks = 3;
 
     private static readonly TimeSpan _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
@@ -25,6 +36,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     private bool _isChecked;
     private long _connectAtMs, _searchAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
     private long _doneAtRecheck = -1;
+    private long? _originAtMs;
     private int _searches, _rechecks;
 
     private enum RoundOutcome { Done, Stalled, AddAgain }
@@ -37,6 +49,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 
     /// <summary>The web seed for the model's origin, and the model; null to download from peers only.</summary>
     public (WebSeedAttacher WebSeed, ModelContent Content)? Origin { get; set; }
+
+    /// <summary>The idle time that ends the peers' head start over the origin early; null for none.</summary>
+    public long? OriginAfterIdleMs { get; init; }
 
     /// <summary>The web seeds that published sites name; null if the model comes from no site.</summary>
     public SiteWebSeedAttacher? SiteWebSeeds { get; init; }
@@ -102,8 +117,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     /// <summary>Reports progress, and returns whether the download is complete. Throws to stop it.</summary>
     protected abstract Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation);
 
-    /// <summary>Connects to sources other than <see cref="Seeders"/>. Returns whether the origin is needed.</summary>
-    protected abstract Task<bool> ConnectOthersAsync(string key, CancellationToken cancellation);
+    /// <summary>Connects to sources other than <see cref="Seeders"/>. Returns when to use the origin.</summary>
+    protected virtual Task<OriginUse> ConnectOthersAsync(string key, CancellationToken cancellation) =>
+        Task.FromResult(OriginUse.AfterHeadStart);
 
     /// <summary>Describes an error that stopped the torrent. Its file name is empty if unknown.</summary>
     protected abstract Exception CreateError(TorrentFileError error);
@@ -175,9 +191,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         // The engine dials no peer while it checks the folder.
         if (_isChecked) _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
         foreach (var seeder in Seeders) await engine.ConnectPeerAsync(key, seeder, cancellation);
-        var needsOrigin = await ConnectOthersAsync(key, cancellation);
+        var needsOrigin = NeedsOrigin(await ConnectOthersAsync(key, cancellation));
         if (Origin is var (webSeed, content))
-            await webSeed.UpdateAsync(key, content, _isChecked && needsOrigin, cancellation);
+            await webSeed.UpdateAsync(key, content, needsOrigin, cancellation);
         if (SiteWebSeeds is not null && _isChecked) await SiteWebSeeds.UpdateAsync(key, needsOrigin, cancellation);
 
         if (MaxSearchIntervalMs is not { } maxIntervalMs || IdleMs < SearchAfterMs) return;
@@ -187,6 +203,14 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         // The engine's own search may have run before any DHT node was known, and it waits minutes for the next.
         _searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(SearchAfterMs, _searches++, maxIntervalMs);
         await engine.AnnounceAsync(key, cancellation);
+    }
+
+    private bool NeedsOrigin(OriginUse use)
+    {
+        if (!_isChecked) return false;
+        var nowMs = clock.Now.MonotonicMs;
+        _originAtMs = IdleMs >= OriginAfterIdleMs ? nowMs : _originAtMs ?? nowMs + PeerHeadStartMs;
+        return use == OriginUse.Now || use == OriginUse.AfterHeadStart && nowMs >= _originAtMs;
     }
 
     private async Task SaveAndRescheduleAsync(string key, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Storage.Scrub;
@@ -42,7 +43,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             async (key, cancellation) =>
             {
                 await engine.ConnectPeerAsync(key, holder.Address, cancellation);
-                return false;
+                return OriginUse.Never;
             },
             _timeout, default);
         await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no corrupt piece arrived");
@@ -74,7 +75,7 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             Seeders = [holder.Address],
         };
 
-        Assert.True(await fetch.RunAsync((_, _) => Task.FromResult(false), _timeout, default));
+        Assert.True(await fetch.RunAsync(sources: null, _timeout, default));
 
         Assert.Contains(_content.Manifest.Files[0], staging.HashedFiles);
     }
