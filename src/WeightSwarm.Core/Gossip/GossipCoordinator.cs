@@ -47,7 +47,7 @@ internal sealed class GossipCoordinator
         Reachability = new InboundReachabilityTracker(_sessions, outbox);
         _pinger = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
         records.Census.Self = self;
-        _sender = new RecordSender(records, _sessions, outbox);
+        _sender = new RecordSender(records, _sessions, outbox, services.Times);
         _broadcast = new PlumtreeBroadcaster(_sessions, records, services.Buckets, _sender, outbox);
         _neighbours = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
         _anchors = new AnchorPeerTracker(_sessions, Admission, outbox);
@@ -480,6 +480,8 @@ internal sealed record GossipServices(
 {
     /// <inheritdoc cref="Swarm.SwarmCoreDependencies.TrustsPeers"/>
     public bool TrustsPeers { get; init; }
+
+    public SavedTimes Times { get; init; } = new(Outbox, []);
 
     /// <summary>Subscriptions to buckets; null if sharding is not used.</summary>
     public BucketSubscriberTracker? Buckets { get; init; }

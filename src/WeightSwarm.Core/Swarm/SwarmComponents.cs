@@ -37,9 +37,11 @@ internal sealed class SwarmComponents
 
         var members = new GossipMembershipProvider(Self, Views.Members, Detector, Time);
         var subscriptions = new LocalBucketSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
+        var times = new SavedTimes(Outbox, dependencies.Times);
         Gossip = new GossipCoordinator(new GossipServices(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
+            Times = times,
             TrustsPeers = dependencies.TrustsPeers,
             Buckets = new BucketSubscriberTracker(subscriptions, Views),
         });

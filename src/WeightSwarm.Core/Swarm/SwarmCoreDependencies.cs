@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
@@ -24,6 +25,9 @@ public sealed record SwarmCoreDependencies(
 
     /// <summary>By model and slice, the Unix times since which earlier runs found local replicas surplus.</summary>
     public IEnumerable<KeyValuePair<Hash256, ImmutableSortedDictionary<int, long>>> SurplusTimers { get; init; } = [];
+
+    /// <summary>The last <see cref="CoreOutput.SaveTimesRequest"/> of an earlier run.</summary>
+    public IEnumerable<SavedTime> Times { get; init; } = [];
 
     /// <summary>Network size at which the catalogue is split into buckets. Must be the same on all nodes.</summary>
     public BucketRules Buckets { get; init; } = BucketRules.Default;

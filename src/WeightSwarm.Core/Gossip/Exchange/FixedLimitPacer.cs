@@ -1,5 +1,7 @@
 using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
@@ -10,29 +12,31 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// mirrored. But it cannot be empty while the peer lacks all except a burst of the records. That many are withheld,
 /// and sent one by one, more slowly than the bucket refills. Times are monotonic.
 /// </summary>
-internal sealed class FixedLimitPacer(RecordKind kind, GossipRecordSet records, GossipSessionTable sessions)
+internal sealed class FixedLimitPacer(
+    RecordKind kind, GossipRecordSet records, GossipSessionTable sessions, SavedTimes times)
 {
-    private long _removed, _paidOffMs = long.MinValue, _turn;
+    private readonly string _savedName = FormattableString.Invariant($"refilled:{(int)kind}");
+    private long _removed, _paidOffMs = long.MinValue, _savedMs, _turn;
 
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    public void OnPublished(TokenBucketRate limit, long nowMs)
+    public void OnPublished(TokenBucketRate limit, Instant now)
     {
-        CountRecentlyRemoved(limit, nowMs);
+        CountRecentlyRemoved(limit, now);
         // A current neighbour forwards the record, which takes the token.
         if (NextDueMs != long.MaxValue && Array.Exists(sessions.All, static s => s.Active && s.ScalesLimits))
-            NextDueMs = nowMs + GetGapMs(limit);
+            NextDueMs = now.MonotonicMs + GetGapMs(limit);
     }
 
     /// <summary>Returns whether a record that a peer lacks may be sent now, and otherwise queues it.</summary>
-    public bool TrySend(GossipSession session, Record record, TokenBucketRate limit, long nowMs)
+    public bool TrySend(GossipSession session, Record record, TokenBucketRate limit, Instant now)
     {
-        var charged = records.Census.CountOwn(kind).Live + CountRecentlyRemoved(limit, nowMs);
+        var charged = records.Census.CountOwn(kind).Live + CountRecentlyRemoved(limit, now);
         var excess = charged - limit.Burst * 63 / 64;
         if (excess <= 0) return true;
         var withheld = (session.Withheld ??= []).GetOrAdd(kind);
-        if (!withheld.TryAdd(record, excess, nowMs)) return true;
-        NextDueMs = Math.Min(NextDueMs, nowMs + GetGapMs(limit));
+        if (!withheld.TryAdd(record, excess, now.MonotonicMs)) return true;
+        NextDueMs = Math.Min(NextDueMs, now.MonotonicMs + GetGapMs(limit));
         return false;
     }
 
@@ -50,12 +54,27 @@ internal sealed class FixedLimitPacer(RecordKind kind, GossipRecordSet records, 
     }
 
     /// <summary>Counts the replaced and expired records for which a peer's bucket may not have refilled yet.</summary>
-    private long CountRecentlyRemoved(TokenBucketRate limit, long nowMs)
+    private long CountRecentlyRemoved(TokenBucketRate limit, Instant now)
     {
-        var (removed, tokenMs) = (records.Census.CountOwn(kind).Removed, GetTokenMs(limit));
+        var (removed, tokenMs, nowMs) = (records.Census.CountOwn(kind).Removed, GetTokenMs(limit), now.MonotonicMs);
+        if (_paidOffMs == long.MinValue)
+        {
+            var leftMs = times.Find(_savedName, now.UnixMs)?.AtMs - now.UnixMs ?? 0;
+            _paidOffMs = _savedMs = nowMs + Math.Min(leftMs, limit.Burst * tokenMs);
+        }
         _paidOffMs = Math.Max(_paidOffMs, nowMs) + (removed - _removed) * tokenMs;
         (_paidOffMs, _removed) = (Math.Min(_paidOffMs, nowMs + limit.Burst * tokenMs), removed);
+        Save(stepMs: (1 + limit.Burst / 128) * tokenMs, now);
         return (_paidOffMs - nowMs) / tokenMs;
+    }
+
+    /// <summary>Stores the refill time a step ahead. Less than a step fits in the unused part of the burst.</summary>
+    private void Save(long stepMs, Instant now)
+    {
+        if (_paidOffMs <= Math.Max(_savedMs, now.MonotonicMs + stepMs)) return;
+        _savedMs = _paidOffMs + stepMs;
+        var unixMs = now.UnixMs + _savedMs - now.MonotonicMs;
+        times.Save(new(_savedName, unixMs, unixMs), now.UnixMs);
     }
 
     private static long GetTokenMs(TokenBucketRate limit) => 1 + 1_000_000 / limit.MilliPerSecond;

@@ -13,7 +13,8 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// expired record only if they already have its lease renewal, so the renewal is sent first, once. Every record
 /// leaves through this class, which keeps within the peer's limits and leaves the excess to a later reconciliation.
 /// </summary>
-internal sealed class RecordSender(GossipRecordSet records, GossipSessionTable sessions, CoreOutbox outbox)
+internal sealed class RecordSender(
+    GossipRecordSet records, GossipSessionTable sessions, CoreOutbox outbox, SavedTimes times)
 {
     private const int MaxWanted = 1024;
 
@@ -37,7 +38,7 @@ internal sealed class RecordSender(GossipRecordSet records, GossipSessionTable s
     }
 
     public void OnPublished(Record record, Instant now) =>
-        FindPacer(record)?.OnPublished(Limits.GetFixedRate(record.Kind), now.MonotonicMs);
+        FindPacer(record)?.OnPublished(Limits.GetFixedRate(record.Kind), now);
 
     /// <summary>Sends a new record that the peer has not requested.</summary>
     public void Broadcast(GossipSession session, Record record, Instant now)
@@ -73,7 +74,7 @@ internal sealed class RecordSender(GossipRecordSet records, GossipSessionTable s
     private bool Withholds(GossipSession session, Record record, Instant now)
     {
         if (session.ScalesLimits || FindPacer(record) is not { } pacer) return false;
-        if (pacer.TrySend(session, record, Limits.GetFixedRate(record.Kind), now.MonotonicMs)) return false;
+        if (pacer.TrySend(session, record, Limits.GetFixedRate(record.Kind), now)) return false;
         NextDueMs = Math.Min(NextDueMs, pacer.NextDueMs);
         return true;
     }
@@ -81,7 +82,8 @@ internal sealed class RecordSender(GossipRecordSet records, GossipSessionTable s
     private FixedLimitPacer? FindPacer(Record record)
     {
         if (!RecordCensus.IsPerModel(record.Kind) || record.Author != records.Census.Self) return null;
-        return _pacers.GetValueOrDefault(record.Kind) ?? (_pacers[record.Kind] = new(record.Kind, records, sessions));
+        return _pacers.GetValueOrDefault(record.Kind)
+            ?? (_pacers[record.Kind] = new(record.Kind, records, sessions, times));
     }
 
     private void Send(GossipSession session, IEnumerable<Record> toPush, Instant now)

@@ -105,6 +105,9 @@ public abstract record CoreOutput
     /// <summary>Replace the saved <see cref="SavedPeerState.Housemates"/>.</summary>
     public sealed record SaveHousematesRequest(ImmutableArray<Housemate> Housemates) : CoreOutput;
 
+    /// <summary>Replaces the stored timers, before any frame is sent.</summary>
+    public sealed record SaveTimesRequest(ImmutableArray<SavedTime> Times) : CoreOutput;
+
     /// <summary>Replace the saved Unix times since which this node's slices of a model have been surplus.</summary>
     public sealed record SaveSurplusTimersRequest(Hash256 Model, ImmutableSortedDictionary<int, long> SinceMs)
         : CoreOutput;

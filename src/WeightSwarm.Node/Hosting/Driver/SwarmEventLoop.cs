@@ -196,6 +196,8 @@ internal sealed class SwarmEventLoop(
             [.. outputs.OfType<CoreOutput.SaveSurplusTimersRequest>().Select(save => (save.Model, save.SinceMs))]);
         if (outputs.OfType<CoreOutput.SaveHousematesRequest>().LastOrDefault() is { } home)
             store.Values.Housemates.Save(home.Housemates);
+        if (outputs.OfType<CoreOutput.SaveTimesRequest>().LastOrDefault() is { } timers)
+            store.Values.Times.Save(timers.Times);
         // Claims are short-lived and are made again after a restart, so they are not stored.
         var accepted = outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
             .Where(r => r.Kind != RecordKind.Claim).ToList();

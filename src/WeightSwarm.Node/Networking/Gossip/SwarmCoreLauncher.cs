@@ -43,6 +43,7 @@ public sealed class SwarmCoreLauncher(
                 BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), RandomNumberGenerator.GetBytes(32))
             {
                 SurplusTimers = store.SurplusTimers.List(),
+                Times = store.Values.Times.Get() ?? [],
             },
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
@@ -65,6 +66,12 @@ public sealed class StoredValues(Database database)
         HousematesKey,
         text => [.. text.Split('\n').Select(ParseHousemate).OfType<Housemate>()],
         mates => $"{string.Join('\n', mates.Select(mate => $"{mate.Node} {mate.Round} {mate.Place}"))}");
+
+    /// <summary>The core's timers that outlast a restart.</summary>
+    internal StoredValue<IReadOnlyList<SavedTime>?> Times => Text<IReadOnlyList<SavedTime>>(
+        "core_times",
+        text => [.. text.Split('\n').Select(ParseTime).OfType<SavedTime>()],
+        times => $"{string.Join('\n', times.Select(time => $"{time.Name} {time.AtMs} {time.KeepUntilMs}"))}");
 
     /// <summary>The published site that the daemon keeps current.</summary>
     public StoredValue<V1.KeptSite?> KeptSite => Text<V1.KeptSite>(
@@ -170,6 +177,10 @@ public sealed class StoredValues(Database database)
         line.Split(' ') is [var id, var first, var second] && NodeId.TryParse(id, out var node)
         && uint.TryParse(first, CultureInfo.InvariantCulture, out var round)
         && ulong.TryParse(second, CultureInfo.InvariantCulture, out var place) ? new(node, round, place) : null;
+
+    private static SavedTime? ParseTime(string line) => line.Split(' ') is [var name, var first, var second]
+        && long.TryParse(first, CultureInfo.InvariantCulture, out var atMs)
+        && long.TryParse(second, CultureInfo.InvariantCulture, out var untilMs) ? new(name, atMs, untilMs) : null;
 
     private static string[] GetMonthKeys(string prefix) =>
         [$"{prefix}_month", $"{prefix}_bytes", $"{prefix}_relayed", $"{prefix}_outsiders"];

@@ -26,6 +26,7 @@ internal sealed class CoreRig
             new byte[32])
         {
             Buckets = buckets ?? BucketRules.Default,
+            Times = earlierRun?.OfType<CoreOutput.SaveTimesRequest>().LastOrDefault()?.Times ?? [],
             SurplusTimers = (earlierRun ?? []).OfType<CoreOutput.SaveSurplusTimersRequest>()
                 .GroupBy(save => save.Model).ToDictionary(saves => saves.Key, saves => saves.Last().SinceMs),
         }, Now);
