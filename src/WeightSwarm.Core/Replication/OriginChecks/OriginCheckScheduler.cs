@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
@@ -19,7 +20,14 @@ public sealed record OriginCheckTask(
 /// </summary>
 public sealed class OriginCheckScheduler
 {
+    // Each is about four times the rate needed, so that a machine that is on for six hours a day keeps up.
+    private const int ModelsPerReport = 500, ModelsPerCheck = 2_500;
+
+    // The longest that one slow check delays the next round.
+    private const int MaxPeriodsPerRound = 16;
+
     private readonly SortedDictionary<Hash256, ModelCheckSchedule> _watches = [];
+    private long? _lastRoundMs;
 
     /// <summary>The schedule for checking the URL that one stored model came from.</summary>
     private sealed class ModelCheckSchedule(Hash256 score)
@@ -30,36 +38,67 @@ public sealed class OriginCheckScheduler
         public (CatalogueEntry? Entry, ReplicationPolicy? Policy, bool Exists) Origin { get; set; }
         /// <summary>Earliest monotonic time of the next check; null for no limit.</summary>
         public long? NotBeforeMs { get; set; }
-        /// <summary>When this node last published a check's result (monotonic); null if not since startup.</summary>
+        /// <summary>When this node last published a check's result (monotonic); null if unknown.</summary>
         public long? ReportedMs { get; set; }
     }
 
-    /// <summary>
-    /// Returns the most overdue task (checking a download URL or republishing a result), or null if none is due.
-    /// Advances the schedule as if the task had been done.
-    /// </summary>
-    public OriginCheckTask? TakeNextTask(SwarmView view, Instant now)
+    /// <summary>Takes the age of this node's reports from its records, so that a restart renews none early.</summary>
+    public void Restore(IEnumerable<Record> own, Instant now)
     {
-        var (first, firstMs, isCheck) = ((ModelView?)null, now.MonotonicMs + 1, false);
-        var held = 0;
+        foreach (var report in own.Where(one => one is { Kind: RecordKind.OriginReport, Subject.Length: Hash256.Size }))
+        {
+            var model = RecordBodyCodec.GetModel(report);
+            _watches[model] = new(OriginAvailabilityVerdict.ComputeScore(model, report.Author))
+            {
+                ReportedMs = now.MonotonicMs - Math.Max(0, now.UnixMs - report.IssuedMs),
+            };
+        }
+    }
+
+    /// <summary>
+    /// Returns the most overdue tasks (checking a download URL or republishing a result), as many as may be done in
+    /// one round. Call it every <see cref="TimingProfile.PlanMs"/>. Advances the schedule as if they had been done.
+    /// </summary>
+    public IReadOnlyList<OriginCheckTask> TakeTasks(SwarmView view, Instant now)
+    {
+        var (due, watched) = FindDue(view, now);
+        var timings = view.Policy.Timings;
+        var periods = Math.Clamp((now.MonotonicMs - _lastRoundMs ?? 0) / timings.PlanMs, 1, MaxPeriodsPerRound);
+        _lastRoundMs = now.MonotonicMs;
+        // An older daemon accepts one report a minute, and would ask for the others in every reconciliation.
+        if (watched >= ModelsPerReport && view.Nodes.Values.Any(node => node.HasFixedLimits)) watched = 0;
+        var (reports, checks) = (1 + periods * (watched / ModelsPerReport), 1 + watched / ModelsPerCheck);
+        List<OriginCheckTask> tasks = [];
+        while (tasks.Count < reports && due.TryDequeue(out var model, out _))
+        {
+            var (watch, own) = (_watches[model.Entry.ModelId], FindOwnResult(view, model));
+            var isCheck = checks > 0 && GetCheckDueMs(view, model, watch, own, now) <= now.MonotonicMs;
+            if (!isCheck && (own is null || GetReportDueMs(watch, timings) > now.MonotonicMs)) continue;
+            watch.ReportedMs = now.MonotonicMs;
+            if (isCheck) (watch.NotBeforeMs, checks) = (now.MonotonicMs + timings.OriginStepMs, checks - 1);
+            tasks.Add(new(model, OriginLocation.FromEntry(model.Entry, view.Policy)!, own, isCheck));
+        }
+        return tasks;
+    }
+
+    private (PriorityQueue<ModelView, long> Due, int Watched) FindDue(SwarmView view, Instant now)
+    {
+        var due = new PriorityQueue<ModelView, long>();
+        var (held, watched) = (0, 0);
         foreach (var model in view.Watched)
         {
             if (!IsHeld(view, model)) continue;
             held++;
             if (FindWatch(view, model) is not { } watch) continue;
+            watched++;
             var own = FindOwnResult(view, model);
             var checkMs = GetCheckDueMs(view, model, watch, own, now);
             var dueMs = own is null ? checkMs : Math.Min(checkMs, GetReportDueMs(watch, view.Policy.Timings));
-            if (dueMs < firstMs) (first, firstMs, isCheck) = (model, dueMs, checkMs <= now.MonotonicMs);
+            if (dueMs <= now.MonotonicMs) due.Enqueue(model, dueMs);
         }
         // Every held model has a watch, so any others belong to models that were released or withdrawn.
         if (_watches.Count > held) ForgetUnheld(view);
-        if (first is null) return null;
-        var taken = _watches[first.Entry.ModelId];
-        taken.ReportedMs = now.MonotonicMs;
-        if (isCheck) taken.NotBeforeMs = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
-        return new OriginCheckTask(
-            first, OriginLocation.FromEntry(first.Entry, view.Policy)!, FindOwnResult(view, first), isCheck);
+        return (due, watched);
     }
 
     /// <summary>
@@ -145,7 +184,7 @@ public sealed class OriginCheckScheduler
         return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, watch.NotBeforeMs ?? long.MinValue);
     }
 
-    // The view does not show the remaining lease of an earlier run's report, so republish it now.
+    // The view does not show a report's remaining lease, so one of unknown age is republished now.
     private static long GetReportDueMs(ModelCheckSchedule watch, TimingProfile timings) =>
         watch.ReportedMs + timings.LeaseTtlMs / 2 ?? long.MinValue;
 

@@ -43,9 +43,9 @@ public sealed class LargeCatalogueTests
     public void OriginScheduler_ParsesEachAddressOnce()
     {
         var (bench, scheduler) = (Start(CreateEntries(Large)), new OriginCheckScheduler());
-        var first = CountBytes(() => scheduler.TakeNextTask(bench.Core.View!, bench.Now));
+        var first = CountBytes(() => scheduler.TakeTasks(bench.Core.View!, bench.Now));
         var later = bench.Now.Plus(TimingProfile.Real.OriginStepMs);
-        Assert.InRange(CountBytes(() => Assert.NotNull(scheduler.TakeNextTask(bench.Core.View!, later))), 0, first / 5);
+        Assert.InRange(CountBytes(() => Assert.NotEmpty(scheduler.TakeTasks(bench.Core.View!, later))), 0, first / 5);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.OriginChecks;
@@ -22,18 +24,54 @@ public sealed class OriginCheckSchedulerTests
         Assert.True(gaps.Distinct().Count() >= 10, $"the intervals have too little jitter: {string.Join(' ', gaps)}");
     }
 
+    /// <summary>Renewing every 36 hours takes 9.3 reports a minute, and checking weekly takes 2 checks.</summary>
+    [Theory]
+    [InlineData(false, 41, 9)]
+    [InlineData(true, 1, 1)]
+    public void TwentyThousandModels_AreKeptCurrent_UnlessAMemberIsOlder(bool isOlder, int reports, int checks)
+    {
+        var model = new WatchedModel(holders: 1);
+        model.Advance(Day);
+        var (one, self) = (model.View.Models[0], model.Holders[0].Id);
+        var ids = Enumerable.Range(0, 20_000).Select(i => Hash256.Compute(BitConverter.GetBytes(i))).Order().ToList();
+        var member = new NodeView { Id = self, DonatedBytes = 0, FreeBytes = 0, HasFixedLimits = isOlder };
+        var view = model.View with
+        {
+            Self = self,
+            Nodes = model.View.Nodes.Add(self, member),
+            Models = [.. ids.Select(id => one with { Entry = one.Entry with { ModelId = id } })],
+        };
+
+        var tasks = new OriginCheckScheduler().TakeTasks(view, model.Now.Plus(8 * Day));
+
+        Assert.Equal((reports, checks), (tasks.Count, tasks.Count(task => task.IsCheck)));
+    }
+
+    [Fact]
+    public void RestoredReport_IsRenewedOnlyWhenDue()
+    {
+        var (model, scheduler) = (new WatchedModel(holders: 1), new OriginCheckScheduler());
+        model.Advance(Day);
+        var view = model.View with { Self = model.Holders[0].Id };
+
+        scheduler.Restore(model.Records, model.Now);
+
+        Assert.Empty(scheduler.TakeTasks(view, model.Now));
+        Assert.False(Assert.Single(scheduler.TakeTasks(view, model.Now.Plus(14 * Hour))).IsCheck);
+    }
+
     [Fact]
     public void WithdrawnModel_IsForgotten()
     {
         var (model, scheduler) = (new WatchedModel(holders: 1), new OriginCheckScheduler());
         var view = model.View with { Self = model.Holders[0].Id };
         var (timings, now) = (view.Policy.Timings, model.Now.Plus(Day));
-        scheduler.TakeNextTask(view, model.Now);
+        scheduler.TakeTasks(view, model.Now);
         // A remembered model would now wait a day for its next check.
-        scheduler.OnChecked(scheduler.TakeNextTask(view, now)!, OriginStatus.Unknown, "", timings, now);
-        Assert.Null(scheduler.TakeNextTask(view with { Models = [] }, now));
-        scheduler.TakeNextTask(view, now);
-        Assert.NotNull(scheduler.TakeNextTask(view, now.Plus(timings.OriginStepMs)));
+        scheduler.OnChecked(scheduler.TakeTasks(view, now)[0], OriginStatus.Unknown, "", timings, now);
+        Assert.Empty(scheduler.TakeTasks(view with { Models = [] }, now));
+        scheduler.TakeTasks(view, now);
+        Assert.Single(scheduler.TakeTasks(view, now.Plus(timings.OriginStepMs)));
     }
 
     [Fact]

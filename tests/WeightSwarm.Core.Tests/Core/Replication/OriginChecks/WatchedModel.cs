@@ -53,6 +53,8 @@ internal sealed class WatchedModel
     /// <summary>The checks made so far, with their times in Unix milliseconds.</summary>
     public List<(int Holder, long AtMs)> Checks { get; } = [];
 
+    public IEnumerable<Record> Records => _records.Records;
+
     public SwarmView View => _views.Build(_ => null, [])!;
 
     public OriginStatus? Verdict => View.Models[0].Origin.Verdict?.State;
@@ -85,7 +87,7 @@ internal sealed class WatchedModel
     {
         var (scheduler, key) = (_schedulers[holder], Holders[holder]);
         if (ObservedState(holder) is not { } state
-            || scheduler.TakeNextTask(View with { Self = key.Id }, Now) is not { } task)
+            || scheduler.TakeTasks(View with { Self = key.Id }, Now) is not [var task])
             return;
         if (task.IsCheck) Checks.Add((holder, Now.UnixMs));
         if ((task.IsCheck ? scheduler.OnChecked(task, state, "", TimingProfile.Real, Now) : task.Own) is { } finding)
