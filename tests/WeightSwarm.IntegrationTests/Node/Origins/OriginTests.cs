@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Origins;
@@ -107,6 +108,33 @@ public sealed class OriginTests
         requests = origin.Log.Count;
         await swarm.DonateAsync(2, "100MB");
         await swarm.WaitForCopiesAsync(swarm[2], Model, 3);
+        Assert.NotEqual(requests, origin.Log.Count);
+    }
+
+    /// <summary>The seeder never pauses, and alone would need two minutes.</summary>
+    [Fact]
+    public async Task SlowSeeder_DoesNotHideTheOrigin_FromAVisitorOrAMirror()
+    {
+        await using Swarm swarm = await Swarm.StartAsync(nodes: 1, copies: 1),
+            mirror = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var folder = ModelFolder.Create(swarm.At("origin"), seed: 4, shards: 3, 2 * ModelFolder.MiB);
+        await using var origin = await HubUnderTest.StartAsync(new HubRepository(Model, folder));
+        await using var site = await MirroredSite.StartAsync();
+        await swarm[0].AskAsync("config", "set", "network.watch-origins", "false");
+        await swarm.DonateAsync(0, "100MB");
+        await swarm[0].AskAsync("add", Model, "--hub", origin.Url);
+        await swarm[0].AskAsync("limits", "set", "--up", "50kB");
+        site.Publish(swarm);
+
+        var requests = origin.Log.Count;
+        await mirror[0].AskAsync("restore", Model, swarm.At("restored"), "--from", site.Url);
+        Assert.NotEqual(requests, origin.Log.Count);
+
+        requests = origin.Log.Count;
+        await mirror[0].AskAsync("config", "set", "network.watch-origins", "false");
+        await mirror.DonateAsync(0, "100MB");
+        await mirror[0].AskAsync("follow", site.Url, "--budget", "50MB");
+        await mirror.WaitForCopiesAsync(mirror[0], Model, 1);
         Assert.NotEqual(requests, origin.Log.Count);
     }
 
