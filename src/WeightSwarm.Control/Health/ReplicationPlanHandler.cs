@@ -103,6 +103,7 @@ public sealed class ReplicationPlanHandler(
             var count = counter.Explain(model, slice);
             var isHeld = snapshot.Held.GetValueOrDefault(id)?.Contains(slice) == true;
             var isUnchecked = snapshot.View!.IsUnchecked(id, slice);
+            var checker = count.IsLost ? snapshot.View.FindChecker(id)?.ToString() : null;
             yield return new WhySlice
             {
                 Slice = (uint)slice,
@@ -111,8 +112,9 @@ public sealed class ReplicationPlanHandler(
                 Online = (uint)count.Online,
                 Claims = (uint)count.Claims,
                 Need = (uint)count.Need,
-                Restorable = !count.IsLost || isUnchecked,
+                Restorable = !count.IsLost || isUnchecked || checker is not null,
                 Next = isUnchecked ? "here: check: the data on this node's disk counts once it has been read"
+                    : checker is not null ? $"node {checker[..12]} is checking its disks, and may have this part"
                     : DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count),
                 Copies =
                 {

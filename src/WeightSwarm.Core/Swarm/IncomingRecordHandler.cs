@@ -95,6 +95,8 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Kind == RecordKind.Renewal) ApplyRenewal(record, source, now);
         if (record.Kind == RecordKind.Observation) ApplyObservation(record, issuedMs, now);
         if (record.Kind == RecordKind.Sightings) parts.Locations.OnReport(record, issuedMs);
+        if (record.Kind == RecordKind.DiskCheck) parts.DiskChecks.OnReport(record, issuedMs, now);
+        parts.OwnDiskCheck.OnRecord(record);
         if (record.Author == parts.Self) RestoreOwn(record);
     }
 

@@ -50,6 +50,8 @@ internal sealed class SwarmComponents
         Lapsed = new LapsedRecordKeeper(this);
         Housemates = new HousemateTracker(this);
         Locations = new LocationTracker(this);
+        OwnDiskCheck = new DiskCheckPublisher(this);
+        DiskChecks = new DiskCheckTracker(this, times);
         Records.Proposals.GetGroup = Views.Members.GetProposerGroup;
         Publisher = new OwnRecordPublisher(signer, Records, Updater, Gossip, Clocks, Time);
 
@@ -97,6 +99,9 @@ internal sealed class SwarmComponents
 
     public LocationTracker Locations { get; }
     public HousemateTracker Housemates { get; }
+
+    public DiskCheckPublisher OwnDiskCheck { get; }
+    public DiskCheckTracker DiskChecks { get; }
 
     public LivenessState Liveness { get; }
     /// <summary>Tracks the nodes that this node monitors for failure, and those that monitor it.</summary>

@@ -82,9 +82,15 @@ public sealed class SwarmCore
             case CoreInput.SavedAuditResultsLoaded kept: _audits.Restore(kept); break;
             case CoreInput.StartupLoadCompleted: _parts.Health.HasRecovered = true; break;
             case CoreInput.ReplicaSearchStateChanged search: _parts.FetchGate.IsSearchPending = search.IsPending; break;
-            case CoreInput.UncheckedSlicesChanged found: _parts.Views.SetUnchecked(found.Slices); break;
+            case CoreInput.UncheckedSlicesChanged found:
+                _parts.Views.SetUnchecked(found.Slices);
+                _parts.OwnDiskCheck.SetModels(found.Slices);
+                break;
 
-            case CoreInput.RecordPublishRequested publish: _parts.Publisher.Publish(publish.Record); break;
+            case CoreInput.RecordPublishRequested publish:
+                _parts.Publisher.Publish(publish.Record);
+                _parts.OwnDiskCheck.OnRecord(publish.Record);
+                break;
             case CoreInput.NodeDescriptionChanged described: ApplyDescription(described.Self, now); break;
             case CoreInput.EventLoopLagged lagged:
                 _parts.Health.OnLagged(lagged, now);
@@ -161,6 +167,8 @@ public sealed class SwarmCore
         _parts.Buckets.Update(now);
         _parts.Node.Update(now);
         _parts.Locations.Update(now);
+        _parts.OwnDiskCheck.Update(now);
+        _parts.DiskChecks.Update(now);
         _parts.Replication.Update(_parts.Records.Timings, !_parts.Health.HasRecovered, now);
         _parts.Leases.Update(now);
         _parts.FetchGate.Update(now);

@@ -103,6 +103,7 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         if (parts.Records.Charter is null) return due;
         due = Math.Min(due, parts.Node.GetNextDueMs());
         due = Math.Min(due, parts.Locations.NextDueMs);
+        due = Math.Min(due, Math.Min(parts.OwnDiskCheck.NextDueMs, parts.DiskChecks.NextDueMs));
         due = Math.Min(due, parts.Leases.GetNextDueMs());
         due = Math.Min(due, parts.Buckets.NextDueMs);
         due = Math.Min(due, parts.Replication.GetNextDueMs(timings, !parts.Health.HasRecovered, now));

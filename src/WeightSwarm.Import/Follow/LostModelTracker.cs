@@ -19,7 +19,9 @@ public sealed class LostModelTracker(NodeStore store, FollowStore rules, Clock c
         var sourceless = view.Models.RemoveAll(model => !hasSite
             || snapshot.Held.GetValueOrDefault(model.Entry.ModelId)?.Count == model.Entry.Slices
             || ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty);
-        _sinceMs = sourceless.IsEmpty ? [] : ModelHealthReport.FromView(view with { Models = sourceless }, now).Models
+        // Another node's disk check is only a claim, and must not delay a repair.
+        view = view with { Models = sourceless, DiskChecks = [] };
+        _sinceMs = sourceless.IsEmpty ? [] : ModelHealthReport.FromView(view, now).Models
             .Where(health => health.Risk == ModelLossRisk.Lost).Select(health => health.Entry.ModelId)
             .Except(store.Unshared.List())
             .ToDictionary(id => id, id => _sinceMs.GetValueOrDefault(id, now.MonotonicMs));

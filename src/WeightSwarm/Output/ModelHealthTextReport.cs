@@ -231,7 +231,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
-        if (model.GetRisk() == ModelLossRisk.Checking) return "found on this node's disks, and not verified yet";
+        if (model.GetRisk() == ModelLossRisk.Checking) return "found on a node's disks, and not verified yet";
         if (model.GetRisk() == ModelLossRisk.Lost)
             return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
         if (model.Counted == 0 && model.NextCopy is null)

@@ -88,6 +88,7 @@ def accepted(cast):
                ttl=72 * HOUR),
         vector(cast, "member list", cast.founder, 14, bytes([cast.node.id[0] % 8]), "MemberList",
                {"approved": [cast.node.id], "blocked": [cast.node.id]}, ttl=72 * HOUR),
+        vector(cast, "disk check", cast.node, 16, bytes([0]), "DiskCheck", {"models": bytes(range(8))}, ttl=24 * HOUR),
     ]
     return catalogue, [
         vector(cast, "node", cast.node, 3, b"", "Node", node, ttl=72 * HOUR),

@@ -109,6 +109,7 @@ MESSAGES = {name: [field.split() for field in fields.split(",")] for name, field
     "OriginReport": "1 state v,2 detail s,3 since_ms v,4 looked_ms v",
     "Sightings": "1 sightings *Sighting,2 called_ago_s v",
     "Sighting": "1 node b,2 prefix b,3 ago_s v",
+    "DiskCheck": "1 models b",
     "MemberList": "1 approved *b,2 blocked *b",
     "Manifest": "1 files *ManifestFile",
     "ManifestFile": "1 path s,2 bytes v,3 sha256 b,4 pieces_root b",

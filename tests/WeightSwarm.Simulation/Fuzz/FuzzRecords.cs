@@ -45,6 +45,7 @@ internal sealed class FuzzRecords(FuzzModel model)
             new V1.OriginReport { State = V1.OriginState.Moved, Detail = "org/new", SinceMs = 1, LookedMs = 2 });
         var sighting = new Sighting(Founder.Id, IPAddress.Loopback, 0);
         yield return (RecordKind.Sightings, [], new SightingReport([sighting], 0).Write(1000));
+        yield return (RecordKind.DiskCheck, [0], DiskCheckCodec.Write([1, 2]));
         var page = MemberList.GetPage(Founder.Id);
         yield return (RecordKind.MemberList, [page], new MemberList([Founder.Id], [Founder.Id]).Write(page));
         yield return ((RecordKind)99, modelSubject, new V1.Observation { Down = true, SinceMs = 1 });
@@ -77,6 +78,7 @@ internal sealed class FuzzRecords(FuzzModel model)
             case RecordKind.Refusal: return RecordBodyCodec.ReadRefusal(record) is not null;
             case RecordKind.OriginReport: return OriginAvailabilityCodec.Read(record) is not null;
             case RecordKind.Sightings: return SightingReport.Read(record, Now.MonotonicMs).Sightings.Count > 0;
+            case RecordKind.DiskCheck: return !DiskCheckCodec.Read(record).IsEmpty;
             case RecordKind.MemberList: return !MemberList.Read([record], Founder.Id).Approved.IsEmpty;
             default: return true;
         }

@@ -75,6 +75,14 @@ public sealed record SwarmView
     public bool IsUnchecked(Hash256 model, int first, int count = 1) => Unchecked.TryGetValue(model, out var slices)
         && (slices is null || Enumerable.Range(first, count).All(slices.Contains));
 
+    /// <summary>The models that other nodes claim to be verifying on their disks. Only for reports.</summary>
+    public ImmutableArray<DiskCheckPage> DiskChecks { get; init; } = [];
+
+    /// <summary>Finds another node that is verifying a model, and whose copy would count; null if none is.</summary>
+    public NodeId? FindChecker(Hash256 model) => DiskChecks.FirstOrDefault(
+        page => page.Models.BinarySearch(DiskCheckCodec.Shorten(model)) >= 0
+            && Nodes.GetValueOrDefault(page.Node) is { IsCounted: true })?.Node;
+
     /// <summary>The catalogued model with this id, or null. Takes logarithmic time.</summary>
     public ModelView? Find(Hash256 model) =>
         Models.AsSpan().BinarySearch(new ModelIdSearchKey(model)) is >= 0 and var index ? Models[index] : null;
@@ -90,6 +98,9 @@ public sealed record SwarmView
         public int CompareTo(ModelView? other) => model.CompareTo(other!.Entry.ModelId);
     }
 }
+
+/// <summary>Models that a node has yet to verify, as the first four bytes of their ids, ascending.</summary>
+public sealed record DiskCheckPage(NodeId Node, ImmutableArray<uint> Models);
 
 /// <summary>One network member, as the local node sees it.</summary>
 public sealed record NodeView

@@ -26,6 +26,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private readonly SortedDictionary<RecordKey, Record> _memberLists = [];
     private ImmutableSortedDictionary<Hash256, SliceSet?> _unchecked =
         ImmutableSortedDictionary<Hash256, SliceSet?>.Empty;
+    private ImmutableArray<DiskCheckPage> _diskChecks = [];
     private Charter? _charter;
     private NodeId _founder;
     private CuratorStorageBudgetChecker? _curation;
@@ -142,6 +143,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Models = BuildModels(),
             FailedAudits = _failedAudits,
             Unchecked = _unchecked,
+            DiskChecks = _diskChecks,
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
         };
@@ -150,6 +152,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public void SetUnchecked(ImmutableSortedDictionary<Hash256, SliceSet?> slices)
     {
         _unchecked = slices;
+        Version++;
+    }
+
+    public void SetDiskChecks(ImmutableArray<DiskCheckPage> pages)
+    {
+        _diskChecks = pages;
         Version++;
     }
 

@@ -16,7 +16,7 @@ public enum ModelLossRisk
     Unreachable,
     /// <summary>Some slice has at most one counted replica that is staying, and online or away as usual.</summary>
     Critical,
-    /// <summary>Some slices have no verified copy, but this node has data of each that it has yet to read.</summary>
+    /// <summary>Some slices have no verified copy, but a node has data that it has yet to read.</summary>
     Checking,
     /// <summary>At least one model slice has no copy to restore from, counted or not.</summary>
     Lost,

@@ -33,4 +33,6 @@ public enum RecordKind
     Sightings = 13,
     /// <summary>Members that the founder or a curator has approved or blocked.</summary>
     MemberList = 14,
+    /// <summary>The models that a node has found on its disks, and has yet to verify.</summary>
+    DiskCheck = 16,
 }

@@ -47,7 +47,7 @@ internal static class ModelStatusHeadline
         var state = health.GetRisk() switch
         {
             ModelLossRisk.Lost => "Some of this model's data has no usable copy left.",
-            ModelLossRisk.Checking => "It is being checked on this node's disks, and counts once it is verified.",
+            ModelLossRisk.Checking => "It is being checked on a node's disks, and counts once it is verified.",
             ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",
             ModelLossRisk.Critical when counted == 1 => "Only one copy is left.",
             ModelLossRisk.Safe =>
@@ -63,6 +63,7 @@ internal static class ModelStatusHeadline
         var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
         var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
             : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
+            : health.GetRisk() == ModelLossRisk.Checking ? ""
             : counted >= wanted + health.Leaving || health.WantedByNobody.Length == 0 ? ""
             : $" No node is making another copy: {health.WantedByNobody}.";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next

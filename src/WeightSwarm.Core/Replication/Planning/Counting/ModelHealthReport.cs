@@ -88,8 +88,8 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             var tally = counter.Count(slice, withOwnClaim: true);
             var counts = tally.Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
-            var level = tally.IsLost && reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
-                ? ModelLossRisk.Checking : GetRisk(tally);
+            var level = tally.IsLost && (reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
+                || reach.View.FindChecker(model.Entry.ModelId) is not null) ? ModelLossRisk.Checking : GetRisk(tally);
             if (level > risk) risk = level;
             staying = Math.Min(staying, counts.StayingDurable);
             if (counts.StayingDurable < target) below += slices;
