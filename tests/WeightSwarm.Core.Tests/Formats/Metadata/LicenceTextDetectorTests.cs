@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Formats.Metadata;
 public class LicenceTextDetectorTests
 {
     [Theory]
-    [InlineData("\n   Apache License\n   Version 2.0, January 2004\n   http://www.apache.org/licenses/\n", "Apache-2.0")]
+    [InlineData("\n  Apache License\n  Version 2.0, January 2004\n  http://www.apache.org/licenses/\n", "Apache-2.0")]
     [InlineData("MIT License\n\nCopyright (c) 2025 Somebody\n", "MIT")]
     [InlineData("Copyright 2025\n\nPermission is hereby granted, free of charge, to any person obtaining", null)]
     [InlineData("LLAMA 3.2 COMMUNITY LICENSE AGREEMENT\nLlama 3.2 Version Release Date: ...", "LicenseRef-llama3.2")]
