@@ -173,7 +173,9 @@ public sealed class FollowOutcomeTests
         Assert.DoesNotContain("LicenseRef-acme", await PreviewAsync(Commit(2, tag: "gemma")), Ordinal);
         Assert.DoesNotContain("LicenseRef-acme", await PreviewAsync(Commit(3, terms: "Acme Other Terms")), Ordinal);
         Assert.Contains("LicenseRef-acme", await PreviewAsync(Commit(4)), Ordinal);
-        await FollowAsync(swarm, 0, hub, models: 2);
+        // This is one round of a follow rule, without its wait for further commits.
+        await swarm[0].AskAsync("add", "lab/*", "--hub", hub.Url);
+        await WaitForModelsAsync(swarm, 0, 2);
     }
 
     private static async Task<Swarm> StartAsync(int nodes = 1)

@@ -120,22 +120,21 @@ public sealed class OriginTests
         var folder = ModelFolder.Create(swarm.At("origin"), seed: 4, shards: 3, 2 * ModelFolder.MiB);
         await using var origin = await HubUnderTest.StartAsync(new HubRepository(Model, folder));
         await using var site = await MirroredSite.StartAsync();
-        await swarm[0].AskAsync("config", "set", "network.watch-origins", "false");
         await swarm.DonateAsync(0, "100MB");
         await swarm[0].AskAsync("add", Model, "--hub", origin.Url);
         await swarm[0].AskAsync("limits", "set", "--up", "50kB");
         site.Publish(swarm);
+        int CountDownloads() => origin.Log.Count(line => line.StartsWith("signed ", StringComparison.Ordinal));
 
-        var requests = origin.Log.Count;
+        var requests = CountDownloads();
         await mirror[0].AskAsync("restore", Model, swarm.At("restored"), "--from", site.Url);
-        Assert.NotEqual(requests, origin.Log.Count);
+        Assert.NotEqual(requests, CountDownloads());
 
-        requests = origin.Log.Count;
-        await mirror[0].AskAsync("config", "set", "network.watch-origins", "false");
+        requests = CountDownloads();
         await mirror.DonateAsync(0, "100MB");
         await mirror[0].AskAsync("follow", site.Url, "--budget", "50MB");
         await mirror.WaitForCopiesAsync(mirror[0], Model, 1);
-        Assert.NotEqual(requests, origin.Log.Count);
+        Assert.NotEqual(requests, CountDownloads());
     }
 
     private static string GetModelFolder(Swarm swarm) => swarm.At("model");
