@@ -67,10 +67,12 @@ public static class NodeServices
         .AddSingleton<CuratorPermissionService>()
         .AddSingleton<ProposalReviews>()
         .AddSingleton<ModelProposalService>()
+        .AddSingleton<AttachmentFetcher>()
         .AddSingleton<CommitProofProvider>();
 
     private static IServiceCollection AddMonitoring(this IServiceCollection services) => services
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<AttachmentKeeper>())
         .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
@@ -147,6 +149,7 @@ public static class NodeServices
             .AddHosted<StartupDiskSearch>(StartupOrder.Replicas)
             .AddHosted<DiskCatalogueLoop>(StartupOrder.Upkeep)
             .AddHosted<GitCommitProofPrefetcher>(StartupOrder.Upkeep)
+            .AddHosted<AttachmentKeeper>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataImportLoop>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)
             .AddHosted<PendingRuleLoop>(StartupOrder.Upkeep)

@@ -16,7 +16,7 @@ namespace WeightSwarm.Control.Adding;
 public sealed class AddHandler(
     ModelAdder adder, AddModelPlanner planner, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents,
     FollowSiteReader sites, DownloadJobManager jobs, AddReplyWriter replies, CatalogueService catalogue,
-    DonationLedger ledger) : IControlHandler
+    DonationLedger ledger, FollowStore rules) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -46,8 +46,9 @@ public sealed class AddHandler(
         if (request.FromTorrent is null)
         {
             var (plan, job) = await huggingFace.AddAsync(
-                ToHubRequest(request), running => replies.WatchAsync(running, client, cancellation), cancellation);
+                MapHubRequest(request), running => replies.WatchAsync(running, client, cancellation), cancellation);
             result = await replies.MapDownloadAsync(job, plan.Known, options, plan.Notes, cancellation);
+            if (plan.IsNewCommit) result.Existing = false;
         }
         else
         {
@@ -84,7 +85,7 @@ public sealed class AddHandler(
         (PreviewInfo, RelatedModels?) preview;
         if (request.FromTorrent is null)
         {
-            var (plan, related) = await huggingFace.PreviewAsync(ToHubRequest(request), cancellation);
+            var (plan, related) = await huggingFace.PreviewAsync(MapHubRequest(request), cancellation);
             preview = (AddModelPreviewMapper.Map(plan), related);
         }
         else preview = (AddModelPreviewMapper.Map(await PlanTorrentAsync(request, cancellation)), null);
@@ -113,6 +114,10 @@ public sealed class AddHandler(
         return await torrents.PlanRepairAsync(torrent, sites.FindAsync, cancellation)
             ?? await torrents.PlanAsync(torrent, cancellation);
     }
+
+    // The problem that a rule reports tells the curator to accept a new owner with a plain `add`.
+    private HuggingFaceAddRequest MapHubRequest(AddRequest request) =>
+        ToHubRequest(request) with { ReportedOwners = rules.ListNewOwners() };
 
     /// <summary>Converts a request that has a <c>FromHub</c> source.</summary>
     public static HuggingFaceAddRequest ToHubRequest(AddRequest request)

@@ -32,7 +32,8 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         {
             if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
         }));
-        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, isPreserved: false, cancellation) });
+        var isPreserved = result.Entry.Attachment is not null;
+        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, isPreserved, cancellation) });
     }
 
     /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>

@@ -1,8 +1,11 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Restoring;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Export.Offline;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
@@ -14,9 +17,15 @@ using RestoreProgress = WeightSwarm.Export.Restore.RestoreProgress;
 
 namespace WeightSwarm.Control.Client;
 
-/// <summary>A model's files to restore, with their commit proof (null if unavailable) and a way to get them.</summary>
-internal sealed record RestoreSource(RestoreFileSelection Selection, byte[]? Proof, RestoreFetcher Fetch)
+/// <summary>A model's torrent, with its commit proof (null if unavailable) and the ways to get its files.</summary>
+internal sealed record RestoreSource(ModelContent Content, byte[]? Proof, RestoreFetcher Fetch, AttachedReader Read)
 {
+    /// <summary>The commit to restore; null for the torrent's own.</summary>
+    public required CommitAttachment? Commit { get; init; }
+
+    /// <summary>The files to restore; empty for all.</summary>
+    public required ImmutableArray<FileGlob> Globs { get; init; }
+
     /// <summary>The result to report if the entry refers to a proof that is unavailable.</summary>
     public CommitProofResult? MissingProof { get; init; }
 
@@ -44,13 +53,12 @@ public sealed record ClientRestore(
     /// space.</exception>
     internal async Task<RestoreResult> RunAsync(RestoreSource source)
     {
-        var content = source.Selection.Content;
+        var content = source.Content;
         using var rights = UnixUserImpersonation.Become(User);
         try
         {
-            var result = await RestoreAsync(source);
-            result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Entry])[0];
-            return result;
+            // A shelf copy is the torrent, with every commit beside it.
+            return await RestoreAsync(IsArchive && !Request.Verify ? source : await OpenCommitAsync(source));
         }
         catch (TorrentEngineException e)
         {
@@ -64,14 +72,32 @@ public sealed record ClientRestore(
         }
     }
 
+    private static async Task<RestoreSource> OpenCommitAsync(RestoreSource source)
+    {
+        if (source.Commit is not { } commit) return source;
+        var entry = source.Content.Entry;
+        var manifest = await source.Read(new(commit.ManifestHash, CommitAttachment.MaxFileBytes));
+        var proof = commit.ProofHash is { } hash ? await source.Read(new(hash, GitCommitProof.MaxBytes)) : null;
+        if (source.EnforcesProof && commit.ProofHash is not null && proof is null)
+            throw ModelRestoreSource.CreateUnavailableError(entry, "the proof");
+        return source with
+        {
+            Content = source.Content.ForCommit(entry.Describe(commit), manifest)
+                ?? throw ModelRestoreSource.CreateUnavailableError(entry, "the file list"),
+            Proof = proof,
+            MissingProof = CommitProofResult.CreateUnavailable("the proof of this commit is unavailable"),
+        };
+    }
+
     private async Task<RestoreResult> RestoreAsync(RestoreSource source)
     {
-        var content = source.Selection.Content;
-        var shelf = IsArchive && !Request.Verify ? new ShelfCopyWriter(Request.Folder, content, source.Proof) : null;
-        var selection = shelf is null ? source.Selection : RestoreFileSelection.Create(content, []);
+        var content = source.Content;
+        var shelf = IsArchive && !Request.Verify
+            ? new ShelfCopyWriter(Request.Folder, content, source.Proof, source.Read) : null;
+        var selection = RestoreFileSelection.Create(content, shelf is null ? source.Globs : []);
         var folder = shelf?.DataFolder ?? Request.Folder;
         var files = new ModelRestoreSource(
-            selection, source.Fetch, (intact, root) => Task.FromResult(CheckProof(source, intact, root)));
+            selection, source.Fetch, source.Read, (intact, root) => Task.FromResult(CheckProof(source, intact, root)));
         var pipeline = new RestorePipeline(files, folder, new LinuxVolumeInspector(), Report, Cancellation)
         {
             Repairs = IsArchive,
@@ -79,12 +105,16 @@ public sealed record ClientRestore(
         };
         var outcome = shelf is null ? await pipeline.RunAsync(Request.Verify)
             : await shelf.WriteAsync(() => pipeline.RunAsync(onlyVerifies: false));
-        return RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
+        var result = RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
+        result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Entry])[0];
+        foreach (var commit in shelf?.OmittedCommits ?? [])
+            result.Model.Warnings.Add($"the small files of its commit {commit} are unavailable, and were not archived");
+        return result;
     }
 
     private CommitProofResult? CheckProof(RestoreSource source, IEnumerable<ManifestFile> files, string folder)
     {
-        var content = source.Selection.Content;
+        var content = source.Content;
         if (content.Entry.ProofHash is null) return null;
         if (source.Proof is null) return source.MissingProof;
         return CommitProofProvider.CheckFiles(source.Proof, content, files, folder, Cancellation);

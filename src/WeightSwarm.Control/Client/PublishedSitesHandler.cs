@@ -6,6 +6,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -102,11 +103,22 @@ public sealed class PublishedSitesHandler : IDisposable
             Sites = _sites,
         };
         var id = content.Entry.ModelId;
-        return await restore.RunAsync(new RestoreSource(RestoreFileSelection.Create(content, globs), proof, FetchAsync)
+        var commit = matches.Find(match => match.Site == site).Entry;
+        SiteModel GetModel(CatalogueEntry one) => site.Catalogue.Models.First(m => m.Entry.ModelId == one.ModelId);
+        if (GetModel(commit).IsLost
+            && MainHistory.SuggestEarlier(commit, site.Entries, one => !GetModel(one).IsLost)
+                is { Length: > 0 } earlier)
+            _warn($"the site's network has lost this revision; {earlier}");
+        return await restore.RunAsync(new RestoreSource(content, proof, FetchAsync, ReadAsync)
         {
+            Commit = commit.Attachment,
+            Globs = globs,
             EnforcesProof = true,
-            Model = Map(site, site.Catalogue.Models.First(model => model.Entry.ModelId == id)).Model,
+            Model = Map(site, GetModel(commit) with { Entry = commit }).Model,
         });
+
+        Task<byte[]?> ReadAsync(AttachedContent attached) =>
+            site.Reader.ReadAttachedAsync(commit, attached, cancellation);
 
         async Task<long> FetchAsync(RestoreFileSelection selection, RestoreStagingFolder staging)
         {
@@ -137,7 +149,7 @@ public sealed class PublishedSitesHandler : IDisposable
         {
             try
             {
-                if (await site.ResolveAsync(name, globs, cancellation) is var (entry, files))
+                if (await site.ResolveAsync(name, globs, _warn, cancellation) is var (entry, files))
                     matches.Add((site, entry, files));
             }
             catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
@@ -153,10 +165,14 @@ public sealed class PublishedSitesHandler : IDisposable
             if (models.IsEmpty) throw error;
             var untagged = MagnetLink.IsMagnetLink(name)
                 ? name : ModelReference.Parse(name).SplitTag().Reference.Format();
-            if ((await site.ResolveAsync(untagged, [], cancellation))?.Entry.ModelId != models[0].ModelId) throw error;
+            var known = await site.ResolveAsync(untagged, [], _warn, cancellation);
+            if (known?.Entry.ModelId != models[0].ModelId) throw error;
             _warn(error.Message);
         }
         if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
+        // Anyone can prove a commit of their own, so the most trusted site chooses which of the model's it is.
+        var commit = matches.OrderBy(match => match.Site.Address.Key is null).First().Entry.Attachment?.ManifestHash;
+        matches.RemoveAll(match => match.Entry.Attachment?.ManifestHash != commit);
         matches = [.. matches.OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null))];
         return (matches.ConvertAll(match => (match.Site, match.Entry)), matches[0].Globs);
     }
@@ -167,7 +183,7 @@ public sealed class PublishedSitesHandler : IDisposable
         var (site, entry) = matches[0];
         try
         {
-            return (site, await site.Reader.ReadModelAsync(entry, cancellation));
+            return (site, await site.Reader.ReadModelAsync(entry.GetStored(), cancellation));
         }
         catch (CommandException e) when (matches.Count > 1 && !IsForgery(e))
         {

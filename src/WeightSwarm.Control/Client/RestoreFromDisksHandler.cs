@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Offline;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -25,14 +26,31 @@ public sealed class RestoreFromDisksHandler(
     /// <exception cref="IOException">The target's disk fails.</exception>
     public async Task<RestoreResult> RunAsync(ClientRestore restore)
     {
-        var (restorer, selection) = await OfflineDiskRestorer.OpenAsync(
+        var (restorer, commit, globs) = await OfflineDiskRestorer.OpenAsync(
             restore.Request.Model, restore.Globs, _models, disks, restore.Report, warn);
         if (!restore.Request.Verify) restorer.CheckOutsideSources(restore.Request.Folder);
-        return await restore.RunAsync(new RestoreSource(selection, restorer.ReadProof(), AssembleAsync)
+        var source = new RestoreSource(
+            restorer.Content, restorer.ReadProof(), AssembleAsync, restorer.ReadAttachedAsync)
         {
+            Commit = commit,
+            Globs = globs,
             MissingProof = CommitProofResult.CreateUnavailable(
                 "these disks lack the proof that the model's files match its Git commit"),
-        });
+        };
+        try
+        {
+            return await restore.RunAsync(source);
+        }
+        catch (MissingRangesException)
+        {
+            var entries = _models.SelectMany(model => model.Entries.Take(1));
+            if (MainHistory.SuggestEarlier(restorer.Content.Entry, entries, IsPresent) is { Length: > 0 } earlier)
+                warn(earlier);
+            throw;
+        }
+
+        bool IsPresent(CatalogueEntry entry) =>
+            ModelCompletenessReport.IsPresent(_models.First(model => model.Id == entry.ModelId), restore.Cancellation);
 
         Task<long> AssembleAsync(RestoreFileSelection needed, RestoreStagingFolder staging)
         {

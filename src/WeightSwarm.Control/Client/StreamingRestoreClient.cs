@@ -1,8 +1,10 @@
+using Google.Protobuf;
 using Grpc.Core;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -17,7 +19,7 @@ public sealed class StreamingRestoreClient
 {
     private readonly AsyncDuplexStreamingCall<TransferRequest, TransferEvent> _call;
     private readonly TransferOffer _offer;
-    private readonly RestoreFileSelection _selection;
+    private readonly ModelContent _content;
 
     private StreamingRestoreClient(AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, TransferOffer offer)
     {
@@ -26,9 +28,7 @@ public sealed class StreamingRestoreClient
             ? ModelContentProvider.Check(entry, offer.Manifest.ToByteArray(), offer.Metainfo.ToByteArray())
             : (null, "the daemon sent an invalid catalogue entry");
         (_call, _offer) = (call, offer);
-        _selection = RestoreFileSelection.Create(
-            content ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem),
-            [.. offer.Files.Select(pattern => new FileGlob(pattern))]);
+        _content = content ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem);
     }
 
     /// <summary>Whether the node's monthly traffic cap is reached.</summary>
@@ -40,7 +40,7 @@ public sealed class StreamingRestoreClient
 
     /// <summary>Gets a model's metadata on a new call, which must stay open for <see cref="RunAsync"/>.</summary>
     /// <exception cref="RpcException">The daemon cannot find the model, or is too old for this call.</exception>
-    /// <exception cref="CommandException">No file matches.</exception>
+    /// <exception cref="CommandException">The metadata is invalid.</exception>
     public static async Task<StreamingRestoreClient> OpenAsync(
         AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreRequest request,
         CancellationToken cancellation)
@@ -48,7 +48,8 @@ public sealed class StreamingRestoreClient
         try
         {
             await call.RequestStream.WriteAsync(
-                new TransferRequest { Model = request.Model, Files = { request.Files } }, cancellation);
+                new TransferRequest { Model = request.Model, Files = { request.Files }, ReadsAttachments = true },
+                cancellation);
         }
         catch (Exception e) when (e is RpcException or InvalidOperationException)
         {
@@ -65,8 +66,12 @@ public sealed class StreamingRestoreClient
     public Task<RestoreResult> RunAsync(ClientRestore restore, TimeProvider time)
     {
         var proof = _offer.Proof.IsEmpty ? null : _offer.Proof.ToByteArray();
-        return restore.RunAsync(new RestoreSource(_selection, proof, FetchAsync)
+        return restore.RunAsync(new RestoreSource(_content, proof, FetchAsync, one => ReadAsync(one, restore))
         {
+            Commit = _offer.Attachment == 0 ? null
+                : _content.Entry.Attachments.ElementAtOrDefault((int)_offer.Attachment - 1)
+                    ?? throw ModelRestoreSource.CreateUnavailableError(_content.Entry, "the description"),
+            Globs = [.. _offer.Files.Select(pattern => new FileGlob(pattern))],
             Model = _offer.Model,
             MissingProof = _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
                 : CommitProofResult.CreateUnavailable(_offer.ProofProblem),
@@ -89,5 +94,18 @@ public sealed class StreamingRestoreClient
                 throw;
             }
         }
+    }
+
+    private async Task<byte[]?> ReadAsync(AttachedContent content, ClientRestore restore)
+    {
+        var request = new TransferRequest { Content = ByteString.CopyFrom(content.Hash.ToArray()) };
+        await _call.RequestStream.WriteAsync(request, restore.Cancellation);
+        using var received = new MemoryStream();
+        while (await _call.ResponseStream.MoveNext(restore.Cancellation)
+            && _call.ResponseStream.Current.Chunk is { } chunk)
+            if (received.Length < content.MaxBytes)
+                received.Write(chunk.Data.Span);
+        var bytes = received.ToArray();
+        return Hash256.Compute(bytes) == content.Hash ? bytes : null;
     }
 }

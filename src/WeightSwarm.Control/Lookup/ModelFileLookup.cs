@@ -3,6 +3,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -17,29 +18,33 @@ namespace WeightSwarm.Control.Lookup;
 /// </summary>
 public sealed class ModelFileLookup(
     SwarmHandle swarm, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library,
-    ProposalReviews reviews)
+    ProposalReviews reviews, AttachmentFetcher attachments)
 {
     /// <summary>
     /// Returns the model's catalogue entry and the globs of the files to read (empty for all). Without
     /// <paramref name="patterns"/>, a quantisation suffix on the name, such as <c>:Q4_K_M</c>, selects the files.
+    /// A command that reads no files passes no <paramref name="warn"/>, and gets the newest commit in any case.
     /// </summary>
     /// <exception cref="CommandException">No model or several match, or a file list is unavailable.</exception>
     internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
-        string name, IEnumerable<string> patterns, CancellationToken cancellation)
+        string name, IEnumerable<string> patterns, Action<string>? warn, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         ImmutableArray<FileGlob> globs = [.. patterns.Select(pattern => new FileGlob(pattern))];
-        return await new MemberResolver(snapshot, store, metadata, library).ResolveAsync(name, globs, cancellation)
+        var resolver = warn is null ? new MemberResolver(snapshot, store, metadata, library, attachments: null)
+            : new MemberResolver(snapshot, store, metadata, library, attachments) { Warn = warn };
+        return await resolver.ResolveAsync(name, globs, cancellation)
             ?? (ModelLookup.FindEntry(snapshot, store, name), globs);
     }
 
     /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>
     internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs, CatalogueProposal? Proposal)>
-        FindOrProposedAsync(string name, IReadOnlyList<string> patterns, CancellationToken cancellation)
+        FindOrProposedAsync(
+            string name, IReadOnlyList<string> patterns, Action<string> warn, CancellationToken cancellation)
     {
         try
         {
-            var (entry, globs) = await FindAsync(name, patterns, cancellation);
+            var (entry, globs) = await FindAsync(name, patterns, warn, cancellation);
             return (entry, globs, null);
         }
         catch (CommandException e) when (e.Code == ErrorCode.NoSuchModel)
@@ -63,22 +68,33 @@ public sealed class ModelFileLookup(
     internal Task<(ModelContent? Content, string Problem)> GetMetadataAsync(
         CatalogueEntry entry, CancellationToken cancellation) => metadata.GetAsync(entry, cancellation);
 
+    /// <summary>Fetches an attached commit's own files, and returns its metadata.</summary>
+    /// <exception cref="CommandException">No reachable node has them.</exception>
+    internal async Task<ModelContent> FetchAttachedAsync(CatalogueEntry commit, CancellationToken cancellation) =>
+        await attachments.FetchAsync(commit, dials: true, cancellation)
+        && (await metadata.GetAsync(commit, cancellation)).Content is { } content
+            ? content : throw ModelRestoreSource.CreateUnavailableError(commit.GetStored(), "a small file");
+
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
         ModelContent content, CancellationToken cancellation) => await library.GetFilesAsync(
             content, await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation), cancellation);
 
     private sealed class MemberResolver(
-        SwarmSnapshot? snapshot, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library)
-        : ModelFileResolver
+        SwarmSnapshot? snapshot, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library,
+        AttachmentFetcher? attachments) : ModelFileResolver
     {
         protected override ImmutableArray<CatalogueEntry> Find(string name) =>
-            ModelLookup.FindAll(snapshot, store, name);
+            ModelLookup.FindCommits(snapshot, store, name);
+
+        protected override async Task<bool> HasAttachedAsync(
+            CatalogueEntry commit, bool isRetry, CancellationToken cancellation) =>
+            attachments is null || await attachments.FetchAsync(commit, dials: !isRetry, cancellation);
 
         protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
             CatalogueEntry entry, CancellationToken cancellation)
         {
             var (content, problem) = await metadata.GetAsync(entry, cancellation);
-            return (content?.Manifest.Files.Select(file => file.Path), problem);
+            return (content?.CommitManifest.Files.Select(file => file.Path), problem);
         }
 
         protected override string SuggestFileList(CatalogueEntry entry) =>

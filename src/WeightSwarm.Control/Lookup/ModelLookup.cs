@@ -89,16 +89,23 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         if (found.Length > 1 && ModelReference.Parse(name).Revision.Length == 0)
         {
             var catalogued = (snapshot?.View?.Models ?? []).Select(model => model.Entry);
-            if (ModelReferenceResolver.SelectOnMain(found, catalogued) is [_, ..] main) found = main;
+            var commits = ModelReferenceResolver.FindCommits(name, found);
+            if (ModelReferenceResolver.SelectOnMain(commits, catalogued.ListCommits()) is [_, ..] main)
+                found = CommitEntryRanking.SelectBest(main).ListStored();
         }
         return CommitEntryRanking.SelectBest(found);
     }
 
     /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>
     internal static ImmutableArray<CatalogueEntry> FindAll(
+        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true) =>
+        FindCommits(snapshot, store, name, prefersCatalogue).ListStored();
+
+    /// <summary>Like <see cref="FindAll"/>, but returns the commits that match.</summary>
+    internal static ImmutableArray<CatalogueEntry> FindCommits(
         SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
     {
-        var found = ModelReferenceResolver.Find(name, ListAll(snapshot, store));
+        var found = ModelReferenceResolver.FindCommits(name, ListAll(snapshot, store));
         var catalogued = found.RemoveAll(entry => snapshot?.View?.Find(entry.ModelId) is null);
         return prefersCatalogue && !catalogued.IsEmpty ? catalogued : found;
     }
@@ -128,8 +135,21 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     [
         .. (snapshot?.View?.Models ?? []).Select(m => m.Entry),
         .. ListUnlisted(snapshot, store)
-            .Select(entry => snapshot is null ? entry : entry with { Aliases = ModelAliases.None }),
+            .Select(entry => snapshot is null ? entry : RemoveAliases(entry, snapshot.View)),
     ];
+
+    // Its branches still choose among its own commits, unless the catalogue has the name.
+    private static CatalogueEntry RemoveAliases(CatalogueEntry entry, SwarmView? view)
+    {
+        if (entry.Attachments.IsEmpty) return entry with { Aliases = ModelAliases.None };
+        var isNameTaken = view?.Models.Any(model => model.Entry.Model == entry.Model) == true;
+        var own = entry.Attachments.Where(commit => commit.Model == entry.Model);
+        return entry with
+        {
+            Aliases = isNameTaken ? ModelAliases.None : ModelAliases.Create(entry.Aliases.Refs, []),
+            Attachments = [.. own.Select(commit => isNameTaken ? commit with { Aliases = ModelAliases.None } : commit)],
+        };
+    }
 
     /// <summary>Returns the only match. Otherwise throws an error that lists the matches or suggests names.</summary>
     internal static CatalogueEntry GetSingle(

@@ -20,7 +20,7 @@ public sealed class ModelCommandHandler(
 
     /// <summary>Describes a catalogued or local model.</summary>
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation) =>
-        await ShowAsync(request, (await files.FindAsync(request.Model, [], cancellation)).Entry, cancellation);
+        await ShowAsync(request, (await files.FindAsync(request.Model, [], null, cancellation)).Entry, cancellation);
 
     internal async Task<ShowReply> ShowAsync(ShowRequest request, CatalogueEntry entry, CancellationToken cancellation)
     {
@@ -28,19 +28,37 @@ public sealed class ModelCommandHandler(
         var report = await reports.ReadAsync(entry.ModelId, cancellation);
         if (report?.View.Find(entry.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);
         var (content, problem) = await files.GetMetadataAsync(entry, cancellation);
+        reply.Commits.AddRange(MapCommits(entry.GetStored(), report?.View, reply.Model.AddedMs));
         reply.Read = scrubs.Map(entry.ModelId);
         reply.ProofKept = entry.ProofHash is not null;
-        reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
+        reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.CommitManifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
                 ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
                 : reply;
-        reply.Files.AddRange(content.Manifest.Files.Select(ModelReplyMapper.Map));
-        var links = new ModelLinks(content.Entry, content, await sources.FindAsync(content.Entry, cancellation));
+        reply.Files.AddRange(content.CommitManifest.Files.Select(ModelReplyMapper.Map));
+        var torrent = content.GetStored();
+        var links = new ModelLinks(torrent.Entry, torrent, await sources.FindAsync(torrent.Entry, cancellation));
         reply.Magnet = links.BuildMagnet(request.Version1);
         if (request.WithMetainfo) reply.Metainfo = ByteString.CopyFrom(links.BuildTorrent(request.Version1));
         if (request.WithProof) reply.Proof = await proofs.VerifyAsync(content, request.WithObjects, cancellation);
         return reply;
+    }
+
+    private static IEnumerable<CommitInfo> MapCommits(CatalogueEntry entry, SwarmView? view, ulong addedMs)
+    {
+        if (entry.Attachments.IsEmpty) return [];
+        var byName = (view?.Models ?? []).Select(model => model.Entry).Append(entry).ListCommits()
+            .ToLookup(commit => commit.Model);
+        bool LeadsTo(string name, CatalogueEntry commit) =>
+            ModelReferenceResolver.FindByRef([.. byName[commit.Model]], name).Contains(commit);
+        return entry.ListCommits().Select(commit => new CommitInfo
+        {
+            Name = commit.Model,
+            Revision = commit.Revision,
+            AddedMs = (ulong?)commit.Attachment?.AddedMs ?? addedMs,
+            Refs = { commit.Aliases.Refs.Select(one => one.Name).Where(name => LeadsTo(name, commit)) },
+        });
     }
 
     private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelView model)

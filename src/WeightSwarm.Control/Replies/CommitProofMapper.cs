@@ -3,6 +3,7 @@ using Google.Protobuf;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Disks;
@@ -13,7 +14,8 @@ using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 namespace WeightSwarm.Control.Replies;
 
 /// <summary>Maps the results of checking that a model's files match its Git commit to control API replies.</summary>
-public sealed class CommitProofMapper(SwarmHandle swarm, CommitProofProvider proofs, IStoredModelSource models)
+public sealed class CommitProofMapper(
+    SwarmHandle swarm, CommitProofProvider proofs, IStoredModelSource models, ContentAddressedStore store)
 {
     // Small files are included, up to these limits, so that git finds no missing objects.
     private const long MaxFileBytes = 1 << 20, MaxTotalBytes = 64 << 20;
@@ -24,7 +26,7 @@ public sealed class CommitProofMapper(SwarmHandle swarm, CommitProofProvider pro
         ModelContent content, bool withObjects, CancellationToken cancellation)
     {
         var entry = content.Entry;
-        var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);
+        var getPath = LocalModelFileLocator.CreatePathResolver(models, content, store);
         var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var found = await proofs.VerifyAsync(content, holders, getPath, isHashed: false, cancellation);
         if (found.IsRejected)

@@ -17,7 +17,7 @@ namespace WeightSwarm.Control.Restoring;
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
     ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
-    IStoredModelSource models, StateFolder state) : IControlHandler
+    IStoredModelSource models, ContentAddressedStore store, StateFolder state) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
 
@@ -25,8 +25,10 @@ internal sealed class LocateModelFilesHandler(
     {
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
-        var (entry, globs) = await fileLookup.FindAsync(request.Model, patterns, cancellation);
+        List<string> warnings = [];
+        var (entry, globs) = await fileLookup.FindAsync(request.Model, patterns, warnings.Add, cancellation);
         var reply = new LocateReply { Model = await lookup.DescribeAsync(entry, cancellation) };
+        reply.Model.Warnings.Add(warnings);
         // Programs will ask their cache for the commit that the user named.
         var alias = ModelReferenceResolver.FindCommitAlias(
             entry, ModelReference.Parse(request.Model).SplitTag().Reference);
@@ -45,7 +47,8 @@ internal sealed class LocateModelFilesHandler(
             CommandExitCode.Incomplete, ErrorCode.NotHere,
             $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
-        var getPath = LocalModelFileLocator.CreatePathResolver(models, entry.ModelId);
+        if (entry.Attachment is not null) content = await fileLookup.FetchAttachedAsync(entry, cancellation);
+        var getPath = LocalModelFileLocator.CreatePathResolver(models, content, store);
         var isDonated = table.Find(entry.ModelId) is { InPlace: false };
         var files = await fileLookup.GetFilesAsync(content, cancellation);
         // The command applies its own patterns, and needs the other files to complete what they select.
@@ -59,7 +62,7 @@ internal sealed class LocateModelFilesHandler(
                 Sha256 = file.File.Sha256.ToString(),
                 Place = ResolvePath(getPath(file.File)),
                 Blob = file.Tag,
-                Donated = isDonated,
+                Donated = isDonated && file.Index >= 0,
             }));
         reply.OllamaSetups.AddRange(content.Manifest.Files
             .Where(file => file.Path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))

@@ -36,9 +36,10 @@ internal sealed class RestoreHandler(
                 cancellation);
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
+        List<string> warnings = [];
         var (entry, globs, proposal) = request is { Drill: true, Model: "" }
             ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
-            : await files.FindOrProposedAsync(request.Model, request.Files, cancellation);
+            : await files.FindOrProposedAsync(request.Model, request.Files, warnings.Add, cancellation);
         RestoreResult result;
         if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, cancellation);
         else
@@ -49,6 +50,7 @@ internal sealed class RestoreHandler(
         }
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await lookup.DescribeAsync(entry, cancellation);
+        result.Model.Warnings.Add(warnings);
         if (proposal is not null) result.Model.State = ModelState.Proposed.ToName();
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
@@ -62,11 +64,19 @@ internal sealed class RestoreHandler(
         CancellationToken cancellation)
     {
         if (!await requests.MoveNext(cancellation)) return;
-        CheckGlobs(requests.Current.Files);
-        var (entry, globs, proposal) =
-            await files.FindOrProposedAsync(requests.Current.Model, requests.Current.Files, cancellation);
+        var (first, warnings) = (requests.Current, new List<string>());
+        CheckGlobs(first.Files);
+        var (commit, globs, proposal) =
+            await files.FindOrProposedAsync(first.Model, first.Files, warnings.Add, cancellation);
+        var entry = commit.GetStored();
+        if (commit.Attachment is not null && !first.ReadsAttachments)
+        {
+            warnings.Add($"this program is too old for commit {commit.Revision}; {entry.Revision} has its weights");
+            commit = entry;
+        }
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
-        var model = await lookup.DescribeAsync(entry, cancellation);
+        var model = await lookup.DescribeAsync(commit, cancellation);
+        model.Warnings.Add(warnings);
         if (proposal is not null) model.State = ModelState.Proposed.ToName();
         await responseStream.WriteAsync(new TransferEvent
         {
@@ -81,12 +91,21 @@ internal sealed class RestoreHandler(
                 ProofProblem = proof?.Problem ?? "",
                 ProofRejected = proof?.IsRejected ?? false,
                 Catalogued = model.GetState() == ModelState.Active || proposal is not null,
+                Attachment = commit.Attachment is { } attached ? (uint)entry.Attachments.IndexOf(attached) + 1 : 0,
                 OverCap = traffic.GetUsage().IsCapReached,
             },
         }, cancellation);
         // The command may hash files for hours between requests, which must not delay the daemon's shutdown.
         while (await restorer.RunUntilStoppedAsync(entry, token => requests.MoveNext(token), cancellation))
         {
+            if (Hash256.TryRead(requests.Current.Content.Span, out var hash))
+            {
+                var bytes = await restorer.ReadAttachedAsync(
+                    entry, new(hash, CommitAttachment.MaxFileBytes), cancellation);
+                await new PieceSender(content, [], responseStream).SendAsync(0, bytes, cancellation);
+                await responseStream.WriteAsync(new TransferEvent { Done = new TransferDone() }, cancellation);
+                continue;
+            }
             var bits = requests.Current.Pieces.ToByteArray();
             if (bits.Length != (entry.Pieces + 7) / 8)
                 throw CommandException.Usage(

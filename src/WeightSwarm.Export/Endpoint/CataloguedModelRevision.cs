@@ -13,7 +13,7 @@ namespace WeightSwarm.Export.Endpoint;
 public sealed record CataloguedModelRevision(
     string Model, string Commit, long AddedMs, ImmutableArray<CatalogueEntry> Entries)
 {
-    private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8;
+    private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8, MaxEarlier = 64;
 
     /// <summary>The ORG/NAME that clients use for the repository.</summary>
     internal string Id => Entries[0].IsDataset ? DatasetName.GetId(Model) : Model;
@@ -29,6 +29,27 @@ public sealed record CataloguedModelRevision(
 
     /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>
     public ImmutableArray<GitRef> Refs { get; init; } = [];
+
+    /// <summary>
+    /// The earlier commits of main whose weights are served beside this one's, most recent first; usually none.
+    /// <see cref="Commit"/> is then made up, because no commit has exactly these files.
+    /// </summary>
+    internal ImmutableArray<CatalogueEntry> Earlier { get; private init; } = [];
+
+    /// <summary>The id of this commit when it is served with <see cref="Earlier"/> weights.</summary>
+    internal string CombinedCommit => $"{Hash256.Compute(Encoding.UTF8.GetBytes($"main {Commit}"))}"[..CommitLength];
+
+    /// <summary>Returns this revision with the weights of earlier ones; null if there are none to consider.</summary>
+    internal CataloguedModelRevision? Combine(IEnumerable<CataloguedModelRevision> revisions)
+    {
+        var (best, all) = (Best, revisions.SelectMany(revision => revision.Entries));
+        if (IsOffMain || GitCommitProofVerifier.GetCommitId(best.Revision) != Commit) return null;
+        var isSelection = best.Completeness == ModelFileSetCompleteness.Selection;
+        var earlier = MainHistory.ListEarlier(best, all)
+            .Where(one => isSelection || one.Tags.IsEmpty || one.Tags.Contains("gguf")).Take(MaxEarlier)
+            .ToImmutableArray();
+        return earlier.IsEmpty ? null : this with { Commit = CombinedCommit, Earlier = earlier, Refs = [] };
+    }
 
     /// <summary>Whether the revision must not answer a request for main, or one that names no revision.</summary>
     internal bool IsOffMain { get; init; }
@@ -46,21 +67,22 @@ public sealed record CataloguedModelRevision(
         if (isDataset) name = DatasetName.ToCatalogueName(name);
         var ofAnyKind = catalogue;
         catalogue = catalogue.RemoveAll(model => model.Entry.IsDataset != isDataset);
-        var named = catalogue.Where(model => model.Entry.Model == name).ToList();
+        var named = ListCommits(catalogue, name);
         if (named.Count == 0)
         {
-            var names = ModelReferenceResolver.FindByName(name, [.. catalogue.Select(model => model.Entry)])
+            var names = ModelReferenceResolver.FindByName(name, catalogue.Select(model => model.Entry).ListCommits())
                 .Select(entry => entry.Model).Distinct().ToList();
             if (names.Count > 1) return [];
             name = names.FirstOrDefault(name);
-            named = [.. catalogue.Where(model => model.Entry.Model == name)];
+            named = ListCommits(catalogue, name);
         }
 
         var refs = named.SelectMany(model => model.Entry.Aliases.Refs.Select(one => (Ref: one, model.Entry)))
             .GroupBy(seen => seen.Ref.Name).Select(same => same.MaxBy(seen => (seen.Ref.SeenMs, seen.Entry.ModelId)))
             .ToLookup(seen => GetCommit(seen.Entry), seen => seen.Ref);
         var own = named.ToLookup(model => GetCommit(model.Entry), model => model.Entry);
-        var aliases = ofAnyKind.SelectMany(model => model.Entry.Aliases.Commits, (model, alias) => (model, alias))
+        var aliases = ofAnyKind
+            .SelectMany(model => model.Entry.Aliases.Commits, (one, alias) => (model: (one.Entry, one.AddedMs), alias))
             .Where(one => one.alias.Model.Equals(name, StringComparison.OrdinalIgnoreCase)
                 && (one.model.Entry.IsDataset == isDataset || one.model.Entry.Model != name)
                 && own[one.alias.Commit].All(entry => entry.Completeness == ModelFileSetCompleteness.Selection));
@@ -78,9 +100,17 @@ public sealed record CataloguedModelRevision(
                 })
                 .OrderByDescending(revision => refs[revision.Commit].Any(one => one.Name == GitRef.Main))
                 .ThenBy(revision => revision.IsOffMain)
+                .ThenByDescending(revision => revision.Entries.Max(one => one.Aliases.FindRef(GitRef.Main)?.SeenMs))
                 .ThenByDescending(revision => revision.AddedMs)
                 .ThenBy(revision => revision.Commit, StringComparer.Ordinal),
         ];
+    }
+
+    private static List<(CatalogueEntry Entry, long AddedMs)> ListCommits(ImmutableArray<ModelView> models, string name)
+    {
+        var named = models.Where(one => one.Entry.Model == name || one.Entry.Attachments.Any(a => a.Model == name));
+        return [.. named.SelectMany(model => model.Entry.ListCommits().Where(commit => commit.Model == name)
+            .Select(commit => (commit, commit.Attachment?.AddedMs ?? model.AddedMs)))];
     }
 
     /// <summary>

@@ -77,7 +77,7 @@ public sealed class HuggingFaceApiEndpoint(
         var cancellation = context.RequestAborted;
         if (target.Operation is "refs" or "auth-check")
         {
-            var revisions = await library.GetRevisionsAsync(target.Model, cancellation);
+            var revisions = await library.GetBranchesAsync(target.Model, cancellation);
             if (target.Path.Length > 0) throw CreateReadOnlyError(StatusCodes.Status403Forbidden);
             // llama.cpp takes main's commit from this list.
             if (revisions[0].IsOffMain && target.Operation == "refs"
@@ -103,7 +103,9 @@ public sealed class HuggingFaceApiEndpoint(
         }
         catch (ModelEndpointException error) when (error.IsUnavailable && !context.Response.HasStarted)
         {
-            if (!await TryForwardAsync(context, named, target)) throw;
+            if (await TryForwardAsync(context, named, target)) return;
+            if (await library.SuggestEarlierAsync(named.Best, cancellation) is not { Length: > 0 } earlier) throw;
+            throw error.WithRemedy(earlier);
         }
     }
 

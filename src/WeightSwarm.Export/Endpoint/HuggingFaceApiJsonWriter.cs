@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.HuggingFace;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -199,7 +200,8 @@ internal static class HuggingFaceApiJsonWriter
     private static void WriteModelFields(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
         var (entry, time) = (revision.Best, FormatTime(revision));
-        json.WriteString("_id", entry.ModelId.ToString()[..24]);
+        json.WriteString("_id", entry.RepositoryId.Length > 0 ? entry.RepositoryId
+            : HuggingFaceJsonParser.SubstituteIdPrefix + entry.ModelId.ToString()[..16]);
         json.WriteString("id", revision.Id);
         json.WriteString("modelId", revision.Id);
         json.WriteString("author", revision.Id.Split('/')[0]);

@@ -70,6 +70,6 @@ public sealed class InferenceTaskMetadataReader(IModelFileStreamer streamer, IRe
         }
     }
 
-    private bool IsHeld(ServedModelFile file, long offset) => table.GetSliceState(
+    private bool IsHeld(ServedModelFile file, long offset) => file.Attached is not null || table.GetSliceState(
         file.Content.Entry.ModelId, file.Content.Entry.GetSliceIndex(file.GetPieceAt(offset))).Held;
 }

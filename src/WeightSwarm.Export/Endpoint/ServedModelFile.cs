@@ -7,7 +7,7 @@ namespace WeightSwarm.Export.Endpoint;
 
 /// <summary>A file of a model revision, as served by the Hugging Face-compatible endpoint.</summary>
 /// <param name="Content">The model that contains it.</param>
-/// <param name="Index">Its index in the manifest and the .torrent.</param>
+/// <param name="Index">Its index in the manifest and the .torrent; -1 if it is attached.</param>
 /// <param name="GitId">The Git object id of the file, or of its LFS pointer.</param>
 /// <param name="IsPointer">Whether the repository stores it in LFS, with a pointer that has its SHA-256 and
 /// size.</param>
@@ -17,7 +17,10 @@ public sealed record ServedModelFile(ModelContent Content, int Index, string Git
     private const long MaxRawBytes = 1 << 20;
 
     /// <summary>The file's path, size and hashes.</summary>
-    public ManifestFile File => Content.Manifest.Files[Index];
+    public ManifestFile File => Attached?.File ?? Content.Manifest.Files[Index];
+
+    /// <summary>Null if the file is in the torrent.</summary>
+    internal ServedAttachedFile? Attached { get; init; }
 
     /// <summary>The file's entry in the .torrent, which gives its range of pieces.</summary>
     internal MetainfoFileEntry Layout => Content.Metainfo.Files[Index];
@@ -30,17 +33,6 @@ public sealed record ServedModelFile(ModelContent Content, int Index, string Git
 
     /// <summary>Whether Hugging Face's <c>raw</c> route returns the Git LFS pointer instead of the content.</summary>
     internal bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
-
-    /// <summary>
-    /// Describes a file without a commit proof. Its Git blob id is unknown, so the file is presented as a Git LFS file,
-    /// whose id can be computed from the SHA-256 and size.
-    /// </summary>
-    public static ServedModelFile CreateWithoutProof(ModelContent content, int index)
-    {
-        var file = content.Manifest.Files[index];
-        var pointer = GitObject.CreateLfsPointer(file.Sha256, file.Bytes);
-        return new ServedModelFile(content, index, GitObject.ComputeId("blob", pointer), IsPointer: true);
-    }
 
     internal int GetPieceAt(long offset) => Layout.FirstPiece + (int)(offset / Content.Metainfo.PieceLength);
 

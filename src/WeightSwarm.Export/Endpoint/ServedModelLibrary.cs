@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// </summary>
 public sealed class ServedModelLibrary(
     SwarmHandle swarm, IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
-    HuggingFaceFallbackProxy fallback)
+    AttachmentFetcher attachments, HuggingFaceFallbackProxy fallback)
 {
     private const int MaxCached = 16;
 
@@ -40,6 +41,43 @@ public sealed class ServedModelLibrary(
     internal async Task<IReadOnlyList<CataloguedModelRevision>> GetRevisionsAsync(
         string model, CancellationToken cancellation)
     {
+        var revisions = await ListRevisionsAsync(model, cancellation);
+        if (revisions[0] is not { IsOffMain: false, Best: { Attachment: not null } newest }) return revisions;
+        // As in a restore, missing small files must not keep anyone from the weights.
+        foreach (var commit in MainHistory.ListFallbacks(newest))
+            if (await attachments.FetchAsync(commit, dials: commit == newest, cancellation))
+                return [.. revisions.OrderByDescending(revision => revision.Entries.Contains(commit))];
+        return revisions;
+    }
+
+    /// <summary>
+    /// Like <see cref="GetRevisionsAsync"/>, but if main lacks weights that its earlier commits have, starts with a
+    /// revision that has them all. A client cannot say which quantisation it wants before it has the list of files.
+    /// </summary>
+    internal async Task<IReadOnlyList<CataloguedModelRevision>> GetBranchesAsync(
+        string model, CancellationToken cancellation)
+    {
+        var revisions = await GetRevisionsAsync(model, cancellation);
+        if (revisions[0].Combine(revisions) is not { } combined) return revisions;
+        try
+        {
+            var (own, all) = (await OpenAsync(revisions[0], cancellation), await OpenAsync(combined, cancellation));
+            return all.Files.Count > own.Files.Count ? [combined, .. revisions] : revisions;
+        }
+        catch (ModelEndpointException error) when (error.IsUnavailable)
+        {
+            // The request for main's files reports it, or goes to the fallback hub.
+            return revisions;
+        }
+    }
+
+    /// <inheritdoc cref="ModelSourceFinder.SuggestEarlier"/>
+    internal async Task<string> SuggestEarlierAsync(CatalogueEntry commit, CancellationToken cancellation) =>
+        ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(cancellation), commit);
+
+    private async Task<IReadOnlyList<CataloguedModelRevision>> ListRevisionsAsync(
+        string model, CancellationToken cancellation)
+    {
         var revisions = CataloguedModelRevision.FindAll(model, await GetCatalogueAsync(cancellation));
         // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
         return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(DatasetName.ToCatalogueName(model), revisions))
@@ -55,8 +93,10 @@ public sealed class ServedModelLibrary(
     internal async Task<CataloguedModelRevision> FindAsync(
         string model, string revision, CancellationToken cancellation)
     {
-        var revisions = await GetRevisionsAsync(model, cancellation);
+        var revisions = GitRef.Shorten(revision) == GitRef.Main
+            ? await GetBranchesAsync(model, cancellation) : await ListRevisionsAsync(model, cancellation);
         return CataloguedModelRevision.Find(revisions, revision)
+            ?? revisions.FirstOrDefault(one => one.CombinedCommit == revision)?.Combine(revisions)
             ?? throw ModelEndpointException.RevisionNotFound(revisions[0], revision);
     }
 
@@ -88,7 +128,7 @@ public sealed class ServedModelLibrary(
         CatalogueEntry entry, CancellationToken cancellation)
     {
         var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var (content, problem) = table.FindShared(entry)?.Content is { } local
+        var (content, problem) = entry.Attachment is null && table.FindShared(entry)?.Content is { } local
             ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
         return (content, content is null ? null : await TryGetProofAsync(content, holders, cancellation), problem);
     }
@@ -123,6 +163,13 @@ public sealed class ServedModelLibrary(
             throw ModelEndpointException.Unavailable(
                 $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
                 $"hold it");
+        foreach (var entry in named.Earlier)
+        {
+            // An attached commit of main has the weights of its torrent, whose file list is easier to get.
+            var (content, proof, _) = await LoadAsync(entry.GetStored(), cancellation);
+            if (content is null) isComplete = false;
+            else AddEarlierWeights(files, GetFiles(content, proof), named.Best);
+        }
         var listing = found.Count == 0 ? null
             : new CommitFileListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
         var served = new ServedModelRevision(named, files, listing);
@@ -136,11 +183,36 @@ public sealed class ServedModelLibrary(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>
         GetFiles(content, await TryGetProofAsync(content, holders, cancellation));
 
-    private static IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof) =>
-        proof is null
-            ? Enumerable.Range(0, content.Manifest.Files.Length)
-                .Select(i => ServedModelFile.CreateWithoutProof(content, i))
-            : proof.Chain.Files.Select((file, i) => new ServedModelFile(content, i, file.Id, file.IsPointer));
+    /// <summary>
+    /// Returns a commit's files in manifest order. Without a proof their Git blob ids are unknown, so each is presented
+    /// as a Git LFS file, whose id can be computed from the SHA-256 and size.
+    /// </summary>
+    public IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof = null)
+    {
+        var stored = content.GetStored();
+        var indexes = content.Manifest.Files.Index().ToDictionary(one => one.Item, one => one.Index);
+        var files = proof?.Chain.Files ?? content.CommitManifest.Files.Select(file => new CommitFileMatch(
+            file, GitObject.ComputeId("blob", GitObject.CreateLfsPointer(file.Sha256, file.Bytes)), IsPointer: true));
+        return files.Select(one => indexes.TryGetValue(one.File, out var index)
+            ? new ServedModelFile(stored, index, one.Id, one.IsPointer)
+            : new(stored, -1, one.Id, one.IsPointer) { Attached = new(one.File, content.Entry, attachments) });
+    }
+
+    // A GGUF file is a model of its own. Beside a whole commit, other old weights could be loaded instead of the new.
+    private void AddEarlierWeights(
+        SortedDictionary<string, ServedModelFile> files, IEnumerable<ServedModelFile> earlier, CatalogueEntry newest)
+    {
+        var tags = GgufQuantisationSelector.ListTags([.. files.Keys]);
+        var isPartial = newest.Completeness == ModelFileSetCompleteness.Selection && !fallback.IsEnabled;
+        foreach (var file in earlier)
+        {
+            var path = file.File.Path;
+            var isWanted = ServedModelRevision.IsGguf(path)
+                ? !GgufQuantisationSelector.ListTags([path]).Intersect(tags).Any()
+                : isPartial && ReleaseFiles.IsWeights(path, file.File.Bytes);
+            if (isWanted) files.TryAdd(path, file);
+        }
+    }
 
     private async Task<VerifiedCommitProof?> TryGetProofAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
@@ -163,7 +235,8 @@ public sealed class ServedModelLibrary(
         {
             var found = _cache.FirstOrDefault(cached =>
                 (cached.Revision.Model, cached.Revision.Commit) == (named.Model, named.Commit)
-                && cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey)));
+                && cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey))
+                && cached.Revision.Earlier.Select(GetCacheKey).SequenceEqual(named.Earlier.Select(GetCacheKey)));
             if (found is null) return null;
             _cache.Remove(found);
             _cache.AddFirst(found);

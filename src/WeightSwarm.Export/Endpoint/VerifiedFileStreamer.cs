@@ -29,7 +29,10 @@ public sealed partial class VerifiedFileStreamer(
     {
         try
         {
-            await SendRangeAsync(file, range, context, output ?? context.Response.BodyWriter);
+            var (writer, aborted) = (output ?? context.Response.BodyWriter, context.RequestAborted);
+            if (file.Attached is { } attached)
+                await attached.SendAsync(range, chunk => writer.WriteAsync(chunk, aborted).AsTask(), aborted);
+            else await SendRangeAsync(file, range, context, writer);
         }
         catch (VolumeNotRespondingException)
         {

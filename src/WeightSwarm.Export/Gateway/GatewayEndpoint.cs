@@ -30,11 +30,11 @@ public sealed class GatewayEndpoint : IDisposable
     public GatewayEndpoint(
         GatewayPolicy policy, GatewayFileStreamer streamer, GatewayTraffic traffic, SwarmHandle swarm,
         IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs, LiveSettings settings,
-        DaemonOptions options, Clock clock)
+        AttachmentFetcher attachments, DaemonOptions options, Clock clock)
     {
         (_policy, _traffic) = (policy, traffic);
         _noFallback = new HuggingFaceFallbackProxy(settings, options, clock) { IsForbidden = true };
-        var library = new ServedModelLibrary(swarm, table, contents, proofs, _noFallback)
+        var library = new ServedModelLibrary(swarm, table, contents, proofs, attachments, _noFallback)
         {
             SelectModels = policy.SelectModels,
         };

@@ -28,6 +28,13 @@ public sealed class GatewayFileStreamer(
         var id = file.Content.Entry.ModelId;
         var model = await policy.GetModelAsync(id, context.RequestAborted);
         using var interest = subscriptions.Subscribe(id);
+        if (file.Attached is { } attached)
+        {
+            var writer = CreateWriter(context);
+            await attached.SendAsync(
+                range, chunk => writer.WriteAsync(chunk, holdsBack: false), context.RequestAborted);
+            return;
+        }
         using var window = new ReadAheadWindow(buffer, file.Content, file.GetPieceAt(range.Last));
         var transfer = new Transfer(file, window, CreateWriter(context), model.IsWatched, context.RequestAborted);
         var (offset, end, rereads) = (range.First, range.Last + 1, 0);

@@ -41,6 +41,10 @@ public sealed record ModelCompletenessReport(
             .OrderBy(model => model.Entry is null).ThenBy(model => model.Entry?.Model, StringComparer.Ordinal),
     ];
 
+    /// <summary>Whether the disks have data for every piece of a model. Reads none of it.</summary>
+    public static bool IsPresent(RecoverableModel model, CancellationToken cancellation) =>
+        Inspect(model, verify: false, _ => { }, _ => { }, cancellation).Missing is [];
+
     private static ModelCompletenessReport Inspect(
         RecoverableModel model, bool verify, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation)

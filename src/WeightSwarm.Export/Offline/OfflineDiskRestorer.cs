@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -25,17 +26,26 @@ public sealed class OfflineDiskRestorer(
     /// <summary>Reads the commit proof; null if the entry has none, or no disk has it intact.</summary>
     public byte[]? ReadProof() => model.ReadProof(content.Entry);
 
-    /// <summary>Finds a model on the disks by name or info-hash, loads its metadata and selects its files.</summary>
+    /// <summary>The model's torrent and its entry.</summary>
+    public ModelContent Content => content;
+
+    /// <inheritdoc cref="AttachedReader"/>
+    public Task<byte[]?> ReadAttachedAsync(AttachedContent attached)
+    {
+        using (UnixUserImpersonation.ReadAsRoot()) return Task.FromResult(model.ReadAttached(attached));
+    }
+
+    /// <summary>Finds a commit and its files on the disks by name or info-hash, and loads its metadata.</summary>
     /// <exception cref="CommandException">The model is missing or ambiguous, or its metadata is unusable.</exception>
-    public static async Task<(OfflineDiskRestorer Restorer, RestoreFileSelection Selection)> OpenAsync(
+    public static async Task<(OfflineDiskRestorer, CommitAttachment?, ImmutableArray<FileGlob>)> OpenAsync(
         string name, ImmutableArray<FileGlob> globs, IReadOnlyList<RecoverableModel> models,
         IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn)
     {
-        var found = await new DiskResolver(models).ResolveAsync(name, globs, CancellationToken.None);
+        var found = await new DiskResolver(models) { Warn = warn }.ResolveAsync(name, globs, CancellationToken.None);
         var model = models.FirstOrDefault(one => one.Id == found?.Entry.ModelId) ?? FindUnnamed(name, models, disks);
         var (content, problem) = model.Load();
         if (content is not null)
-            return (new(model, content, report, warn), RestoreFileSelection.Create(content, found?.Globs ?? globs));
+            return (new(model, content, report, warn), found?.Entry.Attachment, found?.Globs ?? globs);
         throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
@@ -120,15 +130,28 @@ public sealed class OfflineDiskRestorer(
         protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
             CatalogueEntry entry, CancellationToken cancellation)
         {
-            var (content, problem) = GetModel(entry).Load();
+            var (content, problem) = Load(entry);
             return Task.FromResult((
-                content?.Manifest.Files.Select(file => file.Path),
+                content?.CommitManifest.Files.Select(file => file.Path),
                 $"{entry.Model} is in {GetModel(entry).Folders[0]}, but {problem}. If another disk has parts of this " +
                 "model, add that disk to --from"));
         }
 
         protected override string SuggestFileList(CatalogueEntry entry) =>
             $"its files are in {GetModel(entry).Folders[0]}";
+
+        protected override Task<bool> HasAttachedAsync(
+            CatalogueEntry commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(
+            Load(commit).Content is { } content && CommitAttachment.ListFiles(content.CommitManifest, content.Manifest)
+                .All(file => GetModel(commit).ReadAttached(new(file.Sha256, file.Bytes)) is not null));
+
+        private (ModelContent? Content, string Problem) Load(CatalogueEntry commit)
+        {
+            var (content, problem) = GetModel(commit).Load();
+            if (commit.Attachment is not { } attached) return (content, problem);
+            var manifest = GetModel(commit).ReadAttached(new(attached.ManifestHash, Manifest.MaxBytes));
+            return (content?.ForCommit(commit, manifest), problem);
+        }
 
         private RecoverableModel GetModel(CatalogueEntry entry) => models.First(model => model.Id == entry.ModelId);
     }

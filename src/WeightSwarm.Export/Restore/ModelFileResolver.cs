@@ -12,13 +12,49 @@ namespace WeightSwarm.Export.Restore;
 /// </summary>
 public abstract class ModelFileResolver
 {
+    private const int RemnantRatio = 5;
+
+    /// <summary>Receives what the user must know about the choice, such as that it is not the latest commit.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
+
     /// <summary>
-    /// Returns the entry and the globs of the files to read (empty for all), or null if no model has the name. Without
+    /// Returns the commit and the globs of the files to read (empty for all), or null if no model has the name. Without
     /// <paramref name="globs"/>, a quantisation suffix on the name selects the files.
     /// </summary>
     /// <exception cref="CommandException">Several models match, no file does, or a file list is unavailable.
     /// </exception>
     public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
+        string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    {
+        var reference = ModelReference.Parse(name).SplitTag().Reference;
+        var newest = await FindNewestAsync(name, globs, cancellation);
+        var isMain = reference.Revision.Length == 0 || GitRef.Shorten(reference.Revision) == GitRef.Main;
+        if (newest is not { Entry: var wanted } || !isMain) return newest;
+
+        // Missing small files must not keep anyone from the weights.
+        var chosen = await FindAvailableAsync(wanted, cancellation);
+        if (chosen != wanted)
+            Warn($"the small files of the newest commit, {wanted.Revision[..12]}, are unavailable; this is " +
+                $"{ModelReferenceResolver.FormatShortName(chosen)}, which has the same weights");
+        // A lab may replace its weights with a placeholder, and older versions moved the name to any commit.
+        if (newest.Value.Globs.IsEmpty && chosen.Completeness == ModelFileSetCompleteness.Commit
+            && MainHistory.ListEarlier(chosen, Find(reference.Name))
+                .FirstOrDefault(one => one.Bytes / RemnantRatio > chosen.Bytes) is { } larger)
+            Warn($"this revision has only {ByteSize.Format(chosen.Bytes)}; the earlier " +
+                $"{ModelReferenceResolver.FormatShortName(larger)} has {ByteSize.Format(larger.Bytes)}");
+        return (chosen, newest.Value.Globs);
+    }
+
+    /// <summary>Returns the first of <see cref="MainHistory.ListFallbacks"/> whose attached files can be had.</summary>
+    private async Task<CatalogueEntry> FindAvailableAsync(CatalogueEntry wanted, CancellationToken cancellation)
+    {
+        foreach (var commit in MainHistory.ListFallbacks(wanted).SkipLast(1))
+            if (await HasAttachedAsync(commit, isRetry: commit != wanted, cancellation))
+                return commit;
+        return wanted.GetStored();
+    }
+
+    private async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> FindNewestAsync(
         string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
         var (reference, tag) = ModelReference.Parse(name).SplitTag();
@@ -40,7 +76,7 @@ public abstract class ModelFileResolver
         ImmutableArray<CatalogueEntry> others = [];
         if (isBare) others = found;
         if (isMain) others = Find(reference.Name).RemoveAll(entry => entry.Aliases.FindRef(GitRef.Main) is null);
-        var earlier = ListFormerMains(others.RemoveAll(preferred.Contains));
+        var earlier = MainHistory.List(others.RemoveAll(preferred.Contains));
         if (tag.Length == 0 && preferred is [var only] && earlier.Count == 0) return (only, globs);
 
         var sources = earlier.Prepend(trusted).Select(one => CommitEntryRanking.OrderAsSources(one).ToImmutableArray());
@@ -56,12 +92,19 @@ public abstract class ModelFileResolver
             ErrorCode.Ambiguous, $"'{name}' is ambiguous and matches {candidates}; specify one of these");
     }
 
-    /// <summary>Returns the entries that match a name, one for each model, including superseded ones.</summary>
+    /// <summary>Returns the commits that match a name, each once, including superseded ones.</summary>
     protected abstract ImmutableArray<CatalogueEntry> Find(string name);
 
     /// <summary>Returns the paths of a model's files, or null and the reason why they are unknown.</summary>
     protected abstract Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
         CatalogueEntry entry, CancellationToken cancellation);
+
+    /// <summary>
+    /// Whether an attached commit's own files can be had. <paramref name="isRetry"/> means that a later commit's could
+    /// not, so that slow sources need not be tried again.
+    /// </summary>
+    protected virtual Task<bool> HasAttachedAsync(
+        CatalogueEntry commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(true);
 
     /// <summary>Tells the user where a model's files are listed, to end an error message.</summary>
     protected abstract string SuggestFileList(CatalogueEntry entry);
@@ -80,8 +123,8 @@ public abstract class ModelFileResolver
     protected static ImmutableArray<CatalogueEntry> FindUntrusted(string name, ImmutableArray<CatalogueEntry> entries)
     {
         var found = Hash256.TryParseHex(MagnetLink.Parse(name)?.InfoHashes.Last() ?? name, out var id)
-            ? entries.RemoveAll(entry => entry.ModelId != id) : ModelReferenceResolver.Find(name, entries);
-        return [.. found.DistinctBy(entry => entry.ModelId)];
+            ? entries.RemoveAll(entry => entry.ModelId != id) : ModelReferenceResolver.FindCommits(name, entries);
+        return [.. found.DistinctBy(ModelReferenceResolver.FormatExact)];
     }
 
     /// <summary>Narrows a model's entries to those on main, or else, if asked, to the latest revision.</summary>
@@ -89,33 +132,14 @@ public abstract class ModelFileResolver
     {
         if (ModelReferenceResolver.SelectOnMain(found, Find(found[0].Model)) is [_, ..] main) return main;
         if (!orLatest || found.Any(entry => entry.Model != found[0].Model || GetAddedMs(entry) is null)) return found;
-        return ModelReferenceResolver.SelectSameRevision(found, found.MaxBy(GetAddedMs)!);
+        return ModelReferenceResolver.SelectSameRevision(
+            found, found.MaxBy(one => one.Attachment?.AddedMs ?? GetAddedMs(one))!);
     }
 
     private static CatalogueEntry SelectBest(string name, ImmutableArray<CatalogueEntry> entries)
     {
         var best = CommitEntryRanking.SelectBest(entries);
         return best.Length == 1 ? best[0] : throw CreateAmbiguousError(name, best);
-    }
-
-    /// <summary>
-    /// Groups catalogue entries by Git commit, keeping the commits that were once the head of main, most recent first.
-    /// Commits known only from other branches, tags or pull requests are dropped. Entries without a Git ref cannot be
-    /// ordered, and form one last group.
-    /// </summary>
-    private static List<ImmutableArray<CatalogueEntry>> ListFormerMains(ImmutableArray<CatalogueEntry> entries)
-    {
-        var groups = new List<ImmutableArray<CatalogueEntry>>();
-        while (ModelReferenceResolver.FindByRef(entries, GitRef.Main) is { IsEmpty: false } latest)
-        {
-            groups.Add(latest);
-            entries = entries.RemoveRange(latest);
-        }
-
-        var unnamed = entries.RemoveAll(
-            entry => ModelReferenceResolver.SelectSameRevision(entries, entry).Any(
-                same => !same.Aliases.Refs.IsEmpty || same.Aliases.IsOffMain));
-        return unnamed.IsEmpty ? groups : [.. groups, unnamed];
     }
 
     /// <summary>
@@ -178,6 +202,9 @@ public abstract class ModelFileResolver
         foreach (var entry in entries)
         {
             var (paths, problem) = await ListFilesAsync(entry, cancellation);
+            // The weights of an attached commit are among the torrent's.
+            if (paths is null && entry.Attachment is not null)
+                (paths, problem) = await ListFilesAsync(entry.GetStored(), cancellation);
             if (paths is null) reason = problem;
             else files.AddRange(paths.Select(path => (entry.ModelId, path)));
         }

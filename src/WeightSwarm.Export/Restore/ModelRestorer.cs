@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 
@@ -57,7 +58,8 @@ public sealed record RestoreOutcome(int Files, long Bytes)
 /// </summary>
 public sealed class ModelRestorer(
     RestoreMetadataSource metadata, RestorePieceFetcher fetcher, ModelSubscriptionTracker subscriptions,
-    IVolumeInspector volumes, StateFolder state, IHostApplicationLifetime lifetime)
+    AttachmentFetcher attachments, SwarmHandle swarm, IVolumeInspector volumes, StateFolder state,
+    IHostApplicationLifetime lifetime)
 {
     /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
@@ -96,6 +98,11 @@ public sealed class ModelRestorer(
                 ended => fetcher.GetSlicesWithoutSourceAsync(content.Entry.ModelId, ended));
         }, cancellation);
 
+    /// <inheritdoc cref="AttachmentFetcher.ReadAsync"/>
+    public Task<byte[]?> ReadAttachedAsync(
+        CatalogueEntry entry, AttachedContent content, CancellationToken cancellation) =>
+        attachments.ReadAsync(entry.ModelId, content, cancellation);
+
     /// <summary>Runs part of a model's restore, and ends it with an error for the user if the daemon stops.</summary>
     public async Task<T> RunUntilStoppedAsync<T>(
         CatalogueEntry entry, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
@@ -111,6 +118,12 @@ public sealed class ModelRestorer(
                 CommandExitCode.Incomplete, ErrorCode.Stopping,
                 $"the daemon is stopping; once it is running again, run the same command to resume {entry.Model}");
         }
+        catch (CommandException e) when (e.Exit == CommandExitCode.Incomplete)
+        {
+            var earlier = ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(linked.Token), entry);
+            if (earlier.Length == 0) throw;
+            throw new CommandException(e.Exit, e.Code, $"{e.Message}; {earlier}");
+        }
     }
 
     private async Task<RestoreOutcome> RunAsync(
@@ -121,6 +134,7 @@ public sealed class ModelRestorer(
         var source = new ModelRestoreSource(
             RestoreFileSelection.Create(content, request.Files),
             (missing, staging) => fetcher.FetchAsync(missing, request.SwarmOnly, staging, report, cancellation),
+            attached => ReadAttachedAsync(request.Entry, attached, cancellation),
             (files, folder) => metadata.CheckCommitProofAsync(content, files, folder, cancellation));
         return await new RestorePipeline(source, request.Folder, volumes, report, cancellation)
             .RunAsync(request.OnlyVerifies);

@@ -20,7 +20,8 @@ public sealed class PieceSender(
     /// <summary>The wanted pieces that have not been sent yet, in ascending order.</summary>
     internal IReadOnlyCollection<int> Missing => _missing;
 
-    internal async Task SendAsync(int piece, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    /// <summary>Sends one piece, in chunks.</summary>
+    public async Task SendAsync(int piece, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
         for (var offset = 0; offset < bytes.Length; offset += ChunkBytes)
         {

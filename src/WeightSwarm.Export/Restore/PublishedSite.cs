@@ -98,9 +98,9 @@ public sealed record PublishedSite(
 
     /// <summary>Resolves a name against this site alone; see <see cref="ModelFileResolver.ResolveAsync"/>.</summary>
     public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
-        string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+        string name, ImmutableArray<FileGlob> globs, Action<string> warn, CancellationToken cancellation)
     {
-        var resolver = new SiteResolver(this);
+        var resolver = new SiteResolver(this) { Warn = warn };
         try
         {
             return await resolver.ResolveAsync(name, globs, cancellation);

@@ -11,6 +11,9 @@ namespace WeightSwarm.Export.Restore;
 /// </summary>
 public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<int> Indexes)
 {
+    /// <summary>The selected files that are not in the torrent, and so not among <see cref="Files"/>.</summary>
+    internal ImmutableArray<ManifestFile> Attached { get; init; } = [];
+
     internal ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
     internal long Bytes => Files.Sum(f => f.Bytes);
@@ -19,11 +22,11 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
     /// <exception cref="CommandException">No file matches.</exception>
     public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
     {
+        var chosen = content.CommitManifest.Files
+            .Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(file.Path))).ToHashSet();
         var files = content.Manifest.Files;
-        var chosen = Enumerable.Range(0, files.Length)
-            .Where(i => globs.IsEmpty || globs.Any(glob => glob.Matches(files[i].Path)));
-        var selection = new RestoreFileSelection(content, [.. chosen]);
-        if (selection.Indexes.Length > 0) return selection;
+        var indexes = Enumerable.Range(0, files.Length).Where(i => chosen.Contains(files[i]));
+        if (chosen.Count > 0) return new(content.GetStored(), [.. indexes]) { Attached = [.. chosen.Except(files)] };
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchFile,
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +

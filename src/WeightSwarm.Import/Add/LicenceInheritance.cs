@@ -23,7 +23,7 @@ public sealed class LicenceInheritance(SwarmHandle swarm, ModelContentProvider c
         if (revisions.TrueForAll(model => model.Entry.Licence == found.Id)) return found;
         return await ApplyAsync(
             found, revisions,
-            async entry => (await contents.GetAsync(entry, cancellation)).Content?.Manifest.Files ?? []);
+            async entry => (await contents.GetAsync(entry, cancellation)).Content?.CommitManifest.Files ?? []);
     }
 
     /// <summary>Compares with the given revisions. An empty file list means that it is unavailable.</summary>
@@ -31,7 +31,8 @@ public sealed class LicenceInheritance(SwarmHandle swarm, ModelContentProvider c
         ModelLicence found, IEnumerable<ModelView> revisions,
         Func<CatalogueEntry, Task<IReadOnlyList<ManifestFile>>> listFiles)
     {
-        var newest = revisions.OrderByDescending(model => model.AddedMs).Select(model => model.Entry);
+        var newest = revisions.OrderByDescending(model => model.AddedMs)
+            .SelectMany(model => new[] { model.Entry.ListCommits().Last(), model.Entry }.Distinct());
         foreach (var entry in newest.Where(entry => HasSameTag(found, entry)).Take(MaxCompared))
             if (HasSameFiles(found, await listFiles(entry)))
                 return found with { Id = entry.Licence, Problem = "", Conflict = "", IsInherited = true };

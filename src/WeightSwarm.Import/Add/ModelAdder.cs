@@ -21,7 +21,7 @@ namespace WeightSwarm.Import.Add;
 public sealed class ModelAdder(
     AddModelPlanner planner, CatalogueMatcher matcher, SigningKeySelector keys, NetworkMembershipService network,
     ModelSeeder seeder, CatalogueService catalogue, OfferQueue submissions, ModelAliasRecorder aliasRecorder,
-    GitCommitProofBuilder proofs, PublishingTurns turns, NodeStore store, Clock clock)
+    GitCommitProofBuilder proofs, PublishingTurns turns, FolderCommitAttacher attacher, NodeStore store, Clock clock)
 {
     /// <summary>What becomes of files that turn out to match no catalogued model.</summary>
     private enum IfUnmatched
@@ -51,12 +51,20 @@ public sealed class ModelAdder(
 
         var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
         var decision = Decide(add, named);
-        await CheckBeforeHashingAsync(add, decision, named, cancellation);
+        var mayAttach = await attacher.MayAddAsync(add, cancellation);
+        if (!mayAttach) await CheckBeforeHashingAsync(add, decision, named, cancellation);
         using var key = decision == IfUnmatched.Reject ? null : keys.FindForModel(add.Name.ToString());
 
         var (inspection, model) = await InspectAndHashAsync(add, progress, cancellation);
         if (await matcher.FindExactAsync(add, model, cancellation) is { } existing)
             return await JoinExistingAsync(add, existing, inspection, model, cancellation);
+        if (mayAttach)
+        {
+            RecordedChecksums.Check(inspection, model, add.Options.Force);
+            if (await attacher.TryAddAsync(add, model, ReadFromClone(add.Scan.Root), cancellation) is { } attached)
+                return attached;
+            await CheckBeforeHashingAsync(add, decision, named, cancellation);
+        }
         switch (decision)
         {
             case IfUnmatched.AddAsNew:
@@ -72,7 +80,7 @@ public sealed class ModelAdder(
     /// <exception cref="CommandException">The model would be rejected.</exception>
     public async Task CheckAsync(PendingModelAdd add, CancellationToken cancellation)
     {
-        if (add.Plan.Served is not null) return;
+        if (add.Plan.Served is not null || await attacher.MayAddAsync(add, cancellation)) return;
         if (add.Plan.Match is null
             && await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not null) return;
         var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
@@ -237,6 +245,7 @@ public sealed class ModelAdder(
             ProofHash = proof.Hash,
             Completeness = completeness,
             Aliases = add.Plan.Aliases with { Torrents = request.SourceTorrents },
+            RepositoryId = request.HubModel?.Id ?? "",
             IsOldCommit = request.HubModel?.IsOldCommit == true,
         };
         if (entry.IsDataset) notes.Remove(ModelFileProblemFormatter.NoWeightsWarning);

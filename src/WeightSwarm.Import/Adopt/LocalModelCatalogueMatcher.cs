@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -114,11 +116,23 @@ public sealed class LocalModelCatalogueMatcher(
         LocallyAvailableModelFiles? best = null;
         foreach (var entry in candidates)
         {
-            if (await CompareAsync(entry, model, cancellation) is not { } coverage || !coverage.Covers(model)) continue;
+            if (await CompareAsync(entry, model, cancellation) is not { } coverage
+                || !coverage.Covers(model) && !await IsAttachedAsync(entry, model, cancellation)) continue;
             if (best is null || (coverage.IsComplete, coverage.Bytes).CompareTo((best.IsComplete, best.Bytes)) > 0)
                 best = coverage;
         }
         return best;
+    }
+
+    /// <summary>Whether the local files are all in a commit that is attached to an entry.</summary>
+    private async Task<bool> IsAttachedAsync(
+        CatalogueEntry entry, DiscoveredModel model, CancellationToken cancellation)
+    {
+        var id = GitCommitProofVerifier.GetCommitId(model.Revision);
+        var commit = entry.ListCommits().Skip(1).FirstOrDefault(one => HasSameName(one, model) && one.Revision == id);
+        if (commit is null || (await contents.GetAsync(commit, cancellation)).Content is not { } content) return false;
+        var files = model.Files.Select(file => new CommitFile(file.Path, file.Bytes, file.Sha256));
+        return AttachmentRule.ListChanged([.. files], content.CommitManifest.Files).Count == 0;
     }
 
     /// <summary>Compares the local files with a catalogue entry; null if its manifest cannot be fetched.</summary>

@@ -77,7 +77,7 @@ internal sealed class CataloguedModelAdder(
         PendingModelAdd add, CatalogueEntry claimed, HashedModel model, ModelInspectionResult inspection)
     {
         var own = model.CreateEntry(claimed.Model, claimed.Revision, claimed.Licence, add.Policy);
-        return claimed with
+        var entry = claimed with
         {
             MetainfoHash = own.MetainfoHash,
             MetainfoBytes = own.MetainfoBytes,
@@ -86,7 +86,10 @@ internal sealed class CataloguedModelAdder(
             WeightMetadata = inspection.WeightMetadata with { Related = add.Plan.ReadRelated() },
             Copies = add.Options.Copies,
             Origin = add.Request.Origin,
+            Attachments = [],
         };
+        // The labels of the attached files were determined on this node too.
+        return entry.Attach(claimed.Attachments);
     }
 
     private void Verify(

@@ -1,10 +1,12 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
@@ -14,16 +16,47 @@ namespace WeightSwarm.Import.Downloads;
 /// commit as its revision and still have only some of its files.
 /// </summary>
 public sealed class GitCommitCatalogueMatcher(
-    SwarmHandle swarm, ModelContentProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue)
+    SwarmHandle swarm, ModelContentProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue,
+    CommitAttacher attacher)
 {
-    /// <summary>Adds to a download plan the catalogue entries that already have all or some of its files.</summary>
+    /// <summary>Refuses a repository other than the one that is catalogued under its name, unless accepted.</summary>
+    /// <exception cref="CommandException">The name has a new owner, or this node has no network.</exception>
+    internal async Task CheckOwnerAsync(
+        HuggingFaceAddRequest request, HuggingFaceAddPlan plan, CancellationToken cancellation)
+    {
+        var (models, model) = ((await swarm.RequireSnapshotAsync(cancellation)).View?.Models ?? [], plan.Model);
+        bool IsOther(string repository) => RepositoryIdentity.IsOther(
+            models, DatasetName.ToCatalogueName(repository), model, swarm.Timings.ClockSkewMs);
+
+        var hub = plan.Choice.Hub == HuggingFaceServerUrl.Public
+            ? "" : $" --hub {ShellQuoting.Quote($"{plan.Choice.Hub}")}";
+        if (!plan.Choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase) && IsOther(plan.Choice.Model))
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.NameTaken,
+                $"the catalogued {plan.Choice.Model} has vanished, and the hub redirects to another repository; to " +
+                $"add that under its own name, run `weightswarm add {ShellQuoting.Quote(model.Name)}{hub}`");
+        if (IsOther(model.Name) && !request.Options.Force && !request.ReportedOwners.Contains(model.Id ?? model.Name))
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.NameTaken,
+                $"{model.Name} is not the repository that was catalogued under this name, and may have a new owner; " +
+                $"only if you trust it, run `weightswarm add {ShellQuoting.Quote(request.Model)} --force{hub}`");
+    }
+
+    /// <summary>
+    /// Adds to a download plan the catalogue entries that already have all or some of its files.
+    /// <paramref name="allFiles"/> are those of the commit, whichever the plan selects.
+    /// </summary>
     /// <exception cref="CommandException">This node has no network, or the name is taken.</exception>
-    internal async Task<HuggingFaceAddPlan> CompareAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    internal async Task<HuggingFaceAddPlan> CompareAsync(
+        HuggingFaceAddPlan plan, ImmutableArray<HuggingFaceFile> allFiles, CancellationToken cancellation)
     {
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         CheckNameIsFree(snapshot, plan);
         var seenMs = GetSeenMs(snapshot, plan);
-        plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithTimes(_ => seenMs) } };
+        var (seen, note) = await attacher.ProtectMainAsync(
+            $"{plan.Name}", CommitFile.From(allFiles), plan.Commit.Aliases.WithTimes(_ => seenMs), cancellation);
+        plan = plan with { Model = plan.Model with { Aliases = seen } };
+        if (note.Length > 0) plan = plan with { Notes = plan.Notes.Add(note) };
         var entries = (snapshot.View?.Models ?? []).Select(model => model.Entry)
             .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
                 && GitCommitProofVerifier.GetCommitId(entry.Revision) == plan.Model.Commit
@@ -40,6 +73,8 @@ public sealed class GitCommitCatalogueMatcher(
             else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
                 plan = plan with { Partial = plan.Partial.Add(entry) };
         }
+        if (plan.Known is null && await attacher.FindEntryAsync(plan.Commit, cancellation) is { } shared)
+            return plan with { SharedWeights = shared, Known = shared.Entry.FindCommit($"{plan.Name}", plan.Revision) };
         return plan.Known is not null || plan.Partial.IsEmpty ? plan : plan with
         {
             Notes = plan.Notes.Add(
@@ -55,7 +90,7 @@ public sealed class GitCommitCatalogueMatcher(
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
-        if (plan is { IsPreserved: true, Known: { } known }
+        if (plan is { IsPreserved: true, Known: { Attachment: null } known }
             && (known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed
                 || known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit))
         {
@@ -65,6 +100,7 @@ public sealed class GitCommitCatalogueMatcher(
 
         await RecordMainAsync(plan, cancellation);
         if (plan is not { Known: { } existing, Model.Aliases: { } seen }) return plan;
+        await RecordIdAsync(existing.GetStored(), plan.Model, cancellation);
         var (updated, note) = await aliases.RecordAsync(existing, seen, isRequested: true, cancellation);
         return plan with { Known = updated, Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes };
     }
@@ -73,8 +109,25 @@ public sealed class GitCommitCatalogueMatcher(
     internal async Task RecordAliasesAsync(
         HuggingFaceAddPlan plan, CatalogueEntry added, CancellationToken cancellation)
     {
+        await RecordIdAsync(added, plan.Model, cancellation);
         if (plan.Model.Aliases is { } seen && added.Repository == plan.Model.Name)
             await aliases.RecordSameFilesAsync(added, plan.Model.Commit, seen, cancellation);
+    }
+
+    /// <summary>Records that the hub's main is a catalogued commit, unless that only removes weights.</summary>
+    internal async Task RecordHeadAsync(CatalogueEntry head, ModelAliases seen, CancellationToken cancellation)
+    {
+        if ((await contents.GetAsync(head, cancellation)).Content is { } content)
+            (seen, _) = await attacher.ProtectMainAsync(
+                head.Model, CommitFile.From(content.CommitManifest.Files), seen, cancellation);
+        await aliases.RecordAsync(head, seen, isRequested: false, cancellation);
+    }
+
+    // The entry is from a folder or an older version, or the curator has just accepted a new owner.
+    private async Task RecordIdAsync(CatalogueEntry entry, HuggingFaceModel model, CancellationToken cancellation)
+    {
+        if (model.Id is { } id && entry.RepositoryId != id && entry.Repository == model.Name)
+            await catalogue.TryAmendAsync(entry, current => current with { RepositoryId = id }, cancellation);
     }
 
     // A dataset NAME and a model NAME.dataset would be taken for revisions of each other.
@@ -98,16 +151,15 @@ public sealed class GitCommitCatalogueMatcher(
         if (ListEntries(snapshot, plan).FirstOrDefault(one => one.Revision.StartsWith(commit, StringComparison.Ordinal))
             is not { } entry) return;
         var seenMs = GetSeenMs(snapshot, plan);
-        await aliases.RecordAsync(
-            entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), isRequested: false, cancellation);
+        await RecordHeadAsync(entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), cancellation);
     }
 
-    // The server's current refs must win over earlier records, even if their authors' clocks were ahead.
-    private static long GetSeenMs(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) => ListEntries(snapshot, plan)
-        .SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(snapshot.Now.UnixMs).Max();
+    private static long GetSeenMs(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
+        MainHistory.GetNextSeenMs(ListEntries(snapshot, plan), snapshot.Now.UnixMs);
 
     private static IEnumerable<CatalogueEntry> ListEntries(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
-        (snapshot.View?.Models ?? []).Select(model => model.Entry).Where(entry => entry.Repository == plan.Model.Name);
+        (snapshot.View?.Models ?? []).SelectMany(model => model.Entry.ListCommits())
+            .Where(entry => entry.Repository == plan.Model.Name);
 
     private async Task<CatalogueEntry> RecordAsync(
         CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)

@@ -5,6 +5,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 
@@ -39,6 +40,19 @@ public sealed record HuggingFaceAddPlan(
 
     /// <summary>Whether the network already stores all of this model, so no download is needed.</summary>
     internal bool IsPreserved { get; init; }
+
+    /// <summary>The entry that has the commit's weights under another commit; usually null.</summary>
+    public ModelContent? SharedWeights { get; init; }
+
+    /// <summary>Whether the lookup has attached the commit, which is now <see cref="Known"/>.</summary>
+    public bool IsNewCommit { get; init; }
+
+    internal NewCommit Commit => new($"{Name}", Revision, Licence, CommitFile.From(Model.Files))
+    {
+        LicenceTag = Model.Licence?.Tag,
+        RepositoryId = Model.Id ?? "",
+        Aliases = Model.Aliases ?? ModelAliases.None,
+    };
 
     /// <summary>Catalogue entries that have only some of the files of the commit being added.</summary>
     internal ImmutableArray<CatalogueEntry> Partial { get; init; } = [];

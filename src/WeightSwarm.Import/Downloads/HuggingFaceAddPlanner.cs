@@ -16,7 +16,7 @@ internal sealed record HuggingFaceLookupResult(
     HuggingFaceAddPlan Plan, HuggingFaceConnection Access, AddOptions Options)
 {
     /// <summary>The download to start; null if the network already has the model.</summary>
-    public DownloadPlan? Download => Plan.IsPreserved ? null : new(
+    public DownloadPlan? Download => Plan.IsPreserved || Plan.SharedWeights is not null ? null : new(
         new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Plan.Model.Bytes }.WithOptions(
             Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }),
         Access, Plan.Model.Files, folder => folder.Prepare(Plan.Model));
@@ -25,7 +25,7 @@ internal sealed record HuggingFaceLookupResult(
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 public sealed class HuggingFaceAddPlanner(
     HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
-    DownloadSpace space, LicenceInheritance licences, SwarmHandle swarm, Clock clock)
+    HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, SwarmHandle swarm, Clock clock)
 {
     /// <summary>Describes the job that looks a model up in the background.</summary>
     internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
@@ -60,7 +60,7 @@ public sealed class HuggingFaceAddPlanner(
 
     /// <summary>
     /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. Unless it is a
-    /// preview, also records what was learnt in existing catalogue entries. For
+    /// preview, also records what was learnt in existing catalogue entries, and attaches a small commit. For
     /// <paramref name="waitForRateLimit"/>, see <see cref="HuggingFaceClient.WaitForRateLimit"/>.
     /// </summary>
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
@@ -82,14 +82,20 @@ public sealed class HuggingFaceAddPlanner(
         if (!request.Options.Force && request.Files.Count + choice.Path.Length == 0)
             await inspector.CheckHasWeightsAsync(reader, cancellation);
         if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
-        plan = await matcher.CompareAsync(plan, cancellation);
-        if (plan.Known is null)
-            await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
+        await matcher.CheckOwnerAsync(request, plan, cancellation);
+        plan = await matcher.CompareAsync(plan, model.Files, cancellation);
+        if (request.Confirm is { } confirm) await confirm(plan);
         if (client.IsTokenRejected)
         {
             plan = plan with { Notes = plan.Notes.Add(HuggingFaceErrors.FormatRejectedTokenNote(access.Hub)) };
             access = access with { Token = "" };
         }
+        if (plan.SharedWeights is not null && !isPreview)
+            plan = await attacher.AttachAsync(new(plan, access, request.Options), client, cancellation);
+        if (plan.SharedWeights is { } shared)
+            plan = plan with { Notes = plan.Notes.Add(CommitAttacher.FormatNote(shared.Entry)) };
+        else if (plan.Known is null)
+            await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
         var found = new HuggingFaceLookupResult(plan, access, request.Options);
         // A rule's download may take over the space of the one that it replaces.
         if (found.Download is { Job.IsFollowed: false } download) space.Choose(download);

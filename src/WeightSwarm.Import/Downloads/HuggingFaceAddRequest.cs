@@ -24,6 +24,12 @@ public sealed record HuggingFaceAddRequest(string Model, AddOptions Options)
     /// <summary>The proxy environment variables (such as HTTPS_PROXY) of the user's <c>add</c> command.</summary>
     public ProxyEnvironmentVariables Proxy { get; init; } = ProxyEnvironmentVariables.None;
 
+    /// <summary>The ids, or else names, of the repositories that a follow rule has reported as new owners.</summary>
+    public IReadOnlyCollection<string> ReportedOwners { get; init; } = [];
+
+    /// <summary>Sees the plan before anything is published, and may throw to prevent that.</summary>
+    internal Func<HuggingFaceAddPlan, Task>? Confirm { get; init; }
+
     /// <summary>Returns only the model name, because the default method would print the access token.</summary>
     public override string ToString() => Model;
 }

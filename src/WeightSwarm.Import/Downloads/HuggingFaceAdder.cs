@@ -49,7 +49,7 @@ public sealed class HuggingFaceAdder(
         var ((plan, access, _), job) = await StartAsync(request, watch, cancellation);
         if (job is null)
         {
-            var note = await proofs.AddAsync(plan.Known!, access, cancellation);
+            var note = plan.SharedWeights is not null ? "" : await proofs.AddAsync(plan.Known!, access, cancellation);
             return (note.Length == 0 ? plan : plan with { Notes = plan.Notes.Add(note) }, null);
         }
         await watch(job);

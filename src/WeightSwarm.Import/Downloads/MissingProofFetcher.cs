@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Threading;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Adds a commit proof to an entry that an older version, or an unavailable commit, left without.</summary>
 public sealed class MissingProofFetcher(
     CommitFetcher commits, GitCommitProofBuilder proofs, CatalogueService catalogue, ModelContentProvider contents,
-    IStoredModelSource storedModels)
+    IStoredModelSource storedModels, ContentAddressedStore store)
 {
     /// <summary>Whether an entry names a commit, has no proof, and is this node's to change.</summary>
     private async Task<bool> IsMissingAsync(CatalogueEntry entry, CancellationToken cancellation) =>
@@ -32,13 +33,15 @@ public sealed class MissingProofFetcher(
         // Git removes the folder only if it gets as far as using it.
         using var cleanup = new DisposeAction(() => ScratchFiles.DeleteFolder(folder));
         var (hash, note) = await proofs.BuildAsync(
-            entry.Revision, content.Manifest,
+            entry.Revision, content.CommitManifest,
             (commit, paths, ended) =>
                 commits.FetchAsync(access, entry.Repository, commit, paths, folder, _ => { }, ended),
-            file => (resolve ??= LocalModelFileLocator.CreatePathResolver(storedModels, entry.ModelId))(file),
+            file => (resolve ??= LocalModelFileLocator.CreatePathResolver(storedModels, content, store))(file),
             isHashed: false, cancellation);
-        if (hash is not null)
-            await catalogue.TryAmendAsync(entry, current => current with { ProofHash = hash }, cancellation);
+        if (hash is not null) await catalogue.TryAmendAsync(entry.GetStored(), AddProof, cancellation);
         return note;
+
+        CatalogueEntry AddProof(CatalogueEntry current) => entry.Attachment is { } attached
+            ? current.Attach([attached with { ProofHash = hash }]) : current with { ProofHash = hash };
     }
 }

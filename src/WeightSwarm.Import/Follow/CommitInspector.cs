@@ -51,30 +51,33 @@ internal static class CommitInspector
             await commit.ReadLicenceAsync(files, cancellation), revisions,
             entry => commit.ListCataloguedAsync(entry, cancellation));
         var newest = revisions.OrderByDescending(model => model.AddedMs).Take(MaxCompared).Select(model => model.Entry);
-        var (newBytes, same) = await CompareAsync(commit, files, newest, cancellation);
+        var head = await CompareAsync(commit, files, licence.Id, newest, cancellation);
         return Record(
-            new(newBytes, licence.Id, same?.ModelId.ToString()) { InheritsLicence = licence.IsInherited },
+            head with { InheritsLicence = licence.IsInherited },
             licence.Conflict.Length > 0 ? new(FollowCode.Licence, licence.Conflict) : new(FollowCode.Ready));
     }
 
-    /// <summary>Returns the size of the files that no revision has, and a revision with exactly these files.</summary>
-    private static async Task<(long NewBytes, CatalogueEntry? Same)> CompareAsync(
-        ICommitReader commit, ImmutableArray<HuggingFaceFile> files, IEnumerable<CatalogueEntry> revisions,
-        CancellationToken cancellation)
+    /// <summary>Compares a commit's files with those of the catalogued revisions.</summary>
+    private static async Task<InspectedCommit> CompareAsync(
+        ICommitReader commit, ImmutableArray<HuggingFaceFile> files, string licence,
+        IEnumerable<CatalogueEntry> revisions, CancellationToken cancellation)
     {
+        var isSmall = false;
         var hashes = files.Where(file => file.Sha256.Length > 0).ToDictionary(file => file.Path, file => file.Sha256);
         var (knownHashes, knownSizes) = (new HashSet<string>(), new HashSet<(string Path, long Bytes)>());
         foreach (var entry in revisions)
         {
             var known = (await commit.ListCataloguedAsync(entry, cancellation)).ToDictionary(file => file.Path);
-            if (await IsSameAsync(known)) return (0, entry);
+            if (await IsSameAsync(known)) return new(0, licence, $"{entry.ModelId}");
+            isSmall |= ModelLicence.AreSame(entry.Licence, licence)
+                && AttachmentRule.Allows(CommitFile.From(files), isWhole: true, [.. known.Values]);
             knownHashes.UnionWith(known.Values.Select(file => $"{file.Sha256}"));
             knownSizes.UnionWith(known.Values.Select(file => (file.Path, file.Bytes)));
         }
         // A small file that keeps its size is not worth a request.
         bool IsKnown(HuggingFaceFile file) => hashes.TryGetValue(file.Path, out var hash)
             ? knownHashes.Contains(hash) : knownSizes.Contains((file.Path, file.Bytes));
-        return (files.Where(file => !IsKnown(file)).Sum(file => file.Bytes), null);
+        return new(files.Where(file => !IsKnown(file)).Sum(file => file.Bytes), licence) { IsSmall = isSmall };
 
         async Task<bool> IsSameAsync(Dictionary<string, ManifestFile> known)
         {

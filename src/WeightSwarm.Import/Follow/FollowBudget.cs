@@ -92,9 +92,10 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
     private bool IsRelease(FollowedRepository repository) => !_rule.AwaitsReleases || repository.IsNew
         && (repository.IsCorrection || QuietTime.GetMs(repository, context) == QuietTime.GetMinMs(context));
 
-    // A model keeps its share while its seeders sleep. A repair or another name adds nothing to the catalogue.
+    // A model keeps its share while its seeders sleep. A repair, another name or a small commit adds no weights.
     private bool NeedsBudget(FollowDecision decision) => decision.Code is FollowCode.Ready or FollowCode.NoSeeder
-        && decision.Repository.Head?.SameAs is null && !context.Lost.Contains(decision.Repository.Key)
+        && decision.Repository.Head is null or { SameAs: null, IsSmall: false }
+        && !context.Lost.Contains(decision.Repository.Key)
         && !(decision.Repository.ChargedBytes > 0 && context.GetJobs(decision.Repository).Any(job => job.IsStalled));
 
     private static FollowDecision Skip(

@@ -23,7 +23,8 @@ public sealed class FollowContext(
     long nowMs, IReadOnlyList<ModelView> models, IReadOnlyList<CatalogueEntry> withdrawn, IEnumerable<FollowJob> jobs)
 {
     private readonly HashSet<string> _withdrawn = new(
-        withdrawn.SelectMany(entry => ListNames(entry).Append(entry.Revision).Append(entry.Model)),
+        withdrawn.SelectMany(entry => ListNames(entry).Append(entry.Model)
+            .Concat(entry.ListCommits().Select(commit => commit.Revision))),
         StringComparer.OrdinalIgnoreCase);
 
     private readonly ILookup<string, long> _addedMs = models
@@ -98,5 +99,5 @@ public sealed class FollowContext(
 
     private static IEnumerable<string> ListNames(CatalogueEntry entry) =>
         entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Repository))
-            .Append($"{entry.ModelId}");
+            .Union(entry.Attachments.Select(commit => commit.Model)).Append($"{entry.ModelId}");
 }

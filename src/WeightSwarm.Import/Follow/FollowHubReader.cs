@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Makes a rule's requests to its hub, within the rate limit, and records the results.</summary>
 public sealed class FollowHubReader(
     HuggingFaceClientFactory clients, HuggingFaceAddPlanner adds, ModelContentProvider contents,
-    ModelAliasRecorder aliases, SwarmHandle swarm, Clock clock)
+    GitCommitCatalogueMatcher matcher, SwarmHandle swarm, Clock clock)
 {
     /// <summary>
     /// Selects the server as <c>add</c> does. <paramref name="server"/> is from a pasted URL, or empty.
@@ -61,8 +62,11 @@ public sealed class FollowHubReader(
         // The lookup does not know the repository's former names.
         if (repository.Head?.InheritsLicence == true)
             request = request with { Options = request.Options with { Licence = repository.Licence } };
+        request = request with { Confirm = plan => CheckAsync(plan.Model.Name, plan.Model.Commit, plan.Licence) };
         var found = await adds.LookUpAsync(request, isPreview: false, CreateWait(follower), cancellation);
-        await CheckAsync(found.Plan.Model.Name, found.Plan.Model.Commit, found.Plan.Licence);
+        // A commit that could not be attached must pass the checks of space and budget before its download starts.
+        if (found.Download is not null && repository.Head is { IsSmall: true } head)
+            follower.Update(repository, now => now with { Head = head with { IsSmall = false } });
         clients.GetQuota(found.Access).CountFiles(found.Plan.Model.Files.Length);
         return found.Download;
     }
@@ -89,10 +93,9 @@ public sealed class FollowHubReader(
     {
         var entries = await swarm.ListEntriesAsync(cancellation);
         if (entries.FirstOrDefault(one => $"{one.ModelId}" == modelId) is not { } entry) return;
-        // The head must win over earlier records, even if their authors' clocks were ahead.
-        var seenMs = entries.Where(one => one.Model == entry.Model).SelectMany(one => one.Aliases.Refs)
-            .Select(one => one.SeenMs + 1).Append(clock.Now.UnixMs).Max();
-        await aliases.RecordAsync(entry, listed.GetAliases(entry, seenMs), isRequested: false, cancellation);
+        var named = entries.ListCommits().Where(one => one.Model == entry.Model);
+        var seenMs = MainHistory.GetNextSeenMs(named, clock.Now.UnixMs);
+        await matcher.RecordHeadAsync(entry, listed.GetAliases(entry, seenMs), cancellation);
     }
 
     private static HuggingFaceAddRequest CreateRequest(Follower follower, FollowedRepository repository) =>

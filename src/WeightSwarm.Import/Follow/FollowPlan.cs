@@ -147,7 +147,7 @@ public sealed class FollowPlan
     {
         var (name, commit) = (repository.Listed.Name, repository.Listed.Commit);
         if (repository.Listed.Site is not null) return revisions.Count > 0;
-        var entries = revisions.Select(model => model.Entry).ToList();
+        var entries = revisions.SelectMany(model => model.Entry.ListCommits()).ToList();
         var head = entries.Find(entry => entry.Completeness == ModelFileSetCompleteness.Commit
             && (entry.Revision == commit && (repository.IsGone || IsNamed(entry.Model))
                 || entry.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))));
@@ -170,6 +170,7 @@ public sealed class FollowPlan
 
     private FollowVerdict? CheckRoom(FollowedRepository repository)
     {
+        if (repository.Head is { IsSmall: true }) return null;
         // A failed download holds space that this one takes over.
         if (_context.GetJobs(repository).Any(job => job.IsStalled || job.Stored is HubDownloadJob { Exit: not 0 }))
             return null;

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
@@ -100,16 +101,18 @@ internal static class FollowProgress
         repository.Listed.Site is null
         && (repository.Verdict?.Code == FollowCode.Unchanged || FollowPlan.HasHead(repository, revisions));
 
-    /// <summary>Notices a new owner whose predecessor the rule never saw, and a curator's acceptance of one.</summary>
+    /// <summary>Notices a new owner, and its acceptance. The rule decides only if the catalogue has no id.</summary>
     private static OwnerChange? CheckOwner(
         FollowedRepository repository, IReadOnlyList<ModelView> revisions, FollowContext context)
     {
+        var listed = repository.Listed;
+        if (RepositoryIdentity.IsOther(revisions, listed.Name, listed.Id) is { } isOther)
+            return isOther ? repository.NewOwner ?? new(context.NowMs) : null;
         if (repository.NewOwner is { } change)
-            return revisions.Any(model => model.Entry.Aliases.FindRef(GitRef.Main)?.SeenMs > change.SinceMs)
-                ? null : change;
-        var skewMs = context.Timings.ClockSkewMs;
-        var isFirstSight = repository is { WasCatalogued: false, ChargedBytes: 0 } && revisions.Count > 0;
-        return isFirstSight && revisions.All(model => model.AddedMs + skewMs < repository.Listed.CreatedMs)
+            return revisions.SelectMany(model => model.Entry.ListCommits())
+                .Any(commit => commit.Aliases.FindRef(GitRef.Main)?.SeenMs > change.SinceMs) ? null : change;
+        var isFirstSight = repository is { WasCatalogued: false, ChargedBytes: 0 };
+        return isFirstSight && RepositoryIdentity.IsYounger(revisions, listed.CreatedMs, context.Timings.ClockSkewMs)
             ? new(context.NowMs) : null;
     }
 }

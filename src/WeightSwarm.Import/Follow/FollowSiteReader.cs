@@ -6,6 +6,7 @@ using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -18,12 +19,15 @@ public sealed record FollowedSite(IReadOnlyDictionary<string, SiteModel> Models,
     internal string? Version { get; set; }
 
     internal IReadOnlyList<GatewayUrl> Gateways { get; init; } = [];
+
+    /// <summary>The mirrored models whose attached commits have been compared with this catalogue.</summary>
+    internal HashSet<Hash256> Copied { get; } = [];
 }
 
 /// <summary>Reads a followed network's site. Its methods throw <see cref="CommandException"/>.</summary>
 public sealed class FollowSiteReader(
-    FollowStore store, OriginRegistry origins, DaemonOptions options, SwarmHandle swarm, Clock clock)
-    : IFollowedWebSeeds
+    FollowStore store, OriginRegistry origins, DaemonOptions options, SwarmHandle swarm, MirroredCommits commits,
+    WorkPauseGate gate, Clock clock) : IFollowedWebSeeds
 {
     private const int MaxSeeders = 16;
 
@@ -36,6 +40,7 @@ public sealed class FollowSiteReader(
         if (version is not null && version == follower.Site?.Version)
         {
             follower.Update(state => state with { CheckedMs = nowMs });
+            await CopyCommitsAsync(follower, client, cancellation);
             return;
         }
         // The key is checked alone first, so that a stranger's catalogue is never built in memory.
@@ -54,7 +59,25 @@ public sealed class FollowSiteReader(
         // The owner may have accepted another key during the request.
         follower.Update(state => state.Rule.Site!.Key != rule.Site.Key
             ? state : state.WithListing(listing, nowMs) with { Rule = state.Rule with { Site = pin } });
+        await CopyCommitsAsync(follower, client, cancellation);
     }
+
+    /// <summary>Copies the new commits of mirrored models, once for each version of the site's entry.</summary>
+    private async Task CopyCommitsAsync(Follower follower, RestrictedHttpClient client, CancellationToken cancellation)
+    {
+        if (!store.All.Contains(follower) || follower.Plan is not { Suspension: "" } || gate.Fetches.IsPaused) return;
+        var entries = (await swarm.ListEntriesAsync(cancellation)).ToLookup(entry => IsMirrored(follower, entry));
+        var (site, own) = (follower.Site!, entries[false].ToList());
+        foreach (var entry in entries[true].Where(entry => !site.Copied.Contains(entry.ModelId)))
+        {
+            if (site.Models.GetValueOrDefault($"{entry.ModelId}") is not { } listed) continue;
+            await commits.UpdateAsync(CreateReader(client, follower), listed.Entry, entry, own, cancellation);
+            site.Copied.Add(entry.ModelId);
+        }
+    }
+
+    private static bool IsMirrored(Follower follower, CatalogueEntry entry) =>
+        follower.State.Repositories.GetValueOrDefault($"{entry.ModelId}") is { ChargedBytes: > 0 };
 
     /// <summary>Plans the download of a listed model. A lost model keeps this network's entry.</summary>
     internal async Task<DownloadPlan> PlanAsync(
@@ -65,9 +88,15 @@ public sealed class FollowSiteReader(
             ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.Changed, "the site no longer lists it");
         var (content, _, proof) = await ReadModelAsync(follower, model.Entry, cancellation);
         var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
-        var own = entries.FindAll(
-            one => follower.State.Repositories.GetValueOrDefault($"{one.ModelId}") is not { ChargedBytes: > 0 });
-        var entry = entries.Find(one => one.ModelId == model.Entry.ModelId) ?? MirroredNames.Restrict(model.Entry, own);
+        var own = entries.FindAll(one => !IsMirrored(follower, one));
+        var entry = entries.Find(one => one.ModelId == model.Entry.ModelId);
+        if (entry is null)
+        {
+            using var client = CreateClient(follower);
+            entry = MirroredNames.Restrict(model.Entry, own);
+            entry = entry.Attach(await commits.ReadNewAsync(
+                CreateReader(client, follower), model.Entry, content with { Entry = entry }, own, cancellation));
+        }
         var download = CataloguedDownload.Create(
             entry, content.Manifest, entry.ProofHash == model.Entry.ProofHash ? proof : null) with
         {

@@ -41,6 +41,13 @@ public sealed class FollowStore
     /// <summary>The rules, ordered by source.</summary>
     internal IReadOnlyList<Follower> All { get; private set; } = [];
 
+    /// <inheritdoc cref="Downloads.HuggingFaceAddRequest.ReportedOwners"/>
+    public IReadOnlyCollection<string> ListNewOwners() =>
+    [
+        .. All.SelectMany(rule => rule.State.Repositories.Values).Where(one => one.NewOwner is not null)
+            .Select(one => one.Listed.Id ?? one.Name),
+    ];
+
     /// <summary>The files that could not be loaded, and have been neither deleted nor replaced.</summary>
     internal IEnumerable<(string Path, string Error)> Unreadable =>
         _unreadable.Where(file => File.Exists(file.Path) && All.All(follower => GetPath(follower.Rule) != file.Path));

@@ -94,6 +94,9 @@ public sealed record InspectedCommit(long NewBytes, string Licence, string? Same
 {
     /// <summary>Whether a catalogued revision decides the licence; null if an older version inspected it.</summary>
     public bool? InheritsLicence { get; init; }
+
+    /// <summary>Whether a catalogued revision has its weights, so that it needs no space or budget.</summary>
+    public bool IsSmall { get; init; }
 }
 
 /// <summary>The discovery that a repository is not the one whose files the catalogue has under its name.</summary>

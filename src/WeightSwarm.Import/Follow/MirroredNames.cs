@@ -12,7 +12,7 @@ internal static class MirroredNames
     {
         bool IsTaken(string name) => !ModelReferenceResolver.Find(name, own).IsEmpty;
 
-        var (named, aliases) = (ModelReferenceResolver.Find(entry.Model, own), entry.Aliases);
+        var (named, aliases) = (ModelReferenceResolver.FindCommits(entry.Model, own), entry.Aliases);
         var isSameRevision = IsTaken($"{entry.Model}@{entry.Revision.Split('+')[0]}");
         // A proof shows that files belong to a commit, but not that none is missing.
         var isSubset = named.Any(other => other.Revision == entry.Revision && other.Bytes > entry.Bytes);
@@ -23,6 +23,8 @@ internal static class MirroredNames
                 $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");
         return entry with
         {
+            RepositoryId = named.IsEmpty ? entry.RepositoryId : "",
+            Attachments = [],
             Aliases = ModelAliases.Create(
                 aliases.Refs.Where(one => !IsTaken($"{entry.Model}@{one.Name}")),
                 aliases.Names.Where(name => !IsTaken(name)), named.IsEmpty ? aliases.IsOffMain : !isSameRevision,

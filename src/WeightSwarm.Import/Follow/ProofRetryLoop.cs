@@ -16,7 +16,7 @@ internal sealed partial class ProofRetryLoop(
 {
     private const long MaxRetryMs = 7 * 86_400_000L;
 
-    private readonly Dictionary<Hash256, (int Failures, long DueMs)> _attempts = [];
+    private readonly Dictionary<(Hash256 Model, string Revision), (int Failures, long DueMs)> _attempts = [];
 
     protected override long IntervalMs => swarm.PollTimings.FollowMs;
 
@@ -27,16 +27,16 @@ internal sealed partial class ProofRetryLoop(
         var sources = ListSources().ToLookup(source => source.Repository, source => source.Access);
         if (sources.Count == 0 || gate.Fetches.IsPaused) return;
         if (await swarm.GetViewAsync(stopping) is not { } view) return;
-        var due = view.Models.Where(model => model.Entry.ProofHash is null && sources.Contains(model.Entry.Model))
-            .OrderByDescending(model => model.AddedMs).Select(model => model.Entry)
-            .Where(entry => _attempts.GetValueOrDefault(entry.ModelId).DueMs <= Clock.Now.MonotonicMs)
-            .OrderBy(entry => _attempts.GetValueOrDefault(entry.ModelId).Failures).ToList();
+        var due = view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
+            .Where(entry => entry.ProofHash is null && sources.Contains(entry.Model))
+            .Where(entry => _attempts.GetValueOrDefault((entry.ModelId, entry.Revision)).DueMs <= Clock.Now.MonotonicMs)
+            .OrderBy(entry => _attempts.GetValueOrDefault((entry.ModelId, entry.Revision)).Failures).ToList();
         // One failure ends the round, because a mirror without Git would otherwise be asked for every model.
         foreach (var entry in due)
         {
             if (await TryAddAsync(entry, sources[entry.Model].First(), stopping)) continue;
-            var failures = _attempts.GetValueOrDefault(entry.ModelId).Failures;
-            _attempts[entry.ModelId] =
+            var failures = _attempts.GetValueOrDefault((entry.ModelId, entry.Revision)).Failures;
+            _attempts[(entry.ModelId, entry.Revision)] =
                 (failures + 1, Clock.Now.MonotonicMs + Backoff.Compute(IntervalMs / 2, failures, MaxRetryMs));
             return;
         }
@@ -59,7 +59,8 @@ internal sealed partial class ProofRetryLoop(
         {
             if (await proofs.AddAsync(entry, access, stopping) is not { Length: > 0 } note) return true;
             LogResult(entry.Model, note);
-            return (await swarm.GetViewAsync(stopping))?.Find(entry.ModelId)?.Entry.ProofHash is not null;
+            var updated = (await swarm.GetViewAsync(stopping))?.Find(entry.ModelId)?.Entry;
+            return updated?.FindCommit(entry.Model, entry.Revision)?.ProofHash is not null;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

@@ -12,6 +12,9 @@ internal static class QuietTime
     // The release itself and one correction do not lengthen the wait.
     private const int FreeRevisions = 2;
 
+    // Small commits are cheap, but a program that edits the card every day must not fill the entry's record.
+    private const int FreeCommits = 48;
+
     /// <summary>The usual wait in milliseconds.</summary>
     public static long GetMinMs(FollowContext context) => MinChecks * context.CheckMs;
 
@@ -22,7 +25,10 @@ internal static class QuietTime
     public static long GetMs(FollowedRepository repository, FollowContext context)
     {
         var sinceMs = repository.BusySinceMs > 0 ? repository.BusySinceMs : repository.SeenMs;
-        var recent = context.GetRevisions(repository).Count(model => model.AddedMs >= sinceMs);
-        return Backoff.Compute(GetMinMs(context), 2 * (recent - FreeRevisions), MaxMs);
+        var revisions = context.GetRevisions(repository);
+        var excess = repository.Head is { IsSmall: true }
+            ? revisions.Max(model => (int?)model.Entry.Attachments.Count(one => one.AddedMs >= sinceMs)) - FreeCommits
+            : revisions.Count(model => model.AddedMs >= sinceMs) - FreeRevisions;
+        return Backoff.Compute(GetMinMs(context), 2 * excess ?? 0, MaxMs);
     }
 }

@@ -74,8 +74,6 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
     {
         bool IsSet(string name) =>
             GetValue(row, name).ValueKind is not (JsonValueKind.False or JsonValueKind.Undefined or JsonValueKind.Null);
-        long ReadTime(string name) => GetValue(row, name) is { ValueKind: JsonValueKind.String } text
-            && text.TryGetDateTimeOffset(out var time) ? time.ToUnixTimeMilliseconds() : 0;
 
         if (ModelName.Parse(ReadString(row, "id"), out _) is not { } name || IsSet("private")) return null;
         var (commit, card) = (ReadString(row, "sha"), GetValue(row, "cardData"));
@@ -84,9 +82,9 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
             && number.TryGetUInt32(out var count) ? count : 0;
         return new ListedRepository(
             name.ToString(), ModelName.IsCommit(commit) && !IsSet("disabled") ? commit : "", licence,
-            IsSet("gated"), likes, ReadTime("createdAt"), ReadTime("lastModified"))
+            IsSet("gated"), likes, ReadTime(row, "createdAt"), ReadTime(row, "lastModified"))
         {
-            Id = ReadString(row, "_id") is { Length: <= 64 } id ? id : null,
+            Id = ReadId(row),
         };
     }
 

@@ -71,6 +71,29 @@ public sealed class HuggingFaceClient(
     internal Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
         RequestAsync(url, ReadAsync, cancellation);
 
+    /// <summary>
+    /// Downloads a file of a known size into memory, however long that takes while data arrives.
+    /// <paramref name="onReceived"/> is awaited with the size of each block.
+    /// </summary>
+    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
+    internal Task<byte[]> GetFileAsync(
+        Uri url, int bytes, Func<int, CancellationToken, Task> onReceived, CancellationToken cancellation) =>
+        RequestAsync(url, async (response, _) =>
+        {
+            await using var body = await response.Content.ReadAsStreamAsync(cancellation);
+            var content = new byte[bytes];
+            for (var done = 0; done < bytes;)
+            {
+                using var timeout = new CancellationTokenSource(
+                    TimeSpan.FromMilliseconds(timings().OriginStallMs), clock.Time);
+                using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+                var read = await body.ReadAtLeastAsync(content.AsMemory(done), 1, true, linked.Token);
+                await onReceived(read, cancellation);
+                done += read;
+            }
+            return content;
+        }, cancellation);
+
     /// <summary>Checks that the hub serves a file, without reading it.</summary>
     /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     internal Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>

@@ -9,6 +9,9 @@ namespace WeightSwarm.Import.HuggingFace;
 /// <summary>Parses the JSON responses of Hugging Face or a compatible server, which are untrusted input.</summary>
 public static class HuggingFaceJsonParser
 {
+    /// <summary>Starts the id that a node's endpoint makes up for a repository whose own is unknown.</summary>
+    public const string SubstituteIdPrefix = "ffffffff";
+
     // 16 TiB. Even the maximum number of files of this size adds up to less than 2^63.
     private const long MaxFileBytes = 1L << 44;
 
@@ -54,6 +57,8 @@ public static class HuggingFaceJsonParser
         var (licences, licenceName) = (ReadLicences(card, root), ReadString(card, "license_name"));
         return new HuggingFaceModel(name, commit, licences, licenceName, isGated, [])
         {
+            Id = ReadId(root),
+            CreatedMs = ReadTime(root, "createdAt"),
             Card = new ModelCard(licences, licenceName)
             {
                 BaseModels = ReadStringOrList(card, "base_model"),
@@ -63,6 +68,15 @@ public static class HuggingFaceJsonParser
             },
         };
     }
+
+    /// <summary>Reads the server's own id of a repository; null if it has none.</summary>
+    internal static string? ReadId(JsonElement row) => ReadString(row, "_id") is { Length: > 0 and <= 64 } id
+        && !id.StartsWith(SubstituteIdPrefix, StringComparison.Ordinal) ? PlainText.Sanitise(id) : null;
+
+    /// <summary>Reads a time in Unix milliseconds; 0 if it is absent or invalid.</summary>
+    internal static long ReadTime(JsonElement row, string name) =>
+        GetValue(row, name) is { ValueKind: JsonValueKind.String } text && text.TryGetDateTimeOffset(out var time)
+            ? time.ToUnixTimeMilliseconds() : 0;
 
     /// <summary>Reads one page of a file list.</summary>
     /// <exception cref="CommandException">The list is malformed, or a path cannot be part of a model.</exception>

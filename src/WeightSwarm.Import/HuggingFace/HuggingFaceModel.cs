@@ -41,6 +41,14 @@ public sealed record HuggingFaceModel(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOldCommit { get; init; }
 
+    /// <summary>The hub's own id of the repository; null if it gives none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Id { get; init; }
+
+    /// <summary>When the repository was created, in Unix milliseconds; 0 if unknown.</summary>
+    [JsonIgnore]
+    public long CreatedMs { get; init; }
+
     /// <summary>The commit of the main branch; null if unknown.</summary>
     [JsonIgnore]
     public string? MainCommit { get; init; }

@@ -24,6 +24,11 @@ internal sealed class HuggingFaceOriginProbe(OriginRegistry origins, Clock clock
         try
         {
             var current = await ReadBranchAsync(location, entry, cancellation);
+            // Without an origin, the entry's id may be that of another hub than the one asked here.
+            var isRedirected = !current.Name.Equals(location.Model, StringComparison.OrdinalIgnoreCase);
+            if ((isRedirected || entry.Origin.Length > 0)
+                && RepositoryIdentity.IsOther([model], entry.Model, current, origins.Timings.ClockSkewMs))
+                return new OriginProbeResult(OriginStatus.Gone) { IsCertain = true };
             if (current.IsGated && WasPublic(model)) return GetGatedResult(model);
             var preserved = current.Commit == location.Revision
                 ? current : await TryReadAsync(location, location.Revision, cancellation);

@@ -10,7 +10,11 @@ namespace WeightSwarm.Import.OriginChecks;
 /// <summary>The result of checking whether a model is still available at the URL that it came from.</summary>
 /// <param name="State"><see cref="OriginStatus.Unknown"/> if this node may not connect to the origin.</param>
 /// <param name="Detail">See <see cref="OriginCheckResult.Detail"/>.</param>
-internal readonly record struct OriginProbeResult(OriginStatus State, string Detail = "");
+internal readonly record struct OriginProbeResult(OriginStatus State, string Detail = "")
+{
+    /// <summary>Whether the state holds even if the files' URLs work, as they may for a stranger's upload.</summary>
+    public bool IsCertain { get; init; }
+}
 
 /// <summary>Compares a local model with what its origin serves now.</summary>
 internal sealed partial class OriginProbe(
@@ -33,7 +37,7 @@ internal sealed partial class OriginProbe(
         {
             if (place.Hub is null) return await web.ProbeAsync(place.Files, content.Metainfo, linked.Token);
             var result = await hubs.ProbeAsync(place.Hub, task.Model, content, linked.Token);
-            if (result.State is not (OriginStatus.Gone or OriginStatus.Unreachable)) return result;
+            if (result.IsCertain || result.State is not (OriginStatus.Gone or OriginStatus.Unreachable)) return result;
             // A mirror may serve a hub's file paths without its API.
             var file = await web.ProbeAsync(place.Files, content.Metainfo, linked.Token);
             return file.State == OriginStatus.There ? file : result;

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Sites;
@@ -65,6 +66,21 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
             $"does not prove the commit of {entry.Model}: {PlainText.Sanitise(problem)}");
     }
 
+    /// <summary>Fetches a manifest, proof or file of an attached commit; null if the site lacks it.</summary>
+    public async Task<byte[]?> ReadAttachedAsync(
+        CatalogueEntry entry, AttachedContent content, CancellationToken cancellation)
+    {
+        try
+        {
+            var name = CommitAttachment.GetFileName(content.Hash);
+            return await GetAsync(entry, name, content.Hash, content.MaxBytes, cancellation);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NotOnSite)
+        {
+            return null;
+        }
+    }
+
     private void CheckLinkKey(string key)
     {
         if (site.Key is not null && site.Key != key)
@@ -75,7 +91,9 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     }
 
     private Task<byte[]> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        GetAsync(entry, SiteLayout.Manifest, entry.ManifestHash, Manifest.MaxBytes, cancellation);
+        entry.Attachment is { ManifestHash: var hash }
+            ? GetAsync(entry, CommitAttachment.GetFileName(hash), hash, Manifest.MaxBytes, cancellation)
+            : GetAsync(entry, SiteLayout.Manifest, entry.ManifestHash, Manifest.MaxBytes, cancellation);
 
     private async Task<byte[]> GetAsync(
         CatalogueEntry entry, string name, Hash256 hash, long maxBytes, CancellationToken cancellation)

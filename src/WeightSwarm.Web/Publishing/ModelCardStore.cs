@@ -108,10 +108,11 @@ internal sealed class ModelCardStore(
 
     private Summary? Describe(CatalogueEntry entry)
     {
-        if (_byManifest.TryGetValue(entry.ManifestHash, out var known)) return known;
-        if (store.Content.Read(entry.ManifestHash).Bytes is not { } bytes
+        var hash = entry.GetLatestCommit().Attachment?.ManifestHash ?? entry.ManifestHash;
+        if (_byManifest.TryGetValue(hash, out var known)) return known;
+        if (store.Content.Read(hash).Bytes is not { } bytes
             || Manifest.Parse(bytes).Manifest?.Files is not { } files) return null;
-        return _byManifest[entry.ManifestHash] = new Summary(
+        return _byManifest[hash] = new Summary(
             files.FirstOrDefault(file => file.Bytes is > 0 and <= MaxCardBytes
                 && file.Path.Equals("README.md", StringComparison.OrdinalIgnoreCase)),
             [.. ModelMetadataReplyMapper.ListQuantisations(files).Take(MaxQuantisations)]);

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -55,16 +56,9 @@ internal sealed class SiteFolder : IDisposable
         if (!Directory.EnumerateFileSystemEntries(GetPath(folder, ".")).Any()) AddMode(folder, Mode0755);
     }
 
-    /// <summary>Checks that more metadata leaves 1 GiB of a disk free, or 2% of a small one.</summary>
-    /// <exception cref="CommandException">It does not.</exception>
-    public static void RequireSpace(string folder, long bytes)
-    {
-        var (total, free) = Posix.GetSpace(folder);
-        if (free - bytes < Math.Min(1L << 30, total / 50))
-            throw new CommandException(
-                CommandExitCode.NoSpace, ErrorCode.NoSpace,
-                $"the disk of '{folder}' has only {ByteSize.Format(free)} free for the site's files; free some space");
-    }
+    /// <exception cref="CommandException">More metadata would nearly fill the folder's disk.</exception>
+    public static void RequireSpace(string folder, long bytes) =>
+        ContentAddressedStore.RequireSpace(folder, bytes, "the site's files");
 
     /// <summary>Lists the packages of this program that the publisher has put at the top of the folder.</summary>
     public string[] ListPackages() =>

@@ -85,6 +85,7 @@ internal static class SiteModelList
         [
             entry.Repository, entry.Revision, entry.Licence, entry.WeightMetadata?.Architecture ?? "", .. entry.Tags,
             .. entry.Aliases.Names, .. entry.Aliases.Commits.SelectMany(alias => new[] { alias.Model, alias.Commit }),
+        .. entry.Attachments.SelectMany(commit => new[] { commit.Model, commit.Revision }).Distinct(),
             .. ModelRelatives.ListBases(model),
         ]);
     }

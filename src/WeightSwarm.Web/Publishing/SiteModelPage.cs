@@ -15,7 +15,7 @@ internal static class SiteModelPage
     public static Html Render(
         SitePages pages, ListedModel model, ModelContent? content, V1.ProofInfo? proof, string card)
     {
-        var (entry, site) = (model.Entry, model.Site);
+        var (entry, site) = (model.Entry.GetLatestCommit(), model.Site);
         return pages.Render(entry.Model, "../../", $"""
             <section class="answer site-answer"><h1><bdi>{entry.Model}</bdi></h1>
             <p class="lead">{SitePages.FormatCopies(site)} on {pages.Date}: {site.Health}.</p>
@@ -31,7 +31,9 @@ internal static class SiteModelPage
                 {RenderRow("Parameters", SiteModelList.FormatParameters(entry))}
                 {RenderRow("Quantisation", SiteModelList.FormatQuantisation(model))}
                 {RenderRow("Architecture", entry.WeightMetadata?.Architecture ?? "")}
-                {RenderRow("Revision", entry.Revision)}
+                {RenderRow("Revision", entry.Revision)}{Html.Each(
+                    model.Entry.ListCommits().Reverse().Where(commit => commit != entry),
+                    commit => RenderRow("Other commit", commit.Revision))}
                 {RenderRow("Proof", DescribeProof(proof))}
                 {RenderRow("Origin", entry.Origin.Length > 0 ? entry.Origin : entry.Source)}
                 {RenderRow("Status", SitePages.FormatOrigin(site))}
@@ -73,7 +75,7 @@ internal static class SiteModelPage
             {(pages.Sources.Gateways.Count == 0 ? Html.None : Html.Of($"""
                 <p>With a browser or curl, use the <a href="#files">file links</a>. With Hugging Face's tools:</p>
                 {Html.Each(pages.Sources.Gateways, gateway => ShellCommandMarkup.Line(
-                    FormatHubCommand(gateway, model.Entry, folder)))}
+                    FormatHubCommand(gateway, model.Entry.GetLatestCommit(), folder)))}
                 """))}
             <p>With qBittorrent, or another client that supports BitTorrent v2:</p>
             <p class="chips"><a href="{model.Site.Magnet}">Magnet link</a>
@@ -82,7 +84,10 @@ internal static class SiteModelPage
                 <p>With Transmission, aria2 or rtorrent:</p>
                 <p class="chips"><a href="{model.Site.Version1Magnet}">v1 magnet link</a>
                 <a href="{SiteLayout.Version1Torrent}">v1 .torrent file</a>
-                """))}</p>
+                """))}</p>{(model.Entry.GetLatestCommit().Attachment is null ? Html.None : Html.Of($"""
+                <p class="small">The torrents have the same weights, with the small files of an earlier commit. The
+                files that have changed since are linked <a href="#files">below</a>.</p>
+                """))}
             {(ModelName.IsCommit(model.TorrentName) ? Html.None : Html.Of($"""
                 <p class="small">Every version of this model has the same folder name in a torrent, so save each in a
                 different place.</p>
@@ -98,12 +103,18 @@ internal static class SiteModelPage
     private static Html RenderFiles(ModelContent content, IReadOnlyList<GatewayUrl> gateways)
     {
         var folders = gateways.Select(gateway => gateway.GetFolder(content)).OfType<OriginUrl>().ToList();
+        var attached = CommitAttachment.ListFiles(content.CommitManifest, content.Manifest).ToHashSet();
         return Html.Card("files", "Files", "", $"""
             <table><tr><th>Name and SHA-256</th><th>Size</th></tr>
-            {Html.Each(content.Manifest.Files, file => Html.Of($"""
-                <tr><td>{RenderName(file.Path)} <code>{file.Sha256.ToString()}</code></td>
+            {Html.Each(content.CommitManifest.Files, file => Html.Of($"""
+                <tr><td>{RenderLink(file)} <code>{file.Sha256.ToString()}</code></td>
                 <td>{ByteSize.Format(file.Bytes)}</td></tr>
                 """))}</table>
+            """);
+
+        Html RenderLink(ManifestFile file) => !attached.Contains(file) ? RenderName(file.Path) : Html.Of($"""
+            <a href="{CommitAttachment.GetFileName(file.Sha256)}" download="{ModelPath.GetFileName(file.Path)}"
+                ><bdi>{file.Path}</bdi></a>
             """);
 
         Html RenderName(string path) => folders.Count == 0 ? Html.Of($"<bdi>{path}</bdi>") : Html.Of($"""

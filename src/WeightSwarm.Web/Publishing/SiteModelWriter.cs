@@ -16,12 +16,12 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>Fetches the metadata of published models, and writes each model's folder of a site.</summary>
 internal sealed class SiteModelWriter(
     NodeStore store, ModelContentProvider contents, CommitProofProvider proofs, CommitProofMapper verifier,
-    ModelCardStore cards, WorkPauseGate pause, Clock clock)
+    ModelCardStore cards, AttachmentFetcher attachments, WorkPauseGate pause, Clock clock)
 {
     private const int ParallelFetches = 8;
     private static readonly TimeSpan _stallTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>The names of the files in a model's folder.</summary>
+    /// <summary>The names of the files in every model's folder.</summary>
     public static ImmutableArray<string> Files { get; } =
     [
         SiteLayout.Torrent, SiteLayout.HybridTorrent, SiteLayout.Version1Torrent, SiteLayout.Manifest, SiteLayout.Proof,
@@ -46,6 +46,10 @@ internal sealed class SiteModelWriter(
                 var holders = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
                 if ((await contents.GetAsync(entry, holders, either.Token)).Content is not { } content) return;
                 await proofs.GetAsync(content, holders, either.Token);
+                if (snapshot.Declines.FindMatchingRule(entry) is null)
+                    foreach (var commit in entry.ListCommits().Skip(1).Reverse())
+                        if (await attachments.FetchAsync(commit, dials: true, either.Token))
+                            stalled.CancelAfter(_stallTimeout);
                 if (CountMissing(entry) == 0) stalled.CancelAfter(_stallTimeout);
             });
         }
@@ -55,6 +59,30 @@ internal sealed class SiteModelWriter(
             // The remaining models are listed without their files until a later update. Withdrawals must not wait.
         }
     }
+
+    /// <summary>Limits a model's attached commits to those whose files this node can publish.</summary>
+    public ListedModel SelectCommits(ListedModel model)
+    {
+        var entry = model.Entry;
+        if (entry.Attachments.IsEmpty) return model;
+        var commits = entry.Attachments.Where(commit => store.Content.Attachments.IsComplete(entry, commit))
+            .Select(commit => HasProof(commit) ? commit : commit with { ProofHash = null });
+        entry = entry with { Attachments = [.. commits] };
+        var latest = entry.GetLatestCommit();
+        return model with
+        {
+            Site = model.Site with { Entry = entry },
+            Reference = model.Reference == $"{entry.ModelId}"
+                ? ModelReferenceResolver.FormatExact(latest) : ModelReferenceResolver.FormatShortName(latest),
+        };
+
+        bool HasProof(CommitAttachment commit) => commit.ProofHash is { } hash && store.Content.GetSize(hash) != null
+            && proofs.FindRejection(entry.Describe(commit)) is null;
+    }
+
+    /// <summary>Lists the names of all files in a model's folder.</summary>
+    public IEnumerable<string> ListFiles(CatalogueEntry entry) =>
+        Files.Concat(store.Content.Attachments.ListStored(entry).Select(CommitAttachment.GetFileName));
 
     /// <summary>
     /// Updates a model's files, and returns it with its magnet links. If neither the files nor their inputs have
@@ -86,10 +114,15 @@ internal sealed class SiteModelWriter(
             folder.Write(model.GetPath(SiteLayout.Version1Torrent), links.BuildTorrent(version1: true));
             if (entry.ProofHash is { } hash && Copy(SiteLayout.Proof, hash))
                 proof = await VerifyAsync(content, cancellation);
+            foreach (var attached in store.Content.Attachments.ListStored(entry))
+                Copy(CommitAttachment.GetFileName(attached), attached);
             folder.Record[torrent] = PlainText.Sanitise(content.Metainfo.Name);
         }
 
         model = WithLinks(links.BuildMagnet(version1: false), content is null ? "" : links.BuildMagnet(version1: true));
+        if (entry.GetLatestCommit() is { Attachment: { } commit } latest
+            && content?.ForCommit(latest, store.Content.Read(commit.ManifestHash).Bytes) is { } shown)
+            (content, proof) = (shown, await VerifyAsync(shown, cancellation));
         var html = SiteModelPage.Render(pages, model, content, proof, cards.ReadCard(entry));
         folder.Write(page, Encoding.UTF8.GetBytes(html.ToString()));
         folder.Record[page] = ComputeStamp(model.Site);
@@ -109,7 +142,7 @@ internal sealed class SiteModelWriter(
         }
 
         string ComputeStamp(SiteModel links) => Hash256.Compute(Encoding.UTF8.GetBytes(string.Join(
-            '\n', [inputs, links.Magnet, links.Version1Magnet, .. Files.Select(GetVersion)]))).ToString();
+            '\n', [inputs, links.Magnet, links.Version1Magnet, .. ListFiles(entry).Select(GetVersion)]))).ToString();
 
         string GetVersion(string name) => folder.GetVersion(model.GetPath(name));
 
@@ -134,5 +167,6 @@ internal sealed class SiteModelWriter(
     }
 
     private int CountMissing(CatalogueEntry entry) => new[] { entry.ManifestHash, entry.MetainfoHash, entry.ProofHash }
-        .Count(hash => hash is not null && store.Content.GetSize(hash.Value) is null);
+        .Count(hash => hash is not null && store.Content.GetSize(hash.Value) is null)
+        + store.Content.Attachments.CountMissing(entry);
 }

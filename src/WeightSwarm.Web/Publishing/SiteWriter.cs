@@ -39,21 +39,21 @@ internal sealed class SiteWriter(
         var published = (old?.Models ?? []).ToDictionary(model => model.Entry.ModelId);
         // The signature identifies the site's own files even if the record was lost.
         if (old is not null && !folder.Record.ContainsKey(UrlSetting))
-            foreach (var path in ListPaths(published.Keys)) folder.Record[path] = "";
+            foreach (var path in ListPaths(old.Models.Select(model => model.Entry))) folder.Record[path] = "";
         var url = request.HasUrl ? request.Url : folder.Record.GetValueOrDefault(UrlSetting, "");
         url = OriginUrl.Parse(url, out _)?.ToString() ?? "";
         folder.Record[UrlSetting] = url;
 
         var now = clock.Now;
         var reach = snapshot.GetReachability(now)!;
-        var listed = SiteListing.Create(snapshot, reach, options.AnnouncedHost)
+        var listed = SiteListing.Create(snapshot, reach, options.AnnouncedHost).ConvertAll(models.SelectCommits)
             .ConvertAll(model => model with { Quantisations = cards.ListQuantisations(model.Entry) });
         // The gateways are remembered in the signed catalogue, because other users may be able to edit the record.
         var gateways = request.Gateways.Count == 0 ? old?.Gateways ?? []
             : [.. request.Gateways.Select(text => GatewayUrl.Parse(text, out _)).OfType<GatewayUrl>().Distinct()];
         var sources = new LinkSources(request.Seeders, gateways, IsInDht: !options.IsLoopbackOnly);
         var pages = new SitePages(snapshot.Charter!.Name, url, fingerprint, sources, now.UnixMs);
-        var paths = ListPaths(listed.Select(model => model.Entry.ModelId)).ToHashSet();
+        var paths = ListPaths(listed.Select(model => model.Entry)).ToHashSet();
         folder.Claim(paths);
         foreach (var name in SitePages.Assets) folder.Write($"assets/{name}", DashboardAssets.GetBytes(name));
         var relatives = new ModelRelatives(listed);
@@ -140,15 +140,16 @@ internal sealed class SiteWriter(
                 $"`weightswarm status` shows another node online, or {Override}");
     }
 
-    private static IEnumerable<string> ListPaths(IEnumerable<Hash256> models) =>
+    private IEnumerable<string> ListPaths(IEnumerable<CatalogueEntry> entries) =>
     [
         SitePages.Index, SiteLayout.Catalogue, .. SiteFeed.All.Select(feed => feed.File),
         .. SitePages.Assets.Select(name => $"assets/{name}"),
-        .. models.SelectMany(_ => SiteModelWriter.Files, SiteLayout.GetPath),
+        .. entries.SelectMany(models.ListFiles, (entry, name) => SiteLayout.GetPath(entry.ModelId, name)),
     ];
 
     // Other users may be able to edit the record, so it alone must not decide what is deleted.
     private static bool IsModelFile(string path) => path.Split('/') is [_, var hex, var name]
-        && Hash256.TryParseHex(hex, out var id) && SiteModelWriter.Files.Contains(name)
+        && Hash256.TryParseHex(hex, out var id)
+        && (SiteModelWriter.Files.Contains(name) || CommitAttachment.IsFileName(name))
         && path == SiteLayout.GetPath(id, name);
 }

@@ -73,6 +73,9 @@ internal static class ShowModelCommand
         var reply = await session.CallAsync(daemon => daemon.Client.ShowAsync(request, daemon.Unary()));
         if (request.Proposal && reply.Proposal is null) throw DaemonErrorMapper.NoResult("proposals show");
         if (torrentFile is { } file) await WriteTorrentAsync(file, reply, session);
+        if ((magnetOnly || torrentFile is not null) && reply.Commits is [var first, ..]
+            && first.Revision != reply.Model.Revision)
+            session.PrintHint($"The torrent has the same weights, with the small files of commit {first.Revision}.");
         if (request.WithProof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
         if (objectsFolder is { } folder)
         {
@@ -144,12 +147,26 @@ internal static class ShowModelCommand
         if (reply.ProofKept)
             text.Field("Proof",
                 $"'weightswarm show {ShellQuoting.Quote(model.Name)} --proof' shows which commit the files belong to");
+        WriteCommits(text, reply);
         text.Field("Magnet", $"'weightswarm show {ShellQuoting.Quote(model.Name)} --magnet' prints the link");
         text.Line();
         WriteFiles(text, reply.Files);
         text.Line();
         if (unlisted.Length == 0) WriteHolders(text, reply.Holders);
         else text.Line(UncataloguedModelMessages.FormatWarning(model));
+    }
+
+    private static void WriteCommits(TextOutput text, ShowReply reply)
+    {
+        var shown = text.GetShownCount(reply.Commits.Count, MaxRows);
+        foreach (var commit in reply.Commits.Reverse().Take(shown))
+        {
+            var name = commit.Name == reply.Model.Name ? commit.Revision : $"{commit.Name}@{commit.Revision}";
+            var added = $"added {DisplayFormatter.FormatAge(commit.AddedMs, text.Now)}";
+            text.Field("Commit", string.Join(", ", [name, added, .. commit.Refs]));
+        }
+        if (shown < reply.Commits.Count)
+            text.Field("Commit", $"and {reply.Commits.Count - shown} earlier; --wide lists all");
     }
 
     private static void WriteReview(TextOutput text, ShowReply reply)

@@ -59,7 +59,7 @@ internal static class AddedModelsReport
     private static bool IsSameName(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 
     private static string GetHeadline(AddResult result) =>
-        result.Preserved ? "Already in the network, so nothing was fetched:"
+        result.Preserved ? (result.Existing ? "Already in the network, so nothing was fetched:" : "Added")
         : result.Held ? "Already shared and unchanged:"
         : result.Existing ? "Joined" : result.Proposed ? "Proposed" : "Added";
 }

@@ -24,6 +24,17 @@ public sealed record CatalogueEntry
     /// <summary>The branches, tags and former names that also refer to this entry.</summary>
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 
+    /// <summary>The hub's own id of the repository, which survives a rename; empty if unknown.</summary>
+    public string RepositoryId { get; init; } = "";
+
+    /// <summary>The other commits that have these weights. See <see cref="EntryCommits"/>.</summary>
+    public ImmutableArray<CommitAttachment> Attachments { get; init; } = [];
+
+    /// <summary>The attached commit that this value describes; null in every entry that is signed or stored.</summary>
+    public CommitAttachment? Attachment { get; internal init; }
+
+    internal CatalogueEntry? AttachedTo { get; init; }
+
     /// <summary>Whether the Git commit was outdated when the model was added: no branch or tag pointed at it.</summary>
     public bool IsOldCommit { get; init; }
 

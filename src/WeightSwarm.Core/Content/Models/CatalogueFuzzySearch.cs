@@ -73,6 +73,7 @@ internal static class CatalogueFuzzySearch
 
     private static bool IsCommit(string text, CatalogueEntry entry) =>
         text.Length >= MinCommitLength && entry.Aliases.Commits.Select(one => one.Commit).Append(entry.Revision)
+            .Concat(entry.Attachments.Select(one => one.Revision))
             .Any(revision => revision.StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
     private static bool HasSource(CatalogueEntry entry, string name) =>

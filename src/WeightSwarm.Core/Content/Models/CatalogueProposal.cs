@@ -25,7 +25,8 @@ public sealed record CatalogueProposal(
     {
         // The curator reviews only the model's own name, and a time in the future would fix a branch for ever.
         var seen = Entry.Aliases.WithTimes(one => Math.Min(one.SeenMs, nowMs));
-        var entry = Entry with { Aliases = ModelAliases.Create(seen.Refs, [], seen.IsOffMain, [], seen.Torrents) };
+        var aliases = ModelAliases.Create(seen.Refs, [], seen.IsOffMain, [], seen.Torrents);
+        var entry = Entry with { Aliases = aliases, Attachments = [] };
         var facts = entry.WeightMetadata ?? new ModelWeightMetadata();
         var hazards = ModelSafetyLabels.AddImplied(facts.Hazards, manifest?.Files.Select(file => file.Path) ?? []);
         return hazards == facts.Hazards ? entry : entry with { WeightMetadata = facts with { Hazards = hazards } };

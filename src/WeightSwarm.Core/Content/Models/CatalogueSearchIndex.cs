@@ -53,6 +53,7 @@ public sealed class CatalogueSearchIndex
         .Concat(entry.Aliases.Names.Select(ModelPath.GetFileName))
         .Concat(entry.Aliases.Commits.Select(one => ModelPath.GetFileName(one.Model)))
         .Concat(entry.Aliases.Commits.Select(one => one.Commit).Concat(entry.Aliases.Torrents).Select(GetStart))
+        .Concat(entry.Attachments.SelectMany(one => new[] { ModelPath.GetFileName(one.Model), GetStart(one.Revision) }))
         .Concat([
             ModelPath.GetFileName(entry.Model), GetStart(entry.Revision),
             GetStart(entry.ModelId.ToString()), GetStart(Convert.ToHexString(entry.InfoHashV1.AsSpan())),

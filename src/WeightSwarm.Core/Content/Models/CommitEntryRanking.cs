@@ -46,10 +46,11 @@ public static class CommitEntryRanking
         ? GetRank(better).CompareTo(GetRank(entry)) > 0 : IsWhole(better) && ModelName.IsCommit(better.Revision);
 
     // A request for the whole commit must not get a selection of its files, even a proved one.
-    private static (int Trust, int Files, long Bytes) GetRank(CatalogueEntry entry) => (
+    // A commit that is attached gets an entry too only if the attachment's weights were lost.
+    private static (int Trust, int Files, long Bytes, bool IsEntry) GetRank(CatalogueEntry entry) => (
         entry.ProofHash is null ? (IsWhole(entry) ? 2 : 0)
             : entry.Completeness == ModelFileSetCompleteness.Selection ? 1 : 3,
-        entry.Files, entry.Bytes);
+        entry.Files, entry.Bytes, entry.Attachment is null);
 
     private static bool IsWhole(CatalogueEntry entry) => entry.Completeness == ModelFileSetCompleteness.Commit;
 }

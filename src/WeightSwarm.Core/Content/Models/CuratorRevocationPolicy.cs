@@ -23,6 +23,7 @@ public static class CuratorRevocationPolicy
 
         bool HasNameOutsideScope(AuthoredCatalogueEntry one) =>
             one.Entry.Aliases.Names.Concat(one.Entry.Aliases.Commits.Select(commit => commit.Model))
+                .Concat(one.Entry.Attachments.Select(attached => attached.Model))
                 .Any(name => !name.StartsWith(after.FindCurator(one.Author)!.Scope, StringComparison.Ordinal));
     }
 

@@ -56,6 +56,10 @@ public sealed class Manifest
         return Create([.. files]);
     }
 
+    /// <summary>Creates the manifest of files that have no torrent. Their paths must be valid and distinct.</summary>
+    public static Manifest FromFiles(IEnumerable<ManifestFile> files) =>
+        Create([.. files.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare))]);
+
     /// <summary>Parses and validates an untrusted manifest of at most <see cref="MaxBytes"/>.</summary>
     public static ManifestParseResult Parse(ReadOnlyMemory<byte> bytes)
     {

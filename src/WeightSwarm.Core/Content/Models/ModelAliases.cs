@@ -97,6 +97,10 @@ public sealed record ModelAliases(ImmutableArray<GitRef> Refs, ImmutableArray<st
             Refs, Names.Where(name => name.StartsWith(scope, StringComparison.Ordinal)), IsOffMain,
             Commits.Where(one => one.Model.StartsWith(scope, StringComparison.Ordinal)), Torrents);
 
+    /// <summary>Returns a copy that does not answer for main.</summary>
+    public ModelAliases WithoutMain() =>
+        Create(Refs.Where(one => one.Name != GitRef.Main), Names, isOffMain: true, Commits, Torrents);
+
     /// <summary>Returns a copy in which each Git reference's last-seen time is set by the given function.</summary>
     public ModelAliases WithTimes(Func<GitRef, long> getSeenMs) =>
         Create(Refs.Select(one => one with { SeenMs = getSeenMs(one) }), Names, IsOffMain, Commits, Torrents);

@@ -18,8 +18,13 @@ public static class ModelReferenceResolver
     /// A name may be followed by a revision prefix, a recorded Git branch or tag, or an Ollama tag. A magnet link
     /// matches an entry's own torrent, or else the one that it came from.
     /// </summary>
-    public static ImmutableArray<CatalogueEntry> Find(string text, IReadOnlyCollection<CatalogueEntry> entries)
+    public static ImmutableArray<CatalogueEntry> Find(string text, IReadOnlyCollection<CatalogueEntry> entries) =>
+        FindCommits(text, entries).ListStored();
+
+    /// <summary>Like <see cref="Find"/>, but returns the commits that match; see <see cref="EntryCommits"/>.</summary>
+    public static ImmutableArray<CatalogueEntry> FindCommits(string text, IReadOnlyCollection<CatalogueEntry> entries)
     {
+        entries = entries.ListCommits();
         var hash = MagnetLink.Parse(text)?.InfoHashes.Last();
         var exact = entries.Where(entry => MatchesExactly(entry, hash ?? text)).ToImmutableArray();
         if (!exact.IsEmpty) return exact;
@@ -131,6 +136,10 @@ public static class ModelReferenceResolver
     public static string FormatShortName(CatalogueEntry entry) =>
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 
+    /// <summary>Returns the text that matches only this commit: ID, or ID@REVISION if it is attached.</summary>
+    public static string FormatExact(CatalogueEntry commit) =>
+        commit.Attachment is null ? $"{commit.ModelId}" : $"{commit.ModelId}@{commit.Revision}";
+
     /// <summary>
     /// Returns a distinct label for each entry: NAME@REVISION, or an info-hash prefix with details if several entries
     /// have the same name and revision.
@@ -139,6 +148,7 @@ public static class ModelReferenceResolver
     {
         var byName = entries.ToLookup(FormatShortName);
         return entries.Select(entry => byName[FormatShortName(entry)].Count() == 1 ? FormatShortName(entry)
+            : entry.Attachment is not null ? FormatExact(entry)
             : $"{entry.ModelId.ToString()[..12]} ({FormatShortName(entry)}, " +
                 $"{Plural.Format(entry.Files, "file", "files")}, {ByteSize.Format(entry.Bytes)})");
     }
@@ -147,6 +157,9 @@ public static class ModelReferenceResolver
     {
         if (text.StartsWith(entry.Model, StringComparison.Ordinal) && text.AsSpan(entry.Model.Length) is var rest
             && (rest.IsEmpty || rest[0] == '@' && rest[1..].SequenceEqual(entry.Revision))) return true;
+        // An info-hash alone means exactly the files of its torrent.
+        if (entry.Attachment is not null)
+            return text.EndsWith(entry.Revision, StringComparison.Ordinal) && text == FormatExact(entry);
         if (text.Length < MinPrefixLength) return false;
         Span<byte> id = stackalloc byte[Hash256.Size];
         entry.ModelId.CopyTo(id);

@@ -89,10 +89,12 @@ public static class ModelSafetyLabels
     {
         var missing = paths.Select(GetImplied).OfType<string>().Except(declared)
             .Except(declared.Contains(ContainsPickle) ? [Unknown] : []).ToList();
-        return missing.Count == 0 ? declared
-            : [.. declared.Intersect([ContainsPickle, DangerousPickle, ContainsCode, Unknown]).Concat(missing)
-                .Order(StringComparer.Ordinal)];
+        return missing.Count == 0 ? declared : SelectHazards(declared.Concat(missing));
     }
+
+    /// <summary>Returns the known labels other than <see cref="SafeFormatsOnly"/>, sorted and each once.</summary>
+    internal static ImmutableArray<string> SelectHazards(IEnumerable<string> labels) =>
+        [.. labels.Intersect([ContainsPickle, DangerousPickle, ContainsCode, Unknown]).Order(StringComparer.Ordinal)];
 
     private static string? GetImplied(string path)
     {

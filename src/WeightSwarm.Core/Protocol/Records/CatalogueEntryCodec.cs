@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal static class CatalogueEntryCodec
 {
-    private const ulong MaxSeenMs = 1UL << 62;
+    private const ulong MaxSeenMs = 1UL << 62, MaxDateMs = 1UL << 47;
     private const int MaxBytesWithoutAliases = RecordEnvelopeCodec.MaxBytes - 2048;
 
     /// <summary>
@@ -20,7 +20,14 @@ internal static class CatalogueEntryCodec
     /// is replaced by one derived from the content. Rejecting it would lose the replicas that older versions stored
     /// under such names.
     /// </summary>
-    public static CatalogueEntry Map(V1.Entry body) => new()
+    public static CatalogueEntry Map(V1.Entry body)
+    {
+        var entry = MapWithoutAttachments(body);
+        return body.Attachments.Count == 0 ? entry
+            : entry.Attach(body.Attachments.Select(one => Map(one, entry.Model)).OfType<CommitAttachment>());
+    }
+
+    private static CatalogueEntry MapWithoutAttachments(V1.Entry body) => new()
     {
         ModelId = new Hash256(body.InfoHashV2.Span),
         Model = IsName(body.Model) ? body.Model : $"invalid-name/{Convert.ToHexStringLower(body.InfoHashV2.Span[..6])}",
@@ -47,6 +54,7 @@ internal static class CatalogueEntryCodec
         KeepsHiddenFiles = body.KeepsHiddenFiles,
         LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
         IsOldCommit = body.OldCommit,
+        RepositoryId = body.RepositoryId.Length <= 64 ? PlainText.Sanitise(body.RepositoryId) : "",
         Tags = [.. body.Tags.Select(PlainText.Sanitise)],
         OllamaLayers = [.. body.OllamaLayers],
         // Any other length comes from a later version and is treated as absent.
@@ -56,13 +64,16 @@ internal static class CatalogueEntryCodec
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
         WeightMetadata = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
         Aliases = ModelAliases.Create(
-            body.Refs.Select(one => new GitRef(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs))),
-            body.OtherNames, body.OffMain,
+            body.Refs.Select(Map), body.OtherNames, body.OffMain,
             body.OtherCommits.Select(one => new CommitAlias(one.Model, one.Commit, one.OffMain)), body.SourceTorrents),
     };
 
+    /// <summary>Encodes an entry. Aliases and attachments that would make the record too large are left out.</summary>
+    /// <exception cref="ArgumentException">The entry only describes an attached commit.</exception>
     public static V1.Entry Map(CatalogueEntry entry)
     {
+        if (entry.Attachment is not null)
+            throw new ArgumentException($"{entry.Revision} is an attached commit, not an entry", nameof(entry));
         var body = new V1.Entry
         {
             Model = entry.Model,
@@ -99,9 +110,10 @@ internal static class CatalogueEntryCodec
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         // Only the entry of a model of several terabytes can be too large for its aliases.
         if (body.CalculateSize() > MaxBytesWithoutAliases) return body;
-        body.Refs.AddRange(entry.Aliases.Refs.Select(
-            one => new V1.GitRef { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs }));
+        body.Refs.AddRange(entry.Aliases.Refs.Select(Map));
         body.OtherNames.AddRange(entry.Aliases.Names);
+        body.RepositoryId = entry.RepositoryId;
+        AddWhatFits(body.Attachments, entry.Attachments.Select(one => Map(one, entry.Model)));
         AddWhatFits(body.OllamaLayers, entry.OllamaLayers);
         AddWhatFits(body.SourceTorrents, entry.Aliases.Torrents);
         AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(
@@ -160,6 +172,45 @@ internal static class CatalogueEntryCodec
     /// keep the same records.
     /// </summary>
     public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
+
+    private static GitRef Map(V1.GitRef one) => new(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs));
+
+    private static V1.GitRef Map(GitRef one) => new() { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs };
+
+    // Older daemons accept any attachment, and all nodes must keep the same records, so an invalid one is skipped.
+    private static CommitAttachment? Map(V1.Attachment body, string model)
+    {
+        if (body.Model.Length > 0) model = body.Model;
+        if (!IsName(model) || !IsRevision(body.Revision) || !ModelName.IsCommit(body.Revision.Split('+')[0])
+            || body is not { Bytes: >= 1 and <= 1UL << 50, Files: >= 1 and <= 200_000, AddedMs: <= MaxDateMs }
+            || !Hash256.TryRead(body.ManifestHash.Span, out var manifest)) return null;
+        return new(model, body.Revision, manifest, (long)body.Bytes, (int)body.Files, (long)body.AddedMs)
+        {
+            ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
+            Aliases = ModelAliases.Create(body.Refs.Select(Map), [], body.OffMain),
+            Hazards = [.. body.Hazards],
+            LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
+        };
+    }
+
+    private static V1.Attachment Map(CommitAttachment attachment, string model)
+    {
+        var body = new V1.Attachment
+        {
+            Model = attachment.Model == model ? "" : attachment.Model,
+            Revision = attachment.Revision,
+            ManifestHash = ByteString.CopyFrom(attachment.ManifestHash.ToArray()),
+            ProofHash = ByteString.CopyFrom(attachment.ProofHash?.ToArray() ?? []),
+            Bytes = (ulong)attachment.Bytes,
+            Files = (uint)attachment.Files,
+            AddedMs = (ulong)attachment.AddedMs,
+            Refs = { attachment.Aliases.Refs.Select(Map) },
+            OffMain = attachment.Aliases.IsOffMain,
+            Hazards = { attachment.Hazards },
+        };
+        if (attachment.LicenceTag is { } tag) body.LicenceTag = tag;
+        return body;
+    }
 
     private static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
 

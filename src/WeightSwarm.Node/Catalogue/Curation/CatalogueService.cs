@@ -12,6 +12,9 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
 public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, Clock clock) : IDisposable
 {
+    // Leaves room in the record for the new commit, and for the proofs and tags that earlier ones may gain.
+    private const int MaxBytesBeforeAttaching = 12 << 10;
+
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
     private long _renewedMs;
@@ -69,20 +72,60 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
     /// <summary>
-    /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued.
-    /// <paramref name="change"/> must not block.
+    /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued, or
+    /// the change would push an attached commit out of the record. <paramref name="change"/> must not block.
     /// </summary>
     internal async Task<CatalogueEntry?> UpdateAsync(
         CatalogueSigningKey key, Hash256 model, Func<CatalogueEntry, CatalogueEntry> change,
         CancellationToken cancellation)
     {
         CatalogueEntry? updated = null;
-        await WriteAsync(
-            key, model,
-            core => GetDatesToKeep(core, key.Author.Id, model) is { } dates
-                ? RecordBodyCodec.MapEntry(updated = change(core.View!.Find(model)!.Entry), dates) : null,
-            cancellation);
+        await WriteAsync(key, model, core =>
+        {
+            if (GetDatesToKeep(core, key.Author.Id, model) is not { } dates) return null;
+            var current = core.View!.Find(model)!.Entry;
+            var changed = change(current);
+            var body = RecordBodyCodec.MapEntry(changed, dates);
+            if (body.Attachments.Count < RecordBodyCodec.MapEntry(current).Attachments.Count) return null;
+            updated = changed;
+            return body;
+        }, cancellation);
         return updated;
+    }
+
+    /// <summary>Whether this node may attach commits to an entry, and its record has room for another.</summary>
+    public bool CanAttach(CatalogueEntry entry, string model)
+    {
+        using CatalogueSigningKey? key = keys.FindForModel(entry.Model), renamed = keys.FindForModel(model);
+        return key is not null && renamed is not null
+            && RecordBodyCodec.MapEntry(entry).CalculateSize() <= MaxBytesBeforeAttaching;
+    }
+
+    /// <summary>
+    /// Attaches a commit whose contents are in this node's store, and returns it. For another curator's model, this
+    /// node signs an entry of its own.
+    /// </summary>
+    /// <exception cref="CommandException">The model was withdrawn, or does not fit in the budget.</exception>
+    public async Task<CatalogueEntry> AttachAsync(
+        CatalogueEntry entry, CommitAttachment commit, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(entry.Model);
+        if (!await IsAuthorAsync(key, entry, cancellation))
+            await CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+        // Older versions see no attachments, so after a revert the entry itself must take main back for them.
+        var named = (await swarm.ListEntriesAsync(cancellation)).Where(one => one.Model == entry.Model).ToList();
+        var seen = ModelAliases.None;
+        if (commit.Aliases.FindRef(GitRef.Main) is { } main
+            && ModelReferenceResolver.FindMain(named).All(one => one.ModelId != entry.ModelId))
+        {
+            seen = ModelAliases.Create([main], []);
+            commit = commit with { Aliases = commit.Aliases.WithTimes(one => one.SeenMs + 1) };
+        }
+        var updated = await UpdateAsync(
+            key, entry.ModelId, current => current.Attach([commit]) with { Aliases = current.Aliases.Add(seen) },
+            cancellation);
+        return updated?.FindCommit(commit.Model, commit.Revision) ?? throw new CommandException(
+            CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
 
     /// <summary>

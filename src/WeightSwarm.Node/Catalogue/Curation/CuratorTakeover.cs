@@ -34,7 +34,11 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
                 continue;
             }
             // The founder's signature would validate names outside the curator's scope.
-            kept = kept with { Aliases = kept.Aliases.LimitToScope(curator.Scope) };
+            kept = kept with
+            {
+                Aliases = kept.Aliases.LimitToScope(curator.Scope),
+                Attachments = kept.ListAttachmentsIn(curator.Scope),
+            };
             await catalogue.WriteAsync(
                 founder, kept.ModelId, core => ComposeTakeover(core, founder.Author.Id, old with { Entry = kept }),
                 cancellation);
@@ -48,13 +52,15 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
 
     /// <summary>
     /// Builds the entry that the founder signs to take over <paramref name="kept"/> from a curator. Returns
-    /// null if the founder already has an entry for the model, or if the curator withdrew a model that another key
-    /// still lists.
+    /// null if the founder already has an entry for the model and the curator attached no commit, or if the curator
+    /// withdrew a model that another key still lists.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {
         var entries = core.GetEntries(kept.Entry.ModelId);
-        if (entries.Any(e => e.Author == founder && !e.IsInherited)) return null;
+        if (entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited) is { } own)
+            return own.Entry.Active && kept.Entry is { Active: true, Attachments.IsEmpty: false }
+                ? RecordBodyCodec.MapEntry(own.Entry.Attach(kept.Entry.Attachments), own.Dates) : null;
         // The founder's entry overrides those of the remaining curators, so it must not change what they catalogued.
         var shared = entries.Any(e => e.Author != kept.Author && e.Entry.Active)
             ? core.View?.Find(kept.Entry.ModelId) : null;

@@ -18,6 +18,7 @@ public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService
     {
         // Adding a commit again by its id must not take main from an entry that has been answering for it.
         if (seen.Refs.IsEmpty) seen = seen with { IsOffMain = false };
+        if (entry.Attachment is not null) seen = ModelAliases.Create(seen.Refs, [], seen.IsOffMain);
         var (isNew, unknown) = Compare((await swarm.RequireSnapshotAsync(cancellation)).View, entry, seen);
         if (!isNew) return (entry, "");
         if (!isRequested) unknown = null;
@@ -27,6 +28,8 @@ public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService
             return (entry, unknown is null ? "" : FormatNote(unknown));
         if (key.Curator is { } curator && seen.Commits.Except(seen.LimitToScope(curator.Scope).Commits).Any())
             return (entry, unknown is null ? "" : FormatNote(unknown));
+        if (entry.Attachment is { } attached)
+            return (await catalogue.AttachAsync(entry.GetStored(), attached with { Aliases = seen }, cancellation), "");
         var updated = await catalogue.UpdateAsync(
             key, entry.ModelId, current => current with { Aliases = current.Aliases.Add(seen) }, cancellation);
         return (updated ?? entry, "");
@@ -65,7 +68,9 @@ public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService
     private static (bool IsNew, string? Unknown) Compare(SwarmView? view, CatalogueEntry entry, ModelAliases seen)
     {
         if (view?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);
-        var entries = view.Models.Select(model => model.Entry).Where(one => one.Model == current.Model).ToList();
+        if (entry.Attachment is not null) current = current.FindCommit(entry.Model, entry.Revision) ?? entry;
+        var entries = view.Models.Select(model => model.Entry).ListCommits()
+            .RemoveAll(one => one.Model != current.Model);
         var refs = seen.Refs.RemoveAll(one => ModelReferenceResolver.FindByRef(entries, one.Name).Contains(current));
         var name = seen.Names.Where(other => !current.Aliases.HasName(other))
             .Concat(seen.Commits.Except(current.Aliases.Commits).Select(one => $"{one.Model}@{one.Commit}"))

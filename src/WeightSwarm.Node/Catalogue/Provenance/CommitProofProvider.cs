@@ -66,7 +66,7 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
         VerifiedCommitProof? found = null;
         await fetcher.GetAsync(hash, GitCommitProof.MaxBytes, holders, cancellation, bytes =>
         {
-            (found, var problem) = Check(bytes, entry.Revision, content.Manifest);
+            (found, var problem) = Check(bytes, entry.Revision, content.CommitManifest);
             if (found is null) Reject(entry, problem);
             return found is not null;
         });
@@ -93,7 +93,7 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
         byte[] bytes, ModelContent content, IEnumerable<ManifestFile> files, string folder,
         CancellationToken cancellation)
     {
-        var (proof, problem) = Check(bytes, content.Entry.Revision, content.Manifest);
+        var (proof, problem) = Check(bytes, content.Entry.Revision, content.CommitManifest);
         if (proof is null) return CreateInvalidResult(problem);
         var paths = files.ToDictionary(file => file.Path, file => Path.Combine(folder, file.Path));
         var compared = GitCommitFileVerifier.Run(

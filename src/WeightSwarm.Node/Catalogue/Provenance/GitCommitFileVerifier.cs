@@ -15,7 +15,7 @@ public sealed record CommitComparisonResult(int Files, long Bytes, string Fault)
 /// Verifies local files against the Git object ids in a commit. Only small files need this: the commit references large
 /// (Git LFS) files by their SHA-256.
 /// </summary>
-internal static class GitCommitFileVerifier
+public static class GitCommitFileVerifier
 {
     /// <summary>
     /// Compares the model's local files with the commit, stopping at the first mismatch. <paramref name="getPath"/>

@@ -53,10 +53,14 @@ public sealed class GitCommitProofBuilder(ContentAddressedStore store)
         if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
         var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
         return compared.Files == needed
-            ? (store.Put(bytes), $"saved a proof that all files match Git commit {found.Chain.Id}")
+            ? Saved(store.Put(bytes), found.Chain.Id)
             : None($"{needed - compared.Files} of the model's files are missing or incomplete on this node");
     }
 
-    // Warn, because the files do not match their stated commit. That is more serious than a busy server.
-    private static (Hash256? Hash, string Note) Mismatch(string reason) => (null, $"warning: {None(reason).Note}");
+    /// <summary>Creates the result for a proof that has been stored.</summary>
+    public static (Hash256? Hash, string Note) Saved(Hash256 hash, string commit) =>
+        (hash, $"saved a proof that all files match Git commit {commit}");
+
+    /// <summary>Creates the warning for files that differ from their commit, which is worse than an outage.</summary>
+    public static (Hash256? Hash, string Note) Mismatch(string reason) => (null, $"warning: {None(reason).Note}");
 }

@@ -1,4 +1,6 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 
@@ -7,6 +9,18 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <summary>Locates those files of a model that are completely stored on this node.</summary>
 public static class LocalModelFileLocator
 {
+    /// <summary>Like the other overload, for a commit that may have attached files.</summary>
+    public static Func<ManifestFile, string?> CreatePathResolver(
+        IStoredModelSource storedModels, ModelContent content, ContentAddressedStore store)
+    {
+        var inTorrent = CreatePathResolver(storedModels, content.Entry.ModelId);
+        if (content.Entry.Attachment is null) return inTorrent;
+        // An empty file is never fetched, but a caller may want to copy it.
+        var attached = content.CommitManifest.Files.Except(content.Manifest.Files).ToHashSet();
+        if (attached.Any(file => file.Bytes == 0)) store.Put([]);
+        return file => attached.Contains(file) ? store.Attachments.FindPath(file) : inTorrent(file);
+    }
+
     /// <summary>Returns a function that gives a file's local path, or null if it is missing or incomplete.</summary>
     public static Func<ManifestFile, string?> CreatePathResolver(IStoredModelSource storedModels, Hash256 model)
     {

@@ -105,16 +105,28 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
                 continue;
             }
             foreach (var hash in new[] { entry.ManifestHash, entry.MetainfoHash, entry.ProofHash }.OfType<Hash256>())
-            {
-                var name = ContentAddressedStore.GetRelativePath(hash);
-                if (BoundedFileReader.TryRead(Path.Combine(stateFolder, name), MaxMetadataBytes) is not { } bytes)
-                    continue;
-                backup.Files[name] = ByteString.CopyFrom(bytes);
-                totalBytes += bytes.Length;
-            }
+                Copy(hash, MaxMetadataBytes);
+        }
+        // Attached commits come last, because the weights are useless without the hashes above.
+        foreach (var entry in entries.Where(entry => !entry.Attachments.IsEmpty))
+        {
+            var attached = entry.Attachments.Reverse().SelectMany(one => store.Content.Attachments.List(entry, one));
+            foreach (var hash in attached.Select(content => content.Hash).Prepend(entry.ManifestHash).Distinct())
+                if (Copy(hash, Math.Max(0, MaxMetadataBytes - totalBytes)) is { } bytes)
+                    store.Content.Put(bytes);
+            if (store.Content.Attachments.CountMissing(entry) > 0)
+                warn($"the backup lacks the small files of some later commits of {entry.Model}");
         }
         if (omitted.Count > 0)
             warn($"the backup has no room for the hashes of {Plural.Format(omitted.Count, "model")}, such as " +
                 $"{omitted[0]}. After a restore, they come from other nodes, or you must add those models again");
+
+        byte[]? Copy(Hash256 hash, long maxBytes)
+        {
+            var name = ContentAddressedStore.GetRelativePath(hash);
+            var bytes = BoundedFileReader.TryRead(Path.Combine(stateFolder, name), maxBytes);
+            if (bytes is not null && backup.Files.TryAdd(name, ByteString.CopyFrom(bytes))) totalBytes += bytes.Length;
+            return bytes;
+        }
     }
 }

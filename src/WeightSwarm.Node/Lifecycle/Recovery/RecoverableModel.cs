@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 
@@ -66,11 +67,17 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
             else if (ReadManifest(entry, torrent) is not { } manifest)
                 problem =
                     $"{RecoveryMetadataFiles.Manifest} and {RecoveryMetadataFiles.Checksums} are missing or damaged";
-            else if (ModelContentProvider.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
+            else if (ModelContentProvider.Check(entry, manifest, torrent) is ({ } content, _))
+                return (content with { Entry = AddAttachments(entry) }, "");
             else problem = "its catalogue entry, manifest and .torrent are invalid or do not match each other";
         }
         return (null, problem);
     }
+
+    /// <summary>Adds the commits that only other copies of the entry list, as a newer disk's may.</summary>
+    private CatalogueEntry AddAttachments(CatalogueEntry entry) =>
+        entry.Attach(Entries.SelectMany(copy => copy.Attachments).Where(commit =>
+            !entry.Attachments.Any(own => own.ManifestHash == commit.ManifestHash && own.AddedMs == commit.AddedMs)));
 
     /// <summary>
     /// Whether a public network is known to have catalogued the model. Only such a network leaves its id on the disk,
@@ -85,6 +92,10 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
     /// <summary>Reads the commit proof; null if the entry has none, or no folder has it intact.</summary>
     public byte[]? ReadProof(CatalogueEntry entry) =>
         entry.ProofHash is { } hash ? Find(RecoveryMetadataFiles.Proof, GitCommitProof.MaxBytes, hash) : null;
+
+    /// <summary>Reads a manifest, proof or file of an attached commit; null if no folder has it intact.</summary>
+    public byte[]? ReadAttached(AttachedContent content) =>
+        Find(CommitAttachment.GetFileName(content.Hash), content.MaxBytes, content.Hash);
 
     private byte[]? ReadManifest(CatalogueEntry entry, byte[] torrent) =>
         Find(RecoveryMetadataFiles.Manifest, Manifest.MaxBytes, entry.ManifestHash)

@@ -70,8 +70,29 @@ public static class RecoveryInstructions
             network-id.txt   needed to check that signature; omitted if it is private
             commit-proof.pb  git objects that bind the files to the revision, if any
 
-            """);
+            """) + DescribeCommits(entry);
     }
+
+    private static string DescribeCommits(CatalogueEntry entry) => entry.Attachments.IsEmpty ? "" : $$"""
+
+        OTHER COMMITS
+
+        These commits changed only small files, such as the chat template. Each such file
+        is here as attached-SHA256.bin. The last commit of the main branch is
+        {{entry.GetLatestCommit().Revision}}.
+
+        {{string.Join('\n', entry.Attachments.Select(commit => $"    {commit.Model}@{commit.Revision}"))}}
+
+        Restore one by that name. Without WeightSwarm, recover the model as above, set
+        COMMIT, and run this. Then delete the files that its checksum list does not name.
+
+            while read -r hash file; do
+              mkdir -p "$(dirname "${OUT:?}/$file")" && touch "$OUT/$file"
+              [ ! -f "attached-$hash.bin" ] || cp "attached-$hash.bin" "$OUT/$file"
+            done < "SHA256SUMS-${COMMIT:?}"
+            (cd "$OUT" && sha256sum -c) < "SHA256SUMS-$COMMIT"
+
+        """;
 
     /// <summary>Formats the first lines of <see cref="DescribeModel"/>, which no hash can confirm.</summary>
     internal static string DescribeEntry(CatalogueEntry entry) => $"""

@@ -37,6 +37,10 @@ public static class RecoveryMetadataFiles
         yield return (Network, signedEntry.IsPrivate ? [] : JoinLines([signedEntry.Network.ToString()]));
     }
 
+    /// <summary>Returns the name and contents of an attached commit's checksum list.</summary>
+    public static (string Name, byte[] Bytes) RenderChecksums(CommitAttachment commit, Manifest manifest) =>
+        ($"{Checksums}-{commit.Revision.Replace('/', '-')}", JoinLines(manifest.Files.Select(FormatChecksum)));
+
     // The id of a private network is its secret, and is the hash of the founder's public key. File modes would not
     // protect either on a disk that is lent, sold or formatted with FAT.
     private static byte[] Redact(SignedCatalogueEntry signedEntry)

@@ -1,7 +1,9 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
@@ -28,6 +30,22 @@ public sealed class RecoveryMetadataImporter(NodeStore store)
         return unknown;
     }
 
+    /// <summary>Copies what the store lacks of an entry's attached commits from a model's folder.</summary>
+    internal static void ImportAttachments(ContentAddressedStore store, CatalogueEntry entry, string folder)
+    {
+        var model = new Lazy<RecoverableModel>(() => new(entry.ModelId, [folder]));
+        try
+        {
+            foreach (var content in entry.Attachments.SelectMany(commit => store.Attachments.List(entry, commit)))
+                if (store.GetSize(content.Hash) is null && model.Value.ReadAttached(content) is { } bytes)
+                    store.PutAttached(bytes);
+        }
+        catch (CommandException)
+        {
+            // The state folder is nearly full. The weights must still be recovered, and these files stay on the disk.
+        }
+    }
+
     private bool IsStored(Hash256 model) => store.Entries.Get(model) is { } entry
         && store.Content.GetSize(entry.MetainfoHash) is not null
         && store.Content.GetSize(entry.ManifestHash) is not null;
@@ -44,6 +62,7 @@ public sealed class RecoveryMetadataImporter(NodeStore store)
         if (model.ReadProof(entry) is { } proof
             && CommitProofProvider.Check(proof, entry.Revision, content.Manifest).Proof is not null)
             store.Content.Put(proof);
+        ImportAttachments(store.Content, entry, model.Folders[0]);
         if (store.Entries.Get(model.Id) is not null) return;
         if (!model.IsKnownPublic()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
         if (model.Entries.Any(e => !e.Active))

@@ -36,7 +36,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
     /// once a day to force a check.
     /// </summary>
     private sealed record RecoveryMetadataVersion(
-        ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, long Epoch);
+        ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, int MissingAttached, long Epoch);
 
     private sealed record MetadataWriteResult(long MissingBytes, string? Error);
 
@@ -100,8 +100,10 @@ internal sealed class RecoveryMetadataUpdateLoop(
         var last = _attempts.GetValueOrDefault((replica, folder));
         var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
         var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
+        var hadAttached = last is { Inputs.MissingAttached: 0 } && last.Inputs.Content == content;
         var inputs = new RecoveryMetadataVersion(
-            content, signed, hasProof, nowMs / (swarm.Timings.TrashMs / ChecksPerTrashPeriod));
+            content, signed, hasProof, hadAttached ? 0 : store.Content.Attachments.CountMissing(content.Entry),
+            nowMs / (swarm.Timings.TrashMs / ChecksPerTrashPeriod));
         if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, nowMs))
             return last.Outcome;
         var outcome = await RunLockedAsync(

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -37,11 +38,12 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
         var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
         var missingBytes = hasFolder ? 0 : blockBytes;
+        RecoveryMetadataImporter.ImportAttachments(store.Content, content.Entry, saveFolder);
         var files = RecoveryMetadataFiles.Render(
             content, ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
             ReadTorrentUnlessCurrent(content, saveFolder),
             content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
-        foreach (var (name, bytes) in files)
+        foreach (var (name, bytes) in files.Concat(ReadOutdatedAttachments(content.Entry, folder)))
         {
             var path = Path.Combine(folder, name);
             var needed = RoundUp(bytes.Length, blockBytes);
@@ -79,10 +81,28 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         var entry = content.Entry;
         var path = Path.Combine(
             DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name), RecoveryMetadataFiles.Torrent);
-        var isCurrent = entry.MetainfoBytes > AlwaysHashedBytes && Random.Shared.Next(PassesPerHash) != 0
-            ? DiskFiles.ReadMetadata(path) is { Kind: FileKind.File } file && file.Bytes == entry.MetainfoBytes
-            : DiskFiles.HasHash(path, entry.MetainfoBytes, entry.MetainfoHash);
-        return isCurrent ? null : store.Content.Read(entry.MetainfoHash).Bytes;
+        return ReadUnlessCurrent(path, entry.MetainfoBytes, entry.MetainfoHash);
+    }
+
+    private IEnumerable<(string Name, byte[] Bytes)> ReadOutdatedAttachments(CatalogueEntry entry, string folder)
+    {
+        foreach (var hash in store.Content.Attachments.ListStored(entry))
+        {
+            var name = CommitAttachment.GetFileName(hash);
+            if (ReadUnlessCurrent(Path.Combine(folder, name), store.Content.GetSize(hash) ?? 0, hash) is { } bytes)
+                yield return (name, bytes);
+        }
+        foreach (var commit in entry.Attachments)
+            if (store.Content.Attachments.ReadManifest(entry, commit) is { } manifest)
+                yield return RecoveryMetadataFiles.RenderChecksums(commit, manifest);
+    }
+
+    private byte[]? ReadUnlessCurrent(string path, long bytes, Hash256 hash)
+    {
+        var isCurrent = bytes > AlwaysHashedBytes && Random.Shared.Next(PassesPerHash) != 0
+            ? DiskFiles.ReadMetadata(path) is { Kind: FileKind.File } file && file.Bytes == bytes
+            : DiskFiles.HasHash(path, bytes, hash);
+        return isCurrent ? null : store.Content.Read(hash).Bytes;
     }
 
     private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)

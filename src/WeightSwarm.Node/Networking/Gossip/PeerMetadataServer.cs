@@ -5,6 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.V1;
 using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 
@@ -18,11 +19,8 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
 {
     internal const int PartBytes = 128 * 1024;
 
-    private const int CachedContents = 8;
-
     private readonly ConcurrentDictionary<ChunkRequest, TaskCompletionSource<ContentPart>> _waiting = [];
-    private readonly Lock _lock = new();
-    private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
+    private volatile CatalogueEntry? _lastAttached;
 
     private readonly record struct ChunkRequest(NodeId Peer, Hash256 Hash, long Offset);
 
@@ -32,9 +30,7 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
         _ = Task.Run(async () =>
         {
-            var entries = store.Entries.Snapshot.Values;
-            var isOffered = store.Content.GetSize(hash) is not null
-                && await swarm.QueryAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
+            var isOffered = store.Content.GetSize(hash) is not null && await IsOfferedAsync(hash);
             send(new Frame { ContentPart = CreatePart(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
         });
     }
@@ -71,37 +67,55 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
     /// Whether the file belongs to a model of the current network. Other files are not served, because they may come
     /// from a private network that this node was in before.
     /// </summary>
-    private static bool IsOffered(SwarmCore? core, IEnumerable<CatalogueEntry> local, Hash256 hash)
+    private async Task<bool> IsOfferedAsync(Hash256 hash)
     {
-        if (core?.View is not { } view) return false;
-        if (view.Models.Any(model => RefersToHash(model.Entry))) return true;
-        return local.Where(RefersToHash).Any(entry => core.FindWithdrawal(entry.ModelId) is (_, false)
-            || core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
+        var local = store.Entries.Snapshot.Values;
+        var offered = await swarm.QueryAsync(
+            core => ListOffered(core, local, entry => RefersToHash(entry) || !entry.Attachments.IsEmpty),
+            CancellationToken.None);
+        if (offered.Exists(RefersToHash)) return true;
+        // The search reads the disk, and a peer asks for one model's chunks in a row.
+        var last = _lastAttached?.ModelId;
+        if (offered.OrderBy(entry => entry.ModelId != last).FirstOrDefault(HasAttached) is not { } found) return false;
+        _lastAttached = found;
+        return true;
 
         bool RefersToHash(CatalogueEntry entry) =>
-            entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash;
+            entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash
+            || entry.Attachments.Any(commit => commit.ManifestHash == hash || commit.ProofHash == hash);
+
+        bool HasAttached(CatalogueEntry entry) => entry.Attachments
+            .SelectMany(commit => store.Content.Attachments.List(entry, commit)).Any(content => content.Hash == hash);
+    }
+
+    private static List<CatalogueEntry> ListOffered(
+        SwarmCore? core, IEnumerable<CatalogueEntry> local, Func<CatalogueEntry, bool> matches)
+    {
+        if (core?.View is not { } view) return [];
+        var unlisted = local.Where(entry => matches(entry) && view.Find(entry.ModelId) is null).Where(entry =>
+            core.FindWithdrawal(entry.ModelId) is (_, false)
+            || core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
+        return [.. view.Models.Select(model => model.Entry).Where(matches), .. unlisted];
     }
 
     private ContentPart CreatePart(Hash256 hash, long offset, bool isOffered)
     {
         var part = new ContentPart { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
-        if (!isOffered || Read(hash) is not { } bytes || offset >= bytes.Length) return part;
-        part.Total = (ulong)bytes.Length;
-        part.Data = ByteString.CopyFrom(bytes.AsSpan((int)offset, (int)Math.Min(PartBytes, bytes.Length - offset)));
-        return part;
-    }
-
-    private byte[]? Read(Hash256 hash)
-    {
-        lock (_lock)
-            if (_recent.Find(c => c.Hash == hash).Bytes is { } cached)
-                return cached;
-        if (store.Content.Read(hash).Bytes is not { } bytes) return null;
-        lock (_lock)
+        if (!isOffered) return part;
+        try
         {
-            _recent.Add((hash, bytes));
-            if (_recent.Count > CachedContents) _recent.RemoveAt(0);
+            // A transfer starts with the first chunk, so the file is verified once for each.
+            using var file = offset == 0 ? store.Content.Open(hash) : File.OpenRead(store.Content.GetPath(hash));
+            if (file is null || offset >= file.Length) return part;
+            var bytes = new byte[Math.Min(PartBytes, file.Length - offset)];
+            file.Position = offset;
+            file.ReadExactly(bytes);
+            (part.Total, part.Data) = ((ulong)file.Length, UnsafeByteOperations.UnsafeWrap(bytes));
         }
-        return bytes;
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            // The peer asks another node.
+        }
+        return part;
     }
 }

@@ -21,7 +21,8 @@ public sealed class DeclinedHashMatcher(NodeStore store, ManifestFileSearcher se
         string[] hashes =
             [$"{entry.ModelId}", Convert.ToHexStringLower(entry.InfoHashV1.AsSpan()), .. entry.Aliases.Torrents];
         return hashes.SelectMany(hash => index.ByInfoHash[hash]).Union(index.ByManifest[$"{entry.ManifestHash}"])
-            .Union(MatchFiles(index, entry.ManifestHash) ?? []);
+            .Union(MatchFiles(index, entry.ManifestHash) ?? [])
+            .Union(entry.Attachments.SelectMany(commit => MatchFiles(index, commit.ManifestHash) ?? []));
     }
 
     /// <summary>Whether a rule matches, or may match because the model's manifest is not on this node.</summary>

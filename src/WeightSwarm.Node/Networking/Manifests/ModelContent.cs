@@ -9,6 +9,17 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
 public sealed record ModelContent(CatalogueEntry Entry, Manifest Manifest, Metainfo Metainfo)
 {
+    /// <summary>The files of the commit that <see cref="Entry"/> describes: the torrent's, unless attached.</summary>
+    public Manifest CommitManifest { get => field ?? Manifest; private init; }
+
+    /// <summary>Returns the metadata of one of this model's attached commits; null if its manifest is bad.</summary>
+    public ModelContent? ForCommit(CatalogueEntry commit, byte[]? manifest) =>
+        manifest is not null && commit.Attachment!.ParseManifest(manifest, Manifest) is { } files
+            ? this with { Entry = commit, CommitManifest = files } : null;
+
+    /// <summary>Returns the metadata of the torrent's own commit.</summary>
+    public ModelContent GetStored() => Entry.Attachment is null ? this : new(Entry.GetStored(), Manifest, Metainfo);
+
     /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
     internal ModelContent Detach(ContentAddressedStore store) =>
         Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;
@@ -32,7 +43,11 @@ public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandl
         if (manifestBytes is null) return (null, $"no reachable node has the manifest {entry.ManifestHash}");
         var torrentBytes = await fetcher.GetAsync(entry.MetainfoHash, entry.MetainfoBytes, holders, cancellation);
         if (torrentBytes is null) return (null, $"no reachable node has the .torrent {entry.MetainfoHash}");
-        return Check(entry, manifestBytes, torrentBytes);
+        var stored = Check(entry.GetStored(), manifestBytes, torrentBytes);
+        if (stored.Content is null || entry.Attachment is not { } attached) return stored;
+        var listed = await fetcher.GetAsync(attached.ManifestHash, MaxManifestBytes, holders, cancellation);
+        return stored.Content.ForCommit(entry, listed) is { } commit ? (commit, "")
+            : (null, $"no reachable node has a valid file list of the commit {entry.Revision}");
     }
 
     /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>

@@ -99,6 +99,14 @@ public static class ModelSourceFinder
             .Where(s => !cached.Contains(s) && (own is null || view.GetAvailability(model, own, s) < Fetchable)));
     }
 
+    /// <summary>If no node can supply all of a commit, names an earlier one that some can; otherwise empty.</summary>
+    public static string SuggestEarlier(SwarmSnapshot? snapshot, CatalogueEntry commit)
+    {
+        bool IsAvailable(CatalogueEntry one) => GetSlicesWithoutSource(snapshot, one.ModelId).IsEmpty;
+        return IsAvailable(commit) ? ""
+            : MainHistory.SuggestEarlier(commit, snapshot!.View!.Models.Select(model => model.Entry), IsAvailable);
+    }
+
     /// <summary>Returns the slices that no other node has; all of them if the model is unknown.</summary>
     internal static SliceSet GetSlicesNotHeldByPeers(
         SwarmSnapshot? snapshot, CatalogueEntry entry, ReplicaAvailability atLeast = Readable) =>

@@ -53,6 +53,7 @@ public static class DiagnosticKinds
         FollowFailing = new("follow-failing", Attention, "a follow rule keeps failing"),
         FollowLimited = new("follow-limited", Attention, "a follow rule is out of budget or space"),
         FollowMissed = new("follow-missed", Attention, "a new release is not preserved"),
+        CommitMissing = new("commit-missing", Attention, "a commit's small files are missing"),
         VisitorsShutOut = new("visitors-shut-out", Attention, "visitors cannot download some models"),
         PublishFailing = new("publish-failing", Attention, "the published site is out of date"),
         ProposalsWait = new("proposals-wait", Attention, "proposed models await your review"),

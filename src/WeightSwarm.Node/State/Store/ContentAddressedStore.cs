@@ -1,5 +1,6 @@
 using System.Buffers;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -24,8 +25,8 @@ public sealed record StoredFileReadResult(StoredFileReadOutcome Outcome, byte[]?
 }
 
 /// <summary>
-/// Stores manifests and .torrent files by SHA-256, as content/HH/HASH under the state folder. Files are written
-/// atomically and hashed on every read, so nothing unverified is served. Thread-safe.
+/// Stores manifests, .torrent files, proofs and attached files by SHA-256, as content/HH/HASH under the state folder.
+/// Files are written atomically and hashed on every read, so nothing unverified is served. Thread-safe.
 /// </summary>
 public sealed class ContentAddressedStore
 {
@@ -38,6 +39,7 @@ public sealed class ContentAddressedStore
     internal ContentAddressedStore(string stateFolder)
     {
         Metainfos = new StoredMetainfoCache(this);
+        Attachments = new AttachmentIndex(this);
         _state = stateFolder;
         _content = Path.Combine(stateFolder, "content");
         _quarantine = Path.Combine(stateFolder, "quarantine");
@@ -52,6 +54,42 @@ public sealed class ContentAddressedStore
 
     /// <summary>The parsed form of the .torrent files in this store.</summary>
     internal StoredMetainfoCache Metainfos { get; }
+
+    /// <summary>The attached commits whose files are in this store.</summary>
+    public AttachmentIndex Attachments { get; }
+
+    /// <summary>Checks that more metadata leaves 1 GiB of a folder's disk free, or 2% of a small one.</summary>
+    /// <exception cref="CommandException">It does not. The message names the <paramref name="purpose"/>.</exception>
+    public static void RequireSpace(string folder, long bytes, string purpose)
+    {
+        var (total, free) = Posix.GetSpace(folder);
+        if (free - bytes < Math.Min(1L << 30, total / 50))
+            throw new CommandException(
+                CommandExitCode.NoSpace, ErrorCode.NoSpace,
+                $"the disk of '{folder}' has only {ByteSize.Format(free)} free for {purpose}; free some space");
+    }
+
+    /// <summary>Stores a file of an attached commit, which must not fill the disk, and returns its hash.</summary>
+    /// <exception cref="CommandException">The disk is nearly full.</exception>
+    public Hash256 PutAttached(ReadOnlySpan<byte> bytes)
+    {
+        RequireSpaceForAttached(bytes.Length);
+        return Put(bytes);
+    }
+
+    internal void RequireSpaceForAttached(long bytes) => RequireSpace(_content, bytes, "the small files of commits");
+
+    /// <summary>Verifies content without holding it in memory, and opens it; null if it is absent or damaged.</summary>
+    public FileStream? Open(Hash256 hash)
+    {
+        if (GetSize(hash) is not { } bytes) return null;
+        var path = GetPath(hash);
+        using (var file = File.OpenHandle(path))
+            if (FileHasher.Compute(file, bytes) == hash)
+                return File.OpenRead(path);
+        Quarantine(hash, path);
+        return null;
+    }
 
     /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
@@ -133,7 +171,7 @@ public sealed class ContentAddressedStore
     /// <summary>Returns the path of a .torrent's <see cref="InfoHashCacheFile"/>.</summary>
     internal string GetInfoHashPath(Hash256 hash) => GetPath(hash) + ".ids";
 
-    private string GetPath(Hash256 hash) => Path.Combine(_state, GetRelativePath(hash));
+    internal string GetPath(Hash256 hash) => Path.Combine(_state, GetRelativePath(hash));
 
     /// <summary>Returns the path within the state folder at which the content with a hash is stored.</summary>
     internal static string GetRelativePath(Hash256 hash)

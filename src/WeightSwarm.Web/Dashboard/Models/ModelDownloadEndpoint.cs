@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -19,7 +20,7 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
     SwarmHandle swarm, ModelContentProvider metadata, ModelFileRequestHandler files,
-    VerifiedFileStreamer streamer) : IHttpRouteProvider
+    VerifiedFileStreamer streamer, ServedModelLibrary library) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
 
@@ -66,10 +67,10 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
-        var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry;
+        var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry.GetLatestCommit();
         var (content, problem) = await metadata.GetAsync(entry, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
-            : [.. content.Manifest.Files.Select((_, index) => ServedModelFile.CreateWithoutProof(content, index))];
+            : [.. library.GetFiles(content)];
     }
 
     private Task SendFileAsync(HttpContext context, List<ServedModelFile> all)

@@ -3,6 +3,7 @@ using WeightSwarm.Control.Health;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Models;
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -35,7 +36,8 @@ internal sealed class ModelPage(
         var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
         var places = FailureDomainNodeGroup.GroupNodes(
             view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
-        var show = await models.ShowAsync(new ShowRequest { Model = id }, cancellation);
+        var commit = ModelReferenceResolver.FormatExact(found.Entry.GetLatestCommit());
+        var show = await models.ShowAsync(new ShowRequest { Model = commit }, cancellation);
         var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
@@ -53,7 +55,7 @@ internal sealed class ModelPage(
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
             {ModelRequirementsSection.Render(show)}
             {ModelProvenanceSection.Render(
-                show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
+                show, show.ProofKept ? proofs.GetOrStartCheck(commit) : null, copies?.Origin, now)}
             </div>
             """));
     }

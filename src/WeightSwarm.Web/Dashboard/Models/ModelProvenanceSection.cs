@@ -21,7 +21,9 @@ internal static class ModelProvenanceSection
             "Last check",
             origin is null ? "" : $"{DashboardTimeFormatter.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
         {RenderRow("Licence", show.Model.Licence)}
-        {RenderRow("Revision", show.Model.Revision)}
+        {RenderRow("Revision", show.Model.Revision)}{Html.Each(
+            show.Commits.Reverse().Where(commit => commit.Revision != show.Model.Revision),
+            commit => RenderRow("Other commit", commit.Revision))}
         {RenderRow("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
         </dl>
         """);

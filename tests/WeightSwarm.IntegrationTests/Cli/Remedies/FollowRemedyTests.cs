@@ -36,6 +36,28 @@ public sealed class FollowRemedyTests
         (await rig.Node.RunAsync("show", "lab/more")).Succeeded();
     }
 
+    [RemedyFact("commit-missing")]
+    public async Task MissingCommit_FallsBackOnTheEarlierOne_UntilAdd()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await rig.Swarm.DonateAsync(0, "50MB");
+        await using var hub = await HubUnderTest.StartAsync();
+        var lab = new LabUnderTest(rig.Swarm, hub);
+        var first = await lab.ReleaseAsync((LabUnderTest.Weights, 50_000));
+        await rig.Swarm.WaitUntilHeldAsync(rig.Node, LabUnderTest.Model);
+        await rig.Node.AskAsync("pause");
+        await lab.WaitForMainAsync(rig.Node, await lab.ReleaseAsync((LabUnderTest.Template, 100)));
+        await rig.Swarm[0].KillAsync();
+        await rig.Node.AskAsync("resume");
+        var problem = await rig.WaitForAsync("commit-missing");
+        await rig.Node.AssertRestoresAsync(LabUnderTest.Model, first.Folder);
+
+        await rig.RunAsync($"{problem.Command} --hub {hub.Url}");
+
+        await rig.WaitUntilClearedAsync(problem);
+        await rig.Node.AssertRestoresAsync(LabUnderTest.Model, lab.Commits[^1].Folder);
+    }
+
     [RemedyFact("follow-failing")]
     [Trait("takes", "long")]
     public async Task FailingHub_Retry()

@@ -74,6 +74,15 @@ internal sealed class MirroredSite : IAsyncDisposable
     public void Publish(NodeKey? key = null, long? updatedMs = null) => _files[SiteLayout.Catalogue] =
         SiteCatalogueCodec.Write(new("test", updatedMs ?? ++_updatedMs, Models) { Seeders = Seeders }, key ?? _key);
 
+    /// <summary>Serves the files that <c>publish</c> wrote. The catalogue changes last, as on a real site.</summary>
+    public void Serve(string folder)
+    {
+        var paths = Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(folder, path));
+        foreach (var path in paths.OrderBy(path => path == SiteLayout.Catalogue))
+            _files[path] = File.ReadAllBytes(Path.Combine(folder, path));
+    }
+
     public void Disappear() => _files.Clear();
 
     public ValueTask DisposeAsync()

@@ -1,3 +1,4 @@
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;
@@ -35,5 +36,25 @@ public sealed class LatestReleaseTests
         await swarm[0].KillAsync();
         await old.KillAsync();
         await current.AssertRestoresAsync(Model, original);
+    }
+
+    [Fact]
+    public async Task Release_SeesOneWholeModel_WhateverIsAttachedToIt()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var first = await lab.ReleaseAsync((LabUnderTest.Weights, 50_000), (LabUnderTest.Template, 100));
+        await lab.ReleaseAsync((LabUnderTest.Template, 100));
+        await lab.Swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find("7fb6795e") });
+        var old = lab.Swarm[1];
+        await lab.Swarm.JoinAsync([old]);
+        await lab.WaitForMainAsync(old, first);
+
+        Assert.Single(await old.ListAsync("name"));
+        foreach (var (node, commit) in new[] { (old, first), (lab.Swarm[0], lab.Commits[^1]) })
+        {
+            var folder = lab.Swarm.At($"from-{node.Id}");
+            (await ReleasedProgram.RunAsync("7fb6795e", node, "restore", LabUnderTest.Model, folder)).Succeeded();
+            ModelFolder.AssertSame(commit.Folder, folder);
+        }
     }
 }

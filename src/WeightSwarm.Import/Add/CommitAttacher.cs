@@ -1,0 +1,125 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add.Formats;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Add;
+
+/// <summary>A commit that is about to be added, under its catalogue name and with its SPDX licence.</summary>
+internal sealed record NewCommit(string Model, string Revision, string Licence, IReadOnlyList<CommitFile> Files)
+{
+    /// <inheritdoc cref="CatalogueEntry.RepositoryId"/>
+    public string RepositoryId { get; init; } = "";
+
+    /// <inheritdoc cref="CatalogueEntry.LicenceTag"/>
+    public string? LicenceTag { get; init; }
+
+    public ModelAliases Aliases { get; init; } = ModelAliases.None;
+}
+
+/// <summary>
+/// Attaches a commit to the entry that has its weights, whether it comes from a hub, a folder or another network.
+/// </summary>
+public sealed class CommitAttacher(
+    SwarmHandle swarm, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
+    NetworkMembershipService network, PublishingTurns turns, Clock clock)
+{
+    private const int MaxCompared = 32;
+
+    /// <summary>Finds the entry that a commit is attached to or can be; null if it needs one of its own.</summary>
+    /// <exception cref="CommandException">This node has no network.</exception>
+    internal async Task<ModelContent?> FindEntryAsync(NewCommit commit, CancellationToken cancellation)
+    {
+        if (GitCommitProofVerifier.GetCommitId(commit.Revision) is not { } id) return null;
+        var models = ((await swarm.RequireSnapshotAsync(cancellation)).View?.Models ?? [])
+            .RemoveAll(model => !IsSameRepository(model.Entry, commit) || !IsHeld(model));
+        bool HasIt(CatalogueEntry entry) => entry.FindCommit(commit.Model, commit.Revision)?.Attachment is not null;
+        foreach (var entry in models.OrderByDescending(model => (HasIt(model.Entry), model.AddedMs))
+            .Select(model => model.Entry).Take(MaxCompared))
+        {
+            // Donors decline a model by its licence, so all commits of an entry must have the same.
+            var isCandidate = HasIt(entry) || GitCommitProofVerifier.GetCommitId(entry.Revision) is { } own && own != id
+                && ModelLicence.AreSame(entry.Licence, commit.Licence) && catalogue.CanAttach(entry, commit.Model);
+            if (!isCandidate || (await contents.GetAsync(entry, cancellation)).Content is not { } content) continue;
+            if (AttachmentRule.Allows(commit.Files, commit.Revision == id, content.Manifest.Files)
+                && (HasIt(entry) || store.Attachments.CountBytes(entry) < CommitAttachment.MaxTotalBytes))
+                return content;
+        }
+        return null;
+    }
+
+    /// <summary>
+    /// Returns a commit's aliases, without main if the commit only removes weights from the one that main leads to, and
+    /// then also a note for the user. The files must be those of the whole commit.
+    /// </summary>
+    internal async Task<(ModelAliases Aliases, string Note)> ProtectMainAsync(
+        string model, IReadOnlyList<CommitFile> files, ModelAliases seen, CancellationToken cancellation)
+    {
+        if (seen.IsOffMain && seen.FindRef(GitRef.Main) is null) return (seen, "");
+        var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommits().RemoveAll(one => one.Model != model);
+        foreach (var main in ModelReferenceResolver.FindMain(commits).Take(MaxCompared))
+            if ((await contents.GetAsync(main, cancellation)).Content is { } content
+                && AttachmentRule.OnlyRemovesWeights(files, content.CommitManifest.Files))
+                return (seen.WithoutMain(), "this commit only removes weights, so the name still leads to " +
+                    ModelReferenceResolver.FormatShortName(main));
+        return (seen, "");
+    }
+
+    /// <summary>
+    /// Stores a commit's manifest, and describes the commit. Its attached files must be in the store. Returns null if
+    /// their hashes or contents show that it needs an entry of its own.
+    /// </summary>
+    internal CommitAttachment? Describe(ModelContent torrent, NewCommit commit, Manifest manifest, Hash256? proof)
+    {
+        var isWhole = ModelName.IsCommit(commit.Revision);
+        if (!AttachmentRule.Allows(CommitFile.From(manifest.Files), isWhole, torrent.Manifest.Files)) return null;
+        var hazards = CommitAttachment.ListFiles(manifest, torrent.Manifest).SelectMany(
+            file => ModelInspector.InspectRemote(file.Path, file.Bytes, Read(file)).Hazards, (_, one) => one.Label);
+        var hash = store.PutAttached(manifest.ToBytes().Span);
+        return new(commit.Model, commit.Revision, hash, manifest.Bytes, manifest.Files.Length, clock.Now.UnixMs)
+        {
+            ProofHash = proof,
+            LicenceTag = commit.LicenceTag == torrent.Entry.LicenceTag ? null : commit.LicenceTag,
+            Aliases = commit.Aliases,
+            Hazards = [.. hazards],
+        };
+
+        byte[] Read(ManifestFile file) => store.Read(file.Sha256).Bytes
+            ?? throw new IOException($"'{file.Path}' could not be read back from {store.Folder}; add the model again");
+    }
+
+    /// <summary>Signs an attachment, unless the catalogue has it or this node may not. Returns the commit.</summary>
+    /// <exception cref="CommandException">The model has left the catalogue, or the budget is used up.</exception>
+    internal async Task<CatalogueEntry> PublishAsync(
+        CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
+    {
+        if (trigger != AddTrigger.Command) await turns.WaitAsync(entry.Model, cancellation);
+        using var membership = await network.LockAsync(cancellation);
+        if (trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
+        entry = (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId)?.Entry ?? entry;
+        if (entry.FindCommit(attachment.Model, attachment.Revision) is { } known
+            && (known.ProofHash is not null || attachment.ProofHash is null
+                || !await catalogue.IsAuthorAsync(entry, cancellation))) return known;
+        return await catalogue.AttachAsync(entry, attachment, cancellation);
+    }
+
+    /// <summary>Tells the user what attaching a commit means.</summary>
+    internal static string FormatNote(CatalogueEntry entry) =>
+        $"this commit has the weights of {ModelReferenceResolver.FormatShortName(entry)}, so only its changed " +
+        "small files are stored";
+
+    // A holder that is only offline is no reason to download the weights again.
+    private static bool IsHeld(ModelView model) => !model.IsWatched
+        || model.Holders.Aggregate(SliceSet.Empty, (all, one) => all.Union(one.Verified)).Count == model.Entry.Slices;
+
+    private static bool IsSameRepository(CatalogueEntry entry, NewCommit commit) =>
+        entry.RepositoryId.Length > 0 && commit.RepositoryId.Length > 0 ? entry.RepositoryId == commit.RepositoryId
+            : entry.Model == commit.Model || entry.Attachments.Any(one => one.Model == commit.Model);
+}

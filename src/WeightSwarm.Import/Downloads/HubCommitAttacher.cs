@@ -1,0 +1,125 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Formats.Files;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>Downloads the small files in which a hub's commit differs from an entry, and attaches them.</summary>
+public sealed class HubCommitAttacher(
+    CommitAttacher attacher, ContentAddressedStore store, IStoredModelSource storedModels, CommitFetcher commits,
+    BandwidthLimiter bandwidth, TrafficMeter traffic, WorkPauseGate gate, Clock clock)
+{
+    /// <summary>
+    /// Attaches the commit of a plan that has <see cref="HuggingFaceAddPlan.SharedWeights"/>, and returns the plan as
+    /// preserved. If the files turn out to need an entry of their own, returns it as a download instead. For a commit
+    /// that is attached already, gets what this node lacks.
+    /// </summary>
+    /// <exception cref="CommandException">The hub fails, the node is paused, or its state disk is full.</exception>
+    internal async Task<HuggingFaceAddPlan> AttachAsync(
+        HuggingFaceLookupResult found, HuggingFaceClient client, CancellationToken cancellation)
+    {
+        var (plan, torrent) = (found.Plan, found.Plan.SharedWeights!);
+        var download = plan with { SharedWeights = null, Known = null };
+        if (await FetchFilesAsync(plan, client, cancellation) is not { } manifest) return download;
+        var known = torrent.Entry.FindCommit($"{plan.Name}", plan.Revision);
+        if (known is not null && known.Attachment!.ManifestHash != manifest.Hash) return download;
+
+        var (proof, note) = known?.ProofHash is { } hash && store.GetSize(hash) is not null ? (hash, "")
+            : await FetchProofAsync(found, manifest, cancellation);
+        if (attacher.Describe(torrent, plan.Commit, manifest, proof) is not { } attachment) return download;
+        return plan with
+        {
+            Known = await attacher.PublishAsync(torrent.Entry, attachment, found.Options.Trigger, cancellation),
+            IsPreserved = true,
+            IsNewCommit = known is null,
+            Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes,
+        };
+    }
+
+    /// <summary>Stores the files that the torrent lacks, and lists all; null if they are not small after all.</summary>
+    private async Task<Manifest?> FetchFilesAsync(
+        HuggingFaceAddPlan plan, HuggingFaceClient client, CancellationToken cancellation)
+    {
+        var (model, torrent) = (plan.Model, plan.SharedWeights!);
+        // Locating the files wakes their disk, which a commit proof makes unnecessary.
+        Func<ManifestFile, string?>? locate = null;
+        var known = new KnownCommitFiles(
+            torrent, store,
+            file => (locate ??= LocalModelFileLocator.CreatePathResolver(storedModels, torrent.Entry.ModelId))(file));
+        var files = model.Files.ToDictionary(file => file, known.Find);
+        var missing = model.Files.RemoveAll(file => files[file] is not null);
+        if (!CommitAttachment.AreSmall([.. missing.Select(file => file.Bytes)])
+            || OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin)
+            return null;
+
+        var throttle = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
+        using var share = await bandwidth.JoinAsync(throttle, cancellation);
+        foreach (var file in missing)
+        {
+            if (gate.Fetches.Reasons is [var reason, ..])
+                throw new CommandException(
+                    CommandExitCode.Incomplete, ErrorCode.Unavailable,
+                    $"{model.Name} was not added, because downloads are paused {reason.Description}: {reason.Remedy}");
+            var bytes = file.Bytes == 0 ? [] : await client.GetFileAsync(
+                origin.GetFileUrl(file.Path), (int)file.Bytes, throttle.ConsumeAsync, cancellation);
+            var verified = files[file] = Verify(file, bytes);
+            if (torrent.Manifest.Files.Contains(verified)) continue;
+            if (ReleaseFiles.IsWeights(file.Path, file.Bytes)) return null;
+            store.PutAttached(bytes);
+        }
+        return Manifest.FromFiles(files.Values.OfType<ManifestFile>());
+    }
+
+    private static ManifestFile Verify(HuggingFaceFile file, byte[] bytes)
+    {
+        var sha256 = Hash256.Compute(bytes);
+        var (listed, actual) =
+            file.Sha256.Length > 0 ? (file.Sha256, $"{sha256}") : (file.GitId, GitObject.ComputeId("blob", bytes));
+        if (listed.Length > 0 && listed != actual)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.WrongBytes,
+                $"the data that the server sent for '{file.Path}' has the hash {actual}, not {listed}; try again, or " +
+                "use another --hub");
+        var root = bytes.Length == 0 ? default : MerkleTree.ComputeSmallFileRoot(MerkleTree.HashLeaves(bytes));
+        return new(file.Path, file.Bytes, sha256, root);
+    }
+
+    // This node may store none of the torrent, so the proof is compared with the Git ids that the files matched.
+    private async Task<(Hash256? Hash, string Note)> FetchProofAsync(
+        HuggingFaceLookupResult found, Manifest manifest, CancellationToken cancellation)
+    {
+        var (model, folder) = (found.Plan.Model, GitCommitFetcher.CreateTemporaryFolder());
+        using var cleanup = new DisposeAction(() => ScratchFiles.DeleteFolder(folder));
+        try
+        {
+            var paths = manifest.Files.Select(file => file.Path).ToList();
+            var fetched = await commits.FetchAsync(
+                found.Access, model.Name, model.Commit, paths, folder, _ => { }, cancellation);
+            var bytes = fetched.ToBytes();
+            var (proof, problem) = CommitProofProvider.Check(bytes, found.Plan.Revision, manifest);
+            if (proof is null) return GitCommitProofBuilder.Mismatch(problem);
+            var ids = model.Files.Where(file => file.Sha256.Length == 0)
+                .ToDictionary(one => one.Path, one => one.GitId);
+            var other = proof.Chain.Files.FirstOrDefault(
+                file => !file.IsPointer && file.Id != ids.GetValueOrDefault(file.File.Path));
+            return other is null ? GitCommitProofBuilder.Saved(store.PutAttached(bytes), model.Commit)
+                : GitCommitProofBuilder.Mismatch($"'{other.File.Path}' differs from the file in the commit");
+        }
+        catch (Exception e) when (e is GitException || Disk.IsError(e))
+        {
+            return GitCommitProofBuilder.None(e.Message);
+        }
+    }
+}

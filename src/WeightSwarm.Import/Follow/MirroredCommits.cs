@@ -1,0 +1,98 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Follow;
+
+/// <summary>Copies the commits that are attached to a followed site's models.</summary>
+public sealed partial class MirroredCommits(
+    CommitAttacher attacher, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
+    DeclinedHashMatcher declined, Clock clock, ILogger<MirroredCommits> log)
+{
+    /// <summary>Attaches to a mirrored entry the commits that the site has gained since.</summary>
+    /// <exception cref="CommandException">The site is unreachable, or the state folder is full.</exception>
+    internal async Task UpdateAsync(
+        SiteReader site, CatalogueEntry listed, CatalogueEntry mirrored, IReadOnlyCollection<CatalogueEntry> own,
+        CancellationToken cancellation)
+    {
+        if (listed.Attachments.All(one => mirrored.FindCommit(one.Model, one.Revision) is not null)
+            || (await contents.GetAsync(mirrored, cancellation)).Content is not { } content) return;
+        foreach (var commit in await ReadNewAsync(site, listed, content, own, cancellation))
+        {
+            try
+            {
+                await attacher.PublishAsync(mirrored, commit, AddTrigger.Backfill, cancellation);
+            }
+            catch (CommandException e) when (e.Exit == CommandExitCode.Refused)
+            {
+                LogSkipped(commit.Model, commit.Revision, e.Message);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Stores, checks and describes the site's commits that <paramref name="torrent"/> lacks. <paramref name="own"/>
+    /// are the entries from other sources, whose names the site must not change.
+    /// </summary>
+    /// <exception cref="CommandException">The site is unreachable, or the state folder is full.</exception>
+    internal async Task<List<CommitAttachment>> ReadNewAsync(
+        SiteReader site, CatalogueEntry listed, ModelContent torrent, IReadOnlyCollection<CatalogueEntry> own,
+        CancellationToken cancellation)
+    {
+        List<CommitAttachment> accepted = [];
+        // Other stored content is fetched again, or a site could have this node publish a file whose hash it knows.
+        var known = store.Attachments.ListStored(torrent.Entry).ToHashSet();
+        foreach (var commit in listed.Attachments
+            .Where(one => torrent.Entry.FindCommit(one.Model, one.Revision) is null))
+        {
+            if (!catalogue.CanAttach(torrent.Entry.Attach(accepted), commit.Model)) continue;
+            try
+            {
+                var seen = MirroredNames.Restrict(listed.Describe(commit), own).Aliases
+                    .WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
+                var manifest = await ReadAsync(site, listed, commit, torrent, known, cancellation);
+                var named = new NewCommit(commit.Model, commit.Revision, listed.Licence, []) { Aliases = seen };
+                accepted.Add(
+                    attacher.Describe(torrent, named, manifest, commit.ProofHash) ?? throw Reject("it has weights"));
+            }
+            catch (CommandException e) when (e.Code is ErrorCode.Rejected or ErrorCode.SiteInvalid)
+            {
+                LogSkipped(commit.Model, commit.Revision, e.Message);
+            }
+        }
+        return accepted;
+    }
+
+    private async Task<Manifest> ReadAsync(
+        SiteReader site, CatalogueEntry listed, CommitAttachment commit, ModelContent torrent, HashSet<Hash256> known,
+        CancellationToken cancellation)
+    {
+        store.PutAttached(torrent.Manifest.ToBytes().Span);
+        if (store.Attachments.CountBytes(listed) >= CommitAttachment.MaxTotalBytes
+            && !store.Attachments.IsComplete(listed, commit)) throw Reject("the model has too many attached files");
+        foreach (var content in store.Attachments.List(listed, commit))
+        {
+            if (declined.Match(listed with { Attachments = [commit] }).Any()) throw Reject("this node declines it");
+            if (known.Contains(content.Hash)) continue;
+            store.PutAttached(
+                await site.ReadAttachedAsync(listed, content, cancellation) ?? throw Reject("the site lacks a file"));
+            known.Add(content.Hash);
+        }
+        var manifest = store.Attachments.ReadManifest(listed, commit) ?? throw Reject("its manifest is invalid");
+        if (commit.ProofHash is not { } hash) return manifest;
+        var (proof, problem) = CommitProofProvider.Check(store.Read(hash).Bytes ?? [], commit.Revision, manifest);
+        if (proof is not null)
+            problem = GitCommitFileVerifier.Run(proof.Chain, store.Attachments.FindPath, false, cancellation).Fault;
+        return problem.Length == 0 ? manifest : throw Reject(problem);
+    }
+
+    private static CommandException Reject(string reason) => new(CommandExitCode.Refused, ErrorCode.Rejected, reason);
+
+    [LoggerMessage(2329, LogLevel.Warning, "Not mirroring {Model}@{Revision}: {Reason}")]
+    private partial void LogSkipped(string model, string revision, string reason);
+}

@@ -1,0 +1,87 @@
+using System.Text.Json.Nodes;
+using WeightSwarm.IntegrationTests.Support;
+
+namespace WeightSwarm.IntegrationTests.Import.Hubs;
+
+/// <summary>Nothing that a lab or a stranger does later hides the weights that are preserved under a name.</summary>
+public sealed class LaterCommitTests
+{
+    private const string Model = LabUnderTest.Model, Weights = LabUnderTest.Weights;
+
+    [Fact]
+    public async Task CommitThatOnlyRemovesWeights_IsPreserved_ButDoesNotTakeTheName()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        await lab.ReleaseAsync(("projector.bin", 20_000));
+        var whole = await lab.ReleaseAsync((Weights, 300_000));
+
+        await lab.ReleaseAsync((Weights, -1), ("README.md", 20));
+        var remnant = await lab.ReleaseAsync(("README.md", 30));
+        lab.Hub.Branches["old"] = whole;
+        (await lab.AddAsync($"{Model}@old")).Succeeded();
+
+        await lab.Swarm[0].AssertRestoresAsync(Model, whole.Folder);
+        await lab.Swarm[0].AssertRestoresAsync($"{Model}@{remnant.Commit}", remnant.Folder);
+    }
+
+    [Fact]
+    public async Task ReplacedQuantisation_IsListedAndServedOnMain_ButNotUnderTheNewCommit()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var first = await lab.ReleaseAsync(("m-Q4_K_M.gguf", 50_000));
+        var second = await lab.ReleaseAsync(("m-Q4_K_M.gguf", -1), ("m-Q8_0.gguf", 90_000));
+        using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{lab.Swarm[0].HttpPort}") };
+        async Task<JsonNode> GetAsync(string path) =>
+            JsonNode.Parse(await client.GetStringAsync($"/api/models/{Model}/{path}"))!;
+        async Task<IEnumerable<string>> ListAsync(string commit) =>
+            (await GetAsync($"tree/{commit}")).AsArray().Select(file => $"{file!["path"]}");
+
+        // These are the requests of llama.cpp.
+        var main = $"{(await GetAsync("refs"))["branches"]![0]!["targetCommit"]}";
+
+        Assert.Equal(["m-Q4_K_M.gguf", "m-Q8_0.gguf"], await ListAsync(main));
+        Assert.Equal(
+            first.Read("m-Q4_K_M.gguf"), await client.GetByteArrayAsync($"/{Model}/resolve/{main}/m-Q4_K_M.gguf"));
+        Assert.Equal(["m-Q8_0.gguf"], await ListAsync(second.Commit));
+    }
+
+    [Fact]
+    public async Task UnavailableNewestRevision_NamesTheOneThatIsAvailable()
+    {
+        await using var lab = await LabUnderTest.StartAsync(nodes: 2, DaemonStart.ShortTimeouts);
+        var first = await lab.ReleaseAsync((Weights, 50_000));
+        await lab.Swarm.WaitUntilHeldAsync(lab.Swarm[1], Model);
+        await lab.Swarm[1].AskAsync("decline", "--larger-than", "100kB");
+        await lab.WaitForMainAsync(lab.Swarm[1], await lab.ReleaseAsync((Weights, 200_000)));
+        lab.Hub.Remove(Model);
+        await lab.Swarm[0].KillAsync();
+        await lab.Swarm.UntilAsync(
+            async () => (await lab.Swarm[1].AskAsync("show", Model)).GetProperty("holders").EnumerateArray()
+                .All(holder => !holder.GetProperty("online").GetBoolean()),
+            "the founder to be offline");
+
+        var result = await lab.Swarm[1].RunAsync("restore", Model, lab.Swarm.At("out"));
+
+        Assert.Contains($"{Model}@{first.Commit[..12]} is available", result.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task OtherRepository_TakesACataloguedName_OnlyByForce_AndNeverByARedirect()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var first = await lab.ReleaseAsync((Weights, 50_000));
+        var stranger = lab.Push((Weights, 50_000)) with { Id = "second" };
+        lab.Hub.Add(stranger with { Name = "fans/m" });
+        lab.Hub.Remove(Model);
+        lab.Hub.Renamed[Model] = "fans/m";
+        (await lab.AddAsync()).Failed(5, "name-taken", "has vanished", "add fans/m");
+
+        lab.Hub.Renamed.Clear();
+        lab.Hub.Add(stranger);
+        (await lab.AddAsync()).Failed(5, "name-taken", "--force");
+        await lab.Swarm[0].AssertRestoresAsync(Model, first.Folder);
+
+        (await lab.AddAsync(options: "--force")).Succeeded();
+        await lab.Swarm[0].AssertRestoresAsync(Model, stranger.Folder);
+    }
+}
