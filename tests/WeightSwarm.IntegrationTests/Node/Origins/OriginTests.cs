@@ -111,18 +111,18 @@ public sealed class OriginTests
         Assert.NotEqual(requests, origin.Log.Count);
     }
 
-    /// <summary>The seeder never pauses, and alone would need two minutes.</summary>
+    /// <summary>The seeder never pauses, and alone would need more than twice its head start.</summary>
     [Fact]
     public async Task SlowSeeder_DoesNotHideTheOrigin_FromAVisitorOrAMirror()
     {
         await using Swarm swarm = await Swarm.StartAsync(nodes: 1, copies: 1),
             mirror = await Swarm.StartAsync(nodes: 1, copies: 1);
-        var folder = ModelFolder.Create(swarm.At("origin"), seed: 4, shards: 3, 2 * ModelFolder.MiB);
+        var folder = ModelFolder.Create(swarm.At("origin"), seed: 4, shards: 3, 6 * ModelFolder.MiB);
         await using var origin = await HubUnderTest.StartAsync(new HubRepository(Model, folder));
         await using var site = await MirroredSite.StartAsync();
         await swarm.DonateAsync(0, "100MB");
         await swarm[0].AskAsync("add", Model, "--hub", origin.Url);
-        await swarm[0].AskAsync("limits", "set", "--up", "50kB");
+        await swarm[0].AskAsync("limits", "set", "--up", "500kB");
         site.Publish(swarm);
         int CountDownloads() => origin.Log.Count(line => line.StartsWith("signed ", StringComparison.Ordinal));
 
