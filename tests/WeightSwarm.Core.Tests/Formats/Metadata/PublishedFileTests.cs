@@ -1,5 +1,4 @@
 using System.Text;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 
