@@ -136,6 +136,8 @@ public sealed record TimingProfile
     public required long ReconcileFarMs { get; init; }
     /// <summary>Minimum interval between a node's announcements of which slices of a model it stores.</summary>
     public required long HoldingGapMs { get; init; }
+    /// <summary>How long a fetch tries the holders alone before it may use the download origin too.</summary>
+    public required long HolderHeadStartMs { get; init; }
     /// <summary>Initial backoff for a failing download origin; doubles with each failure.</summary>
     public required long OriginRetryMs { get; init; }
     /// <summary>Maximum backoff for a download origin, unless it requests a longer one.</summary>
@@ -237,6 +239,7 @@ public sealed record TimingProfile
         ReconcileMs = 5 * Minute,
         ReconcileFarMs = 15 * Minute,
         HoldingGapMs = Minute,
+        HolderHeadStartMs = 15 * Second,
         OriginRetryMs = Second,
         MaxOriginRetryMs = 15 * Minute,
         OriginStallMs = 20 * Second,
@@ -298,6 +301,7 @@ public sealed record TimingProfile
         ReconcileMs = 5 * Second,
         ReconcileFarMs = 15 * Second,
         HoldingGapMs = Second / 4,
+        HolderHeadStartMs = 5 * Second,
         OriginRetryMs = Second / 10,
         MaxOriginRetryMs = 2 * Second,
         OriginStallMs = Second,

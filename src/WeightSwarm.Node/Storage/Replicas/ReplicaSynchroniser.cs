@@ -52,7 +52,7 @@ internal sealed partial class ReplicaSynchroniser(
             await downloads.PollAsync(replica, stopping);
             // Connections must be renewed even if nothing has changed.
             if (replica.IsBusy || replica.NeedsReload) replica.MarkDirty();
-            await origins.UpdateAsync(replica, stopping);
+            await origins.UpdateAsync(replica, nowMs, stopping);
         }
         return isActive;
     }

@@ -42,18 +42,24 @@ internal sealed class OriginFallbackManager(
     }
 
     /// <summary>Adds or removes a model's download origin as a source while the model is being fetched.</summary>
-    public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
+    public async Task UpdateAsync(LocalReplica replica, long nowMs, CancellationToken stopping)
     {
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
         replica.Origin ??= new WebSeedAttacher(origins, proxy, host.Engine);
         var snapshot = await swarm.GetSnapshotAsync(stopping);
-        var wanted = !replica.Stopped && ModelSourceFinder.UsesOrigin(snapshot, replica.Entry.ModelId, replica.Wanted);
+        var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
+        var wanted = !replica.Stopped && ModelSourceFinder.UsesOrigin(snapshot, replica.Entry.ModelId, replica.Wanted)
+            && (replica.Wanted.Any(sourceless.Contains)
+                || replica.HeadStart.AreHoldersSlow(CountDoneBytes(replica), nowMs, swarm.Timings));
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
-        var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
         foreach (var slice in replica.Wanted.Where(sourceless.Contains)) replica.CancelFetch(slice);
     }
+
+    private static long CountDoneBytes(LocalReplica replica) =>
+        replica.Held.Union(replica.Flushing).Slices.Sum(replica.Entry.GetSliceBytes)
+        + replica.Wanted.Sum(slice => replica.Entry.GetSliceBytes(slice) * replica.Pieces.GetPercent(slice) / 100);
 
     private static bool HaveSameEntries(
         ImmutableArray<ModelView> now, ImmutableArray<ModelView> before) =>

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
@@ -110,6 +111,8 @@ internal sealed class LocalReplica(
 
     /// <summary>Attaches the model's download origin to the torrent as a web seed; null until first needed.</summary>
     public WebSeedAttacher? Origin { get; set; }
+
+    public HolderHeadStart HeadStart => field ??= new HolderHeadStart();
 
     public LocalPieceTracker Pieces { get; } =
         new(content.Entry, Select(slices, slice => slice.State == SliceState.Held));
