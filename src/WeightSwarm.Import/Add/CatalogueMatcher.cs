@@ -151,6 +151,19 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
             : null;
     }
 
+    /// <summary>Finds the files of a new entry that the latest revisions of its model have too.</summary>
+    internal async Task<SharedFiles?> FindSharedFilesAsync(
+        PendingModelAdd add, Manifest manifest, CancellationToken cancellation)
+    {
+        string[] names = [add.Name.ToString(), .. add.Plan.Aliases.Names];
+        var models = (await swarm.GetViewAsync(cancellation))?.Models ?? [];
+        List<(CatalogueEntry, IReadOnlyList<ManifestFile>)> earlier = [];
+        foreach (var model in models.Where(model => names.Contains(model.Entry.Model))
+            .OrderByDescending(model => model.AddedMs).Take(MaxCompared))
+            if (await GetManifestAsync(model.Entry, cancellation) is { } other) earlier.Add((model.Entry, other.Files));
+        return SharedFiles.Find(manifest.Files, earlier);
+    }
+
     internal async Task<CommandException> CreateMismatchErrorAsync(
         PendingModelAdd add, ImmutableArray<CatalogueEntry> named, HashedModel? hashed, CancellationToken cancellation)
     {

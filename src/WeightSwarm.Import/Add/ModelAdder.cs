@@ -241,6 +241,7 @@ public sealed class ModelAdder(
             OllamaLayers = request.OllamaLayers,
             Copies = add.Options.Copies,
             Origin = request.Origin,
+            SharedFiles = await matcher.FindSharedFilesAsync(add, model.Manifest, cancellation),
             Tags = await request.ReadAsync(() => ReadTags(model, inspection.WeightMetadata.Architecture), cancellation),
             ProofHash = proof.Hash,
             Completeness = completeness,

@@ -82,6 +82,8 @@ public sealed record CatalogueEntry
     public bool Active { get; init; } = true;
     /// <summary>The size of each slice without padding, in units of 16 KiB (one Merkle leaf), rounded up.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
+    /// <summary>The files that earlier entries have too; null if none are known.</summary>
+    public SharedFiles? SharedFiles { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
     public ModelWeightMetadata? WeightMetadata { get; init; }
 

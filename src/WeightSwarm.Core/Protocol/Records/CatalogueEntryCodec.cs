@@ -62,6 +62,7 @@ internal static class CatalogueEntryCodec
         Copies = (int)body.Copies,
         Active = body.State == V1.EntryState.Active,
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
+        SharedFiles = SharedFilesCodec.Map(body.SharedFiles),
         WeightMetadata = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
         Aliases = ModelAliases.Create(
             body.Refs.Select(Map), body.OtherNames, body.OffMain,
@@ -119,6 +120,7 @@ internal static class CatalogueEntryCodec
         AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(
             one => new V1.CommitAlias { Model = one.Model, Commit = one.Commit, OffMain = one.IsOffMain }));
         AddWhatFits(body.Tags, entry.Tags);
+        body.SharedFiles = SharedFilesCodec.Map(entry.SharedFiles, MaxBytesWithoutAliases - body.CalculateSize());
         return body;
 
         void AddWhatFits<T>(RepeatedField<T> list, IEnumerable<T> items)

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Holdings;
@@ -51,18 +52,22 @@ internal sealed record SpaceRebalancePlan(
     /// <summary>
     /// Lists the local slices that have at least <see cref="GetFloor"/> replicas elsewhere, or enough for a rescue.
     /// The latter come last, and otherwise the most replicated first. Ties go to the model of which this node stores
-    /// least, last slice first, so that complete copies stay intact.
+    /// least, last slice first, so that complete copies stay intact. Models whose files this node also stores for
+    /// another revision follow the others, because releasing one of them may free nothing.
     /// </summary>
     public static List<DeletableReplica> ListSpare(
         SwarmView view, ReplicationState replication, PeerReplicaFinder finder)
     {
-        var spare = new List<(DeletableReplica Slice, long HeldBytes)>();
+        var spare = new List<(DeletableReplica Slice, long HeldBytes, bool IsShared)>();
+        var shared = new SharedFileIndex(view);
         foreach (var model in view.Watched.Where(model => !model.Origin.HasChanged))
         {
             var (entry, floor) = (model.Entry, GetFloor(model, view.Policy));
             if (replication.Pinned.Contains(entry.ModelId)) continue;
             var held = replication.GetReleasable(entry.ModelId).Slices.Where(slice => slice < entry.Slices).ToList();
             var heldBytes = held.Sum(entry.GetSliceBytes);
+            var isShared = held.Count > 0 && shared.ListRelatives(entry)
+                .Any(other => !replication.GetReleasable(other.Model.Entry.ModelId).IsEmpty);
             foreach (var slice in held)
             {
                 var input = finder.Read(entry.ModelId, slice)!;
@@ -71,12 +76,13 @@ internal sealed record SpaceRebalancePlan(
                     <= ReleaseProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor }))
                     spare.Add(
                         (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
-                            heldBytes));
+                            heldBytes, isShared));
             }
         }
         return
         [
-            .. spare.OrderBy(s => s.Slice.Others < s.Slice.Floor).ThenByDescending(s => s.Slice.Others)
+            .. spare.OrderBy(s => s.Slice.Others < s.Slice.Floor).ThenBy(s => s.IsShared)
+                .ThenByDescending(s => s.Slice.Others)
                 .ThenBy(s => s.HeldBytes).ThenBy(s => s.Slice.Model).ThenByDescending(s => s.Slice.Slice)
                 .Select(s => s.Slice),
         ];

@@ -24,6 +24,7 @@ internal sealed class PlannerPass
     private readonly PartialCopyCompleter _completer;
     private readonly PriorityFetchScheduler _priorityFetches;
     private readonly FetchStallMemory _stalls;
+    private readonly ImmutableArray<Hash256> _ownDisk;
     // The running fetches that receive nothing, by index in _fetches.
     private readonly List<(int Index, FetchPace Pace, ConcurrentFetchLimiter.Fetch Fetch)> _silent = [];
     private readonly List<PartialCopy> _partialCopies = [];
@@ -41,6 +42,7 @@ internal sealed class PlannerPass
     {
         stalls.Update(view, own, now);
         _stalls = stalls;
+        _ownDisk = [view.Self.Hash];
         _view = view;
         _own = own;
         _completer = completer;
@@ -143,13 +145,19 @@ internal sealed class PlannerPass
             GetSource(model, slice));
     }
 
-    private FetchSource GetSource(ModelView model, int slice) =>
-        (_sources ??= _stalls.GetSources(_nodes, _own, model))[slice];
+    /// <summary>Returns the sources of the ranker's current slice. This node's own disk is a source too.</summary>
+    private FetchSource GetSource(ModelView model, int slice)
+    {
+        var source = (_sources ??= _stalls.GetSources(_nodes, _own, model))[slice];
+        return _ranker.OwnLinkableBytes > 0 ? source with { Senders = _ownDisk } : source;
+    }
 
     private void AddPartialCopy(ModelView model, SliceSet held, int slice)
     {
         _ranker.SelectGroup(model.Entry, slice);
         var missing = Enumerable.Range(0, model.Entry.Slices).Where(other => !held.Contains(other));
+        // The other holders would keep these files for the earlier revision, so that one must be gathered first.
+        if (model.Entry.SharedFiles is not null && missing.Any(_ranker.IsSharedOnlyElsewhere)) return;
         _partialCopies.Add(
             new PartialCopy(model, slice, _ranker.OwnScore, ModelFetchProgress.GetBytes(model.Entry, missing)));
     }
@@ -197,6 +205,7 @@ internal sealed class PlannerPass
             Slice = slice,
             Tally = tally,
             Bytes = bytes,
+            LinkableBytes = _ranker.OwnLinkableBytes,
             Score = _ranker.OwnScore,
             Order = (_ranker.OwnModelScore, _ranker.GetPosition(slice)),
             Candidates = obstacle is null ? _ranker.Count(bytes) : default,

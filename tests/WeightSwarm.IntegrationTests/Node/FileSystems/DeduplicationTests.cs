@@ -36,6 +36,23 @@ public sealed class DeduplicationTests
     }
 
     [Fact]
+    public async Task RevisionWithAnotherFormat_GoesToTheHolder_ThatHasRoomOnlyForTheNewFile()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "2MiB", timings: "real");
+        await swarm.DonateAsync(Donor, "12MB");
+        await swarm.AddAsync(0, CreateModel(swarm, 1), "org/m", "--revision", "r1");
+        await swarm.WaitForCopiesAsync(swarm[2], "org/m@r1", 2);
+        await swarm.DonateAsync(2, "1GB");
+
+        ModelFolder.Write(CreateModel(swarm, 2), "small.bin", MiB / 2, seed: 8);
+        await swarm.AddAsync(0, swarm.At("m2"), "org/m", "--revision", "r2");
+        await swarm.WaitForCopiesAsync(swarm[Donor], "org/m@r2", 2);
+
+        Assert.Equal([2, 2], GetWeightFiles(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
+        Assert.InRange(await swarm[Donor].GetReceivedBytesAsync(), 0, WeightBytes * 3 / 2);
+    }
+
+    [Fact]
     public async Task SharedWeights_MoveToADonationThatFitsThemOnce()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");

@@ -16,6 +16,9 @@ internal readonly record struct ModelFetchProgress(int Slices, long Bytes, int C
     /// <summary>When the node's oldest announced fetch of the model was first seen (monotonic ms), or null.</summary>
     public long? StartedMs { get; init; }
 
+    /// <summary>Whether it has claimed a slice with the score 0, as a node does that has the slice's files.</summary>
+    public bool HasZeroScore { get; init; }
+
     /// <summary>Returns how much of a model each known node stores or is fetching, by node index.</summary>
     public static SortedList<int, ModelFetchProgress> Collect(PlannerNodeTable nodes, ModelView model)
     {
@@ -43,10 +46,15 @@ internal readonly record struct ModelFetchProgress(int Slices, long Bytes, int C
                 ClaimedPercent = progress.ClaimedPercent + (isFulfilled ? 0 : claim.ProgressPercent),
                 IdleMs = Math.Min(progress.IdleMs, nodes.Now.MonotonicMs - claim.ProgressAtMs),
                 StartedMs = Math.Min(progress.StartedMs ?? long.MaxValue, claim.StartedMs),
+                HasZeroScore = progress.HasZeroScore || claim.Score == 0,
             };
         }
         return byNode;
     }
+
+    /// <summary>Adds the same node's progress on another model, if any.</summary>
+    public ModelFetchProgress Combine(ModelFetchProgress? other) => other is not { } more ? this : new(
+        Slices + more.Slices, Bytes + more.Bytes, ClaimedPercent + more.ClaimedPercent, Math.Min(IdleMs, more.IdleMs));
 
     /// <summary>Whether data might fit on a node, whose published free space may be up to a third too low.</summary>
     public static bool MayFit(long bytes, long publishedFreeBytes) => publishedFreeBytes >= bytes / 3 * 2;

@@ -100,6 +100,8 @@ internal sealed class PlannerNodeTable
 
     public DeclinedModelIndex Declines { get; }
 
+    public SharedFileIndex SharedFiles => field ??= new SharedFileIndex(View);
+
     /// <summary>For each node, whether it was first seen only recently.</summary>
     public bool[] Young { get; }
 

@@ -23,4 +23,10 @@ internal readonly record struct FetchCandidateRank(int Rank, int Others, int Ful
 
     /// <summary>Number of other eligible nodes that are fetching the model or have room for all of it.</summary>
     public int Fitting { get; init; }
+
+    /// <summary>Number of nodes ahead of this one that have the slice's files for another model.</summary>
+    public int SharersAhead { get; init; }
+
+    /// <summary>Like <see cref="SharersAhead"/>, but for the files of any slice of the model.</summary>
+    public int ModelSharersAhead { get; init; }
 }

@@ -63,11 +63,14 @@ internal static class RendezvousHashing
     /// Returns the rendezvous hashing key of a model slice. Each group of consecutive slices has one key, and so one
     /// ranking of nodes.
     /// </summary>
-    public static Hash256 GetGroupKey(CatalogueEntry model, int slice)
+    public static Hash256 GetGroupKey(CatalogueEntry model, int slice) =>
+        ComputeGroupKey(model.ModelId, slice / GetGroupSize(model));
+
+    public static Hash256 ComputeGroupKey(Hash256 model, int group)
     {
         Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
-        model.ModelId.CopyTo(name);
-        BinaryPrimitives.WriteInt32BigEndian(name[Hash256.Size..], slice / GetGroupSize(model));
+        model.CopyTo(name);
+        BinaryPrimitives.WriteInt32BigEndian(name[Hash256.Size..], group);
         return Hash256.Compute(name);
     }
 

@@ -26,7 +26,7 @@ internal sealed class FetchSpaceReservations
             var bytes = _reserved;
             if (!deficit.IsStarted && !_unstarted.TryGetValue(deficit.Model.ModelId, out bytes))
                 _unstarted[deficit.Model.ModelId] = bytes = new long[_reserved.Length];
-            bytes[(int)deficit.Urgency] += deficit.Bytes;
+            bytes[(int)deficit.Urgency] += deficit.NewBytes;
         }
     }
 
@@ -41,10 +41,11 @@ internal sealed class FetchSpaceReservations
 
     /// <summary>
     /// Whether all needed slices of the deficit's model fit into the unreserved space. Always true if this node has
-    /// already started on the model, or if the repair has the highest urgency.
+    /// already started on the model or has files of the slice, or if the repair has the highest urgency.
     /// </summary>
     public bool CanFinish(ReplicaDeficit deficit, long freeBytes) =>
-        deficit.Urgency == RepairUrgency.U0 || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)
+        deficit.Urgency == RepairUrgency.U0 || deficit.LinkableBytes > 0
+        || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)
         || freeBytes - GetReservedBytes(deficit) >= missing.Sum();
 
     /// <summary>Records that a slice is being fetched, and reserves space for the rest of its model.</summary>
@@ -53,7 +54,7 @@ internal sealed class FetchSpaceReservations
         if (_unstarted.Remove(deficit.Model.ModelId, out var bytes))
             for (var urgency = 0; urgency < bytes.Length; urgency++) _reserved[urgency] += bytes[urgency];
         ref var reserved = ref _reserved[(int)deficit.Urgency];
-        if (IsOpen(deficit)) reserved = Math.Max(0, reserved - deficit.Bytes);
+        if (IsOpen(deficit)) reserved = Math.Max(0, reserved - deficit.NewBytes);
     }
 
     // No space is kept for a model whose sources have stopped sending, as none is if they are offline.

@@ -10,7 +10,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <param name="Count">Number of such nodes.</param>
 /// <param name="Slices">Their total progress on the model, in slices, including partly fetched ones.</param>
 /// <param name="MinForLastCopy">How many nodes should work on a model that has only one replica.</param>
-internal readonly record struct HigherRankedFetchers(int Count, int Slices, int MinForLastCopy)
+/// <param name="HaveFiles">Whether enough of them have the slice's files for another model.</param>
+internal readonly record struct HigherRankedFetchers(int Count, int Slices, int MinForLastCopy, bool HaveFiles = false)
 {
     /// <summary>
     /// Returns how many fetch claim lifetimes to wait if these nodes stall: 0 if there are fewer of them than missing

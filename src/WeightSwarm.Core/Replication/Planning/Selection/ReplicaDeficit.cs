@@ -12,6 +12,8 @@ internal sealed record ReplicaDeficit
     public required int Slice { get; init; }
     public required SliceReplicaTally Tally { get; init; }
     public required long Bytes { get; init; }
+    /// <summary>How many of the <see cref="Bytes"/> this node already stores for other models.</summary>
+    public long LinkableBytes { get; init; }
     /// <summary>This node's rendezvous score for the slice. Of competing fetches, the lowest score wins.</summary>
     public required ulong Score { get; init; }
     /// <summary>
@@ -29,6 +31,11 @@ internal sealed record ReplicaDeficit
     public required string? Obstacle { get; init; }
 
     public RepairUrgency Urgency => Tally.Urgency;
+
+    /// <summary>The space that the slice keeps once it is stored. The fetch reserves all of its bytes.</summary>
+    public long NewBytes => Bytes - LinkableBytes;
+
+    public bool IsMostlyLinkable => LinkableBytes >= NewBytes;
 
     public FetchStall Stall => Source.Stall;
 

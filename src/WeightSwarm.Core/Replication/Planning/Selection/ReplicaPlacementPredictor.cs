@@ -16,6 +16,7 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
     private readonly int[] _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
     private readonly ulong[] _keys = new ulong[nodes.Count];
     private (Hash256 Model, int Slice)? _last;
+    private PlacementOrder? _order;
     private int _bucket = CatalogueBucket.None;
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
@@ -48,9 +49,9 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
         // The order stays fixed during one copy, as it does for a node that is working through the model.
         var isSameCopy = _last is { } last && last.Model == model.ModelId && last.Slice < slice;
         _last = (model.ModelId, slice);
-        if (isSameCopy) return;
+        if (!isSameCopy) _order = new PlacementOrder(nodes, model);
+        if (!_order!.SelectSlice(slice) && isSameCopy) return;
         _bucket = nodes.GetBucket(model);
-        var order = new PlacementOrder(nodes, model);
-        for (var i = 0; i < _candidates.Length; i++) _keys[i] = order.GetKey(_candidates[i]);
+        for (var i = 0; i < _candidates.Length; i++) _keys[i] = _order.GetKey(_candidates[i]);
     }
 }

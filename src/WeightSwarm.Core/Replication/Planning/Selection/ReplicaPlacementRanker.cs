@@ -25,7 +25,7 @@ internal sealed class ReplicaPlacementRanker
     private CatalogueEntry? _entry;
     private PlacementOrder? _order;
     private ulong[]? _allocationKeys;
-    private ulong _groupDigest, _ownKey;
+    private ulong _groupDigest, _groupScore, _ownKey;
     private int _group = -1, _bucket;
     private bool _scored;
     // The latest ranking, what it was computed for, and the bytes counted since that are not yet in _requested.
@@ -71,8 +71,22 @@ internal sealed class ReplicaPlacementRanker
     public static Int128 GetUsableBytes(long freeBytes, Int128 requested) =>
         Int128.Min(requested, (Int128)freeBytes * 3 / 4);
 
-    /// <summary>This node's rendezvous score for the slice last passed to <see cref="SelectGroup"/>.</summary>
-    public ulong OwnScore { get; private set; }
+    /// <summary>
+    /// The score of this node's claim on the current slice. A node that has the files wins every race, also against
+    /// daemons that do not know of shared files.
+    /// </summary>
+    public ulong OwnScore => Order.Shares(_nodes.Self) ? 0 : _groupScore;
+
+    /// <summary>The bytes of the current slice that this node has on its disk for other models.</summary>
+    public long OwnLinkableBytes =>
+        Order.Shares(_nodes.Self) && Order.Sharers[_nodes.Self].Work is null ? GetSharedBytes(_nodes.Self) : 0;
+
+    /// <inheritdoc cref="PlacementOrder.GetSharedBytes"/>
+    public long GetSharedBytes(int node) => Order.GetSharedBytes(node);
+
+    /// <summary>Whether others have files of the current model's slice for another model, but not this node.</summary>
+    public bool IsSharedOnlyElsewhere(int slice) => Order.Sharers.Values.Any(sharer => sharer.Shares(slice))
+        && Order.Sharers.GetValueOrDefault(_nodes.Self)?.Shares(slice) != true;
 
     /// <summary>This node's rendezvous score for the whole model.</summary>
     public ulong OwnModelScore => RendezvousHashing.ComputeScore(Order.Digest, _ownDigest, _ownWeight);
@@ -92,12 +106,13 @@ internal sealed class ReplicaPlacementRanker
             (_entry, _bucket, _group) = (model, _nodes.GetBucket(model), -1);
             (_order, _allocationKeys, _scored) = (null, null, false);
         }
+        if (Order.SelectSlice(slice)) (_allocationKeys, _scored) = (null, false);
         var group = slice / RendezvousHashing.GetGroupSize(model);
         if (group == _group) return;
         _group = group;
         _groupDigest = RendezvousHashing.ComputeOrderDigest(
             _nodes.View.EpochSalt, RendezvousHashing.GetGroupKey(model, slice));
-        OwnScore = RendezvousHashing.ComputeScore(_groupDigest, _ownDigest, _ownWeight);
+        _groupScore = RendezvousHashing.ComputeScore(_groupDigest, _ownDigest, _ownWeight);
     }
 
     /// <summary>
@@ -147,8 +162,19 @@ internal sealed class ReplicaPlacementRanker
             _eligible[i] = true;
         }
         var rank = new FetchCandidateRank(0, others, full) { Fitting = fitting };
+        if (Order.Sharers.Count > 0) rank = CountSharersAhead(rank, bytes);
         return _byLocation?.RankSelf(rank)
             ?? rank with { Rank = RendezvousHashing.GetRank(_ownKey, _nodes.Self, _keys, _candidates, _eligible) };
+    }
+
+    private FetchCandidateRank CountSharersAhead(FetchCandidateRank rank, long bytes)
+    {
+        var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
+        // In a new network every node is on probation, and none has a place in line.
+        var ahead = Order.Sharers.Keys.Where(node => (rank.Others == 0 || IsCandidate(node))
+            && _nodes.FreeBytes[node] >= bytes && MayTake(node)
+            && (GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0).ToList();
+        return rank with { SharersAhead = ahead.Count(Order.Shares), ModelSharersAhead = ahead.Count };
     }
 
     /// <summary>
@@ -159,20 +185,23 @@ internal sealed class ReplicaPlacementRanker
     {
         if (!_scored) ScoreAll();
         var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
-        var (workers, percent, onProbation, sharesDomain) = (0, 0, 0, false);
-        for (var i = 0; i < Order.Progress.Count; i++)
+        var (workers, sharers, percent, onProbation, sharesDomain) = (0, 0, 0, 0, false);
+        for (var i = 0; i < Order.Work.Count; i++)
         {
-            var (node, progress) = (Order.Progress.Keys[i], Order.Progress.Values[i]);
+            var (node, progress) = (Order.Work.Keys[i], Order.Work.Values[i]);
             if (node == _nodes.Self || !WillContinue(node, progress, rank.Urgency, bytes)) continue;
             if ((GetCrowding(node), Order.GetKey(node), node).CompareTo(own) > 0) continue;
+            if (Order.MayYield(node, to: _nodes.Self)) continue;
             if (_nodes.OnProbation[node] && ++onProbation > counter.ProbationLeft) continue;
             workers++;
+            if (Order.Shares(node)) sharers++;
             percent += 100 * progress.Slices + progress.ClaimedPercent;
             sharesDomain |= _nodes.Self >= 0 && _nodes.Domains[node].AsSpan().ContainsAny(_nodes.Domains[_nodes.Self]);
         }
         // Two nodes in one failure domain would split one copy between them, however many copies are needed.
         return new HigherRankedFetchers(
-            sharesDomain ? Math.Max(workers, rank.Need) : workers, percent / 100, GetMinForLastCopy(counter));
+            sharesDomain ? Math.Max(workers, rank.Need) : workers, percent / 100,
+            sharers > 0 ? 1 : GetMinForLastCopy(counter), HaveFiles: sharers > 0 && sharers >= rank.Need);
     }
 
     // A new model among friends leaves through one home's uplink, so a second worker would only split the copy.
@@ -191,7 +220,7 @@ internal sealed class ReplicaPlacementRanker
             return false;
         var own = (GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
         var rivals = Order.Progress.Where(rival => rival.Key != _nodes.Self && IsCandidate(rival.Key)
-            && Order.CanFinish(rival.Key)
+            && Order.CanFinish(rival.Key) && !Order.MayYield(rival.Key, to: _nodes.Self)
             && (GetCrowding(rival.Key), Order.GetKey(rival.Key), rival.Key).CompareTo(own) < 0
             && (counter.ValidClaims.Any(claim => claim.Node == rival.Key)
                 || WillContinue(rival.Key, rival.Value, rank.UrgencyBeforeClaims, bytes))).ToList();
@@ -205,6 +234,8 @@ internal sealed class ReplicaPlacementRanker
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
         var presence = urgency >= RepairUrgency.U2 && !_nodes.View.IsSmall
             ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
+        // A node reserves space for a slice while it links the files, and then gets that space back.
+        if (2 * Order.GetSharedBytes(node) >= bytes) bytes = 0;
         return progress.IdleMs <= _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs
             && _nodes.Presences[node] <= presence
             && _nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member && member.FreeBytes >= bytes
@@ -241,13 +272,15 @@ internal sealed class ReplicaPlacementRanker
 
     /// <summary>
     /// Returns a slice's position in this node's fetch order. Each node starts at a pseudo-random slice group and wraps
-    /// around, so its slices are contiguous, and nodes that start together copy different slices first.
+    /// around, so its slices are contiguous, and nodes that start together copy different slices first. Slices
+    /// that it can mostly link precede the others, which may fill its disk.
     /// </summary>
     public int GetPosition(int slice)
     {
         var (slices, size) = (_entry!.Slices, RendezvousHashing.GetGroupSize(_entry));
         var group = RendezvousHashing.Draw(Order.Digest, _ownDigest) % (ulong)((slices + size - 1) / size);
-        return (slice - (int)group * size + slices) % slices;
+        var position = (slice - (int)group * size + slices) % slices;
+        return 2 * OwnLinkableBytes >= _entry.GetSliceBytes(slice) ? position - slices : position;
     }
 
     /// <summary>

@@ -69,9 +69,14 @@ internal sealed class ReplicaRetentionRanking
                 holders.Add(new RankedNode(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));
+        // A node that keeps the files for an earlier revision would free nothing by trimming.
+        var sharers = (model.Entry.SharedFiles?.Ranges ?? []).Select(range => range.Other).Distinct()
+            .SelectMany(other => view.Find(other)?.Holders ?? []).Where(holding => !holding.Verified.IsEmpty)
+            .Select(holding => holding.Node).ToList();
         // An owner's own files are never trimmed, so no other holder should wait for that.
         return holders.OrderBy(h => h.Node.IsUnlocated).ThenBy(h => h.Node.CountsLast).ThenByDescending(h => h.Slices)
-            .ThenByDescending(h => h.Holding.InPlace).ThenBy(h => h.Score).ThenBy(h => h.Node.Id);
+            .ThenByDescending(h => h.Holding.InPlace).ThenByDescending(h => sharers.Contains(h.Node.Id))
+            .ThenBy(h => h.Score).ThenBy(h => h.Node.Id);
     }
 
     private static bool MayKeepAll(RankedNode holder, SwarmView view, ModelView model)

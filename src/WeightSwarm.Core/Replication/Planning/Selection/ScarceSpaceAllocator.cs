@@ -74,7 +74,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
             ranker.SelectGroup(model, slice);
             var first = ranker.FindFirst(bytes, freeBytes);
             if (first < 0) continue;
-            freeBytes[first] -= bytes;
+            freeBytes[first] -= bytes - ranker.GetSharedBytes(first);
             if (first == nodes.Self) own.Add((model.ModelId, slice));
         }
         return own;

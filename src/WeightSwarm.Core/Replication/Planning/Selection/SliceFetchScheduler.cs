@@ -41,6 +41,8 @@ internal sealed class SliceFetchScheduler(
     private long _freeBytes = own.FreeBytes;
     private Int128 _reserved, _reservedInLevel;
     private readonly FetchSpaceReservations _reservations = new();
+    // By model, the space that its waiting slices need for a moment in order to link their files.
+    private readonly SortedDictionary<Hash256, long> _linkBytes = [];
     private bool _spaceIsScarce;
     private bool? _isNewcomer;
 
@@ -69,6 +71,8 @@ internal sealed class SliceFetchScheduler(
         {
             if (previous is not null && previous.IsBefore(deficit)) CloseLevel();
             steps.Add(Decide(deficit));
+            if (deficit.IsMostlyLinkable && steps[^1].Action == ReplicationPlanAction.Wait)
+                _linkBytes[deficit.Model.ModelId] = Math.Max(deficit.Bytes, GetLinkBytes(deficit));
             previous = deficit;
         }
         return steps;
@@ -82,10 +86,14 @@ internal sealed class SliceFetchScheduler(
             if (deficit.Obstacle is not null) continue;
             var fits = GetFreeBytes(deficit) >= deficit.Bytes;
             if (fits) asked += deficit.Bytes;
-            wanted += (Int128)deficit.Bytes * Math.Min(deficit.Tally.Need, deficit.Candidates.Others + (fits ? 1 : 0));
+            var copies = Math.Min(deficit.Tally.Need, deficit.Candidates.Others + (fits ? 1 : 0))
+                - deficit.Candidates.SharersAhead;
+            if (copies > 0) wanted += (Int128)deficit.Bytes * copies - (fits ? deficit.LinkableBytes : 0);
         }
         return wanted > othersUsableBytes + ReplicaPlacementRanker.GetUsableBytes(Math.Max(0, own.FreeBytes), asked);
     }
+
+    private long GetLinkBytes(ReplicaDeficit deficit) => _linkBytes.GetValueOrDefault(deficit.Model.ModelId);
 
     private void CloseLevel()
     {
@@ -119,7 +127,8 @@ internal sealed class SliceFetchScheduler(
 
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
     private static bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
-        deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
+        deficit.NewBytes == 0
+        || deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
@@ -149,24 +158,30 @@ internal sealed class SliceFetchScheduler(
         var slot = Math.Max(0, candidates.Rank - turns + 1);
         var passes = candidates.PassesToYield + (yieldsToOlder ? FetchCandidateRank.PassesToBeSeen : 0);
         var turn = slot + GetStepsToYield(passes, deficit.Urgency, delays);
+        // Even a last replica waits whole passes for a node that has most of a copy already.
+        var yieldsToSharer = candidates.ModelSharersAhead >= (slot > 0 ? 1 : deficit.Tally.Need);
+        if (yieldsToSharer) turn += GetSteps(FetchCandidateRank.PassesToBeSeen, delays);
         var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
             .WithFetcherProgress(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
         StillWaiting[key] = seen;
         var confirmed = seen.GetSinceMs(deficit.Urgency) + delays.ConfirmMs;
-        var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, delays, timeoutFactor);
+        var leftUntil = seen.GetDeferredUntilMs(deficit.Urgency, delays, timeoutFactor, deficit.Workers.HaveFiles);
         var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, delays.ConfirmMs)) + turn * delays.StepMs;
         // Any jitter costs the wait for another pass, and those first in line for a new model have no rivals.
         if (turn > 0 || !nodes.View.IsSmall || !IsFirstCopying(deficit)) due += deficit.JitterMs;
         // If space is scarce, the workers may well fill up before they reach the slice.
-        if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.Bytes;
+        if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.NewBytes;
         if (now < leftUntil)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 "other nodes are copying this model: this node takes over if they stop or are too slow");
         if (now < confirmed)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 $"waiting {DurationFormatter.FormatCompact(delays.ConfirmMs)} to confirm that a copy is needed");
+        if (now < due && yieldsToSharer)
+            return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
+                "another node has a similar revision; this node copies the part if that one does not");
         if (now < due)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now, DescribeTurn(candidates, yieldsToOlder));
         return TakeIfAllowed(deficit, slot, key);
@@ -210,8 +225,10 @@ internal sealed class SliceFetchScheduler(
     /// its nodes would fill up with the same slices.</para>
     /// </summary>
     private int GetStepsToYield(int passes, RepairUrgency urgency, ReplicaFetchDelays delays) =>
-        urgency == RepairUrgency.U0 && (nodes.View.IsSmall || !_spaceIsScarce) ? passes
-        : (int)((passes * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);
+        urgency == RepairUrgency.U0 && (nodes.View.IsSmall || !_spaceIsScarce) ? passes : GetSteps(passes, delays);
+
+    private int GetSteps(int passes, ReplicaFetchDelays delays) =>
+        (int)((passes * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);
 
     private static string DescribeTurn(FetchCandidateRank candidates, bool yieldsToOlder)
     {
@@ -225,18 +242,19 @@ internal sealed class SliceFetchScheduler(
 
     private ReplicationPlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
     {
-        if (_freeBytes - _reserved < deficit.Bytes)
+        if (_freeBytes - _reserved < deficit.NewBytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 "free space is reserved for parts with fewer copies");
-        if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.Bytes)
+        if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.NewBytes
+            || !deficit.IsMostlyLinkable && _freeBytes - GetLinkBytes(deficit) < deficit.Bytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
         if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Source))
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, limiter.WaitReason);
         _freeBytes -= deficit.Bytes;
         _reservations.OnTaken(deficit);
-        if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;
+        if (slot <= LastReservingSlot) _reservedInLevel -= deficit.NewBytes;
         StillWaiting.Remove(key);
         return CreateStep(ReplicationPlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
     }

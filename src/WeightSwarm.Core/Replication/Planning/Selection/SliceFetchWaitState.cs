@@ -55,12 +55,14 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// <summary>
     /// Returns the time until which this node leaves the slice to the <see cref="HigherRankedFetchers"/>. That is
     /// <c>ClaimTtlMs</c> after they last completed a slice, but at most <c>MaxFetchMs</c> after the slice began to lack
-    /// replicas. Both timeouts are multiplied by <paramref name="timeoutFactor"/>.
+    /// replicas. Both timeouts are multiplied by <paramref name="timeoutFactor"/>. The second does not apply to nodes
+    /// that <paramref name="haveFiles"/>, because reading a large model takes hours and help would only duplicate it.
     /// </summary>
-    public long GetDeferredUntilMs(RepairUrgency urgency, ReplicaFetchDelays delays, int timeoutFactor) =>
+    public long GetDeferredUntilMs(
+        RepairUrgency urgency, ReplicaFetchDelays delays, int timeoutFactor, bool haveFiles = false) =>
         Delivered is not { } delivered ? long.MinValue : Math.Min(
             delivered.AtMs + timeoutFactor * delays.ClaimTtlMs,
-            GetSinceMs(urgency) + timeoutFactor * delays.MaxFetchMs);
+            haveFiles ? long.MaxValue : GetSinceMs(urgency) + timeoutFactor * delays.MaxFetchMs);
 
     /// <summary>
     /// Records the slice's urgency and this node's place in line to fetch it. Pass the replica count, including
