@@ -8,6 +8,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Lookup;
@@ -122,7 +123,14 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
                 .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelListing.Find(core, model))
                 .Where(listing => listing.State == ListingState.WithdrawnByCurator)
                 .Select(listing => listing.Entry!));
-        return GetSingle(name, ModelReferenceResolver.Find(name, entries), entries);
+        var commits = ModelReferenceResolver.FindCommits(name, entries);
+        var entry = GetSingle(name, commits.ListStored(), entries);
+        // Somebody who prunes one commit does not mean to give up the weights.
+        if (commits.Contains(entry) || ModelReference.Parse(name).Revision is "" or GitRef.Main) return entry;
+        throw CommandException.Usage(
+            ErrorCode.Ambiguous,
+            $"'{name}' is one of {entry.Attachments.Length + 1} commits with the same weights; to withdraw them all, " +
+            $"run `weightswarm withdraw {ShellQuoting.Quote($"{entry.ModelId}"[..12])}`");
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>

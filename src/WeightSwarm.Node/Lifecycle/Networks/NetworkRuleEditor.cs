@@ -37,7 +37,8 @@ public sealed class NetworkRuleEditor(
         var model = await swarm.QueryNetworkAsync(find, cancellation);
         using var key = keys.RequireForModel(model.Entry.Model);
         var entry = key.Curator is null ? model.Entry : await GetOwnEntryAsync(key.Author.Id, model, cancellation);
-        if (entry.Copies != copies) await catalogue.WriteAsync(key, entry with { Copies = copies }, cancellation);
+        if (entry.Copies != copies)
+            await catalogue.UpdateAsync(key, entry.ModelId, current => current with { Copies = copies }, cancellation);
         return model;
     }
 

@@ -68,13 +68,16 @@ public sealed class LaterCommitTests
     [Fact]
     public async Task OtherRepository_TakesACataloguedName_OnlyByForce_AndNeverByARedirect()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: new() { Options = ["--local-origins"] });
         var first = await lab.ReleaseAsync((Weights, 50_000));
         var stranger = lab.Push((Weights, 50_000)) with { Id = "second" };
-        lab.Hub.Add(stranger with { Name = "fans/m" });
-        lab.Hub.Remove(Model);
+        lab.Hub.Add(first with { Name = "fans/m", Id = "third" });
         lab.Hub.Renamed[Model] = "fans/m";
         (await lab.AddAsync()).Failed(5, "name-taken", "has vanished", "add fans/m");
+        await lab.Swarm.UntilAsync(
+            async () => (await Swarm.GetHealthAsync(lab.Swarm[0], Model)).GetProperty("origin").GetRawText()
+                .Contains("\"gone\"", StringComparison.Ordinal),
+            "the origin to count as gone");
 
         lab.Hub.Renamed.Clear();
         lab.Hub.Add(stranger);

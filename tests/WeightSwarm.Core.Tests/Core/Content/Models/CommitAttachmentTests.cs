@@ -1,0 +1,87 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Tests.Core.Content.Models;
+
+public sealed class CommitAttachmentTests
+{
+    private static readonly CatalogueEntry _entry =
+        NamedEntry.Create("org/m", Commit(0), 1) with { Aliases = OnMain(0), RepositoryId = "first" };
+
+    [Fact]
+    public void Codec_KeepsAttachments_AndSkipsInvalidOnesWithoutRejectingTheEntry()
+    {
+        var body = RecordBodyCodec.MapEntry(_entry.Attach([Create(1), Create(2) with { Model = "org/renamed" }]));
+        var hostile = body.Clone();
+        hostile.Attachments.Add(new V1.Attachment(body.Attachments[0]) { Revision = "../x" });
+        hostile.Attachments.Add(new V1.Attachment(body.Attachments[0]) { Model = "a b" });
+        hostile.Attachments.Add(new V1.Attachment(body.Attachments[0]) { Revision = Commit(0) });
+        hostile.Attachments.Add(new V1.Attachment { Revision = Commit(3) });
+
+        Assert.Equal(body, RecordBodyCodec.MapEntry(RecordBodyCodec.ParseEntry(hostile.ToByteArray())!));
+    }
+
+    [Fact]
+    public void AttachedCommit_CannotBeSignedOrStoredAsAnEntry() =>
+        Assert.Throws<ArgumentException>(() => RecordBodyCodec.MapEntry(_entry.Describe(Create(1))));
+
+    [Fact]
+    public void Attach_NeverReplacesTheFilesOfACommit()
+    {
+        var rival = Create(1) with { ManifestHash = Hash256.Compute("other"u8), Aliases = OnMain(9) };
+
+        var kept = Assert.Single(_entry.Attach([Create(1), rival]).Attachments);
+
+        Assert.Equal((Create(1).ManifestHash, 1L), (kept.ManifestHash, kept.Aliases.Refs[0].SeenMs));
+    }
+
+    [Fact]
+    public void Name_FindsOneModel_AndAnInfoHashOnlyItsTorrent()
+    {
+        var entry = _entry.Attach([Create(1), Create(2)]);
+        string Resolve(string text) => Assert.Single(ModelReferenceResolver.FindCommits(text, [entry])).Revision;
+
+        Assert.Same(entry, Assert.Single(ModelReferenceResolver.Find("org/m", [entry])));
+        Assert.Equal(Commit(2), Resolve("org/m@main"));
+        Assert.Equal(Commit(0), Resolve($"{entry.ModelId}"));
+        Assert.Equal(Commit(1), Resolve($"{entry.ModelId}@{Commit(1)}"));
+    }
+
+    [Fact]
+    public void Fallbacks_SkipOtherBranches_AndEndWithTheTorrent()
+    {
+        var branch = Create(2) with { Aliases = ModelAliases.None.WithoutMain() };
+        var newest = _entry.Attach([Create(1), branch, Create(3)]).GetLatestCommit();
+
+        Assert.Equal([Commit(3), Commit(1), Commit(0)], MainHistory.ListFallbacks(newest).Select(one => one.Revision));
+    }
+
+    [Fact]
+    public void CuratorsAttachments_CountOnlyInItsScope_EvenForTheFoundersModel()
+    {
+        var (founder, curator) = (new NodeId(Hash256.Compute("founder"u8)), new Curator([1], 0, "org/", 0));
+        var charter = new Charter("test", [curator], ReplicationPolicy.Default);
+        var claimed = _entry.Attach([Create(1), Create(2) with { Model = "other/m" }]);
+        AuthoredCatalogueEntry[] entries = [new(founder, _entry, default), new(curator.Key, claimed, default)];
+
+        var effective = EffectiveCatalogueEntry.Select(
+            entries, founder, CuratorStorageBudgetChecker.Compute(charter, entries), charter);
+
+        Assert.Equal(Commit(1), Assert.Single(effective!.Entry.Attachments).Revision);
+    }
+
+    [Fact]
+    public void Proposal_BringsNoCommitThatTheCuratorDidNotReview() => Assert.Empty(
+        new CatalogueProposal(default, _entry.Attach([Create(1)]), "", 0, null).ToAcceptedEntry(0).Attachments);
+
+    private static string Commit(int number) => new((char)('a' + number), 40);
+
+    private static ModelAliases OnMain(long seenMs) => ModelAliases.Create([new(GitRef.Main, false, seenMs)], []);
+
+    private static CommitAttachment Create(byte number) =>
+        new("org/m", Commit(number), Hash256.Compute([number]), 1, 1, number) { Aliases = OnMain(number) };
+}
