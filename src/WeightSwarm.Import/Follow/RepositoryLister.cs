@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
