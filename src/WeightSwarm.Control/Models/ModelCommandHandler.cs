@@ -64,6 +64,9 @@ public sealed class ModelCommandHandler(
     private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelView model)
     {
         reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, report.Reach.Now));
+        var old = model.Holders.Count(one => report.View.Nodes.GetValueOrDefault(one.Node)?.IsBeforeVersion05 == true);
+        if (old > 0 && !model.Entry.Attachments.IsEmpty)
+            reply.Notes.Add($"warning: only the first commit is kept on {Plural.Format(old, "node")} older than 0.5");
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         reply.Needed.AddRange(reports.FindDependencies(report, model).Map(model.Entry.WeightMetadata?.Related));
     }

@@ -267,7 +267,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         Country = node.Country,
         IsDialable = NodeRecordAddresses.GetGossip(node).Any(),
         UsesRelays = node.UsesRelays,
-        HasFixedLimits = node.Version is ['0', '.', < '5', '.', ..],
+        IsBeforeVersion05 = node.Version is ['0', '.', < '5', '.', ..],
         IsRelay = node.OffersRelay && NodeRecordAddresses.GetGossip(node).Any(),
         Subnets = MemberLocation.FormatSubnets(MemberLocation.GetDeclared(node).Select(end => end.Address)),
         Draining = node.Draining,

@@ -126,8 +126,8 @@ public sealed record NodeView
     public bool IsDialable { get; init; } = true;
     /// <summary>Whether the node can connect, and be connected to, through a relay. Older daemons cannot.</summary>
     public bool UsesRelays { get; init; }
-    /// <summary>Whether the daemon is older than 0.5, so that its rate limits ignore the catalogue.</summary>
-    public bool HasFixedLimits { get; init; }
+    /// <summary>Whether the daemon is older than 0.5, which has fixed rate limits and no attachments.</summary>
+    public bool IsBeforeVersion05 { get; init; }
     /// <summary>Whether the node is dialable and currently relays for members that cannot reach each other.</summary>
     public bool IsRelay { get; init; }
     /// <summary>The subnets in which it is ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>

@@ -49,6 +49,12 @@ public sealed class LatestReleaseTests
         await lab.Swarm.JoinAsync([old]);
         await lab.WaitForMainAsync(old, first);
 
+        await lab.Swarm.DonateAsync(1, "50MB");
+        await old.AskAsync("pin", LabUnderTest.Model);
+        await lab.Swarm.UntilAsync(
+            async () => (await lab.Swarm[0].RunAsync("show", LabUnderTest.Model)).Output
+                .Contains("1 node older than 0.5", StringComparison.Ordinal),
+            "the warning about the older holder");
         Assert.Single(await old.ListAsync("name"));
         foreach (var (node, commit) in new[] { (old, first), (lab.Swarm[0], lab.Commits[^1]) })
         {

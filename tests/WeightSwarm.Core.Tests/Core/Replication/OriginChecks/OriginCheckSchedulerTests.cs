@@ -34,7 +34,7 @@ public sealed class OriginCheckSchedulerTests
         model.Advance(Day);
         var (one, self) = (model.View.Models[0], model.Holders[0].Id);
         var ids = Enumerable.Range(0, 20_000).Select(i => Hash256.Compute(BitConverter.GetBytes(i))).Order().ToList();
-        var member = new NodeView { Id = self, DonatedBytes = 0, FreeBytes = 0, HasFixedLimits = isOlder };
+        var member = new NodeView { Id = self, DonatedBytes = 0, FreeBytes = 0, IsBeforeVersion05 = isOlder };
         var view = model.View with
         {
             Self = self,
