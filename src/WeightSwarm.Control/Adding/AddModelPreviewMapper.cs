@@ -22,7 +22,7 @@ public static class AddModelPreviewMapper
         Licence = plan.Licence,
         Files = (uint)plan.Model.Files.Length,
         Bytes = (ulong)plan.Model.Bytes,
-        Alike = (plan.Known ?? plan.SharedWeights?.Entry) is { } known ? $"{known.Model}@{known.Revision}" : "",
+        Alike = plan.Known is { } known ? $"{known.Model}@{known.Revision}" : "",
         Largest = { MapLargest(plan.Model.Files.Select(file => (file.Path, file.Bytes))) },
         Notes = { plan.Notes },
         LeftOut = { Map(plan.Skipped) },

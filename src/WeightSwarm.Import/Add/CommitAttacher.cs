@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -21,6 +23,9 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
     /// <inheritdoc cref="CatalogueEntry.LicenceTag"/>
     public string? LicenceTag { get; init; }
 
+    /// <summary>Whether its weights are in a folder on this machine, and so would cost no download.</summary>
+    public bool IsLocal { get; init; }
+
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 }
 
@@ -38,8 +43,9 @@ public sealed class CommitAttacher(
     internal async Task<ModelContent?> FindEntryAsync(NewCommit commit, CancellationToken cancellation)
     {
         if (GitCommitProofVerifier.GetCommitId(commit.Revision) is not { } id) return null;
-        var models = ((await swarm.RequireSnapshotAsync(cancellation)).View?.Models ?? [])
-            .RemoveAll(model => !IsSameRepository(model.Entry, commit) || !IsHeld(model));
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var models = (snapshot.View?.Models ?? [])
+            .RemoveAll(model => !IsSameRepository(model.Entry, commit) || !HasWeights(snapshot, model, commit));
         bool HasIt(CatalogueEntry entry) => entry.FindCommit(commit.Model, commit.Revision)?.Attachment is not null;
         foreach (var entry in models.OrderByDescending(model => (HasIt(model.Entry), model.AddedMs))
             .Select(model => model.Entry).Take(MaxCompared))
@@ -115,9 +121,14 @@ public sealed class CommitAttacher(
         $"this commit has the weights of {ModelReferenceResolver.FormatShortName(entry)}, so only its changed " +
         "small files are stored";
 
-    // A holder that is only offline is no reason to download the weights again.
-    private static bool IsHeld(ModelView model) => !model.IsWatched
-        || model.Holders.Aggregate(SliceSet.Empty, (all, one) => all.Union(one.Verified)).Count == model.Entry.Slices;
+    // A sleeping holder is no reason to download the weights again, but a folder's may then be the last ones.
+    private static bool HasWeights(SwarmSnapshot snapshot, ModelView model, NewCommit commit)
+    {
+        if (snapshot.Held.GetValueOrDefault(model.Entry.ModelId)?.Count == model.Entry.Slices) return true;
+        if (commit.IsLocal) return ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty;
+        return ModelHealthReport.FromView(snapshot.View! with { Models = [model] }, snapshot.Now).Models
+            .All(health => health.Risk != ModelLossRisk.Lost);
+    }
 
     private static bool IsSameRepository(CatalogueEntry entry, NewCommit commit) =>
         entry.RepositoryId.Length > 0 && commit.RepositoryId.Length > 0 ? entry.RepositoryId == commit.RepositoryId

@@ -30,7 +30,8 @@ public sealed class FolderCommitAttacher(
             .FirstOrDefault(one => one.Attachment!.ManifestHash == model.Manifest.Hash);
         var files = CommitFile.From(model.Manifest.Files);
         var content = known is null ? await FindEntryAsync(add, files, cancellation)
-            : await attacher.FindEntryAsync(new(known.Model, known.Revision, known.Licence, files), cancellation);
+            : await attacher.FindEntryAsync(
+                new(known.Model, known.Revision, known.Licence, files) { IsLocal = true }, cancellation);
         if (content is null) return null;
 
         var paths = model.Files.ToDictionary(file => file.Path, file => file.FullPath);
@@ -67,7 +68,8 @@ public sealed class FolderCommitAttacher(
         PendingModelAdd add, List<CommitFile> files, CancellationToken cancellation)
     {
         if (add.Plan is not { Name: { } name, Extent: ModelFileSetCompleteness.Commit } plan) return null;
-        var content = await attacher.FindEntryAsync(new($"{name}", plan.Revision, plan.Licence, files), cancellation);
+        var content = await attacher.FindEntryAsync(
+            new($"{name}", plan.Revision, plan.Licence, files) { IsLocal = true }, cancellation);
         return content?.Entry.FindCommit($"{name}", plan.Revision) is null ? content : null;
     }
 

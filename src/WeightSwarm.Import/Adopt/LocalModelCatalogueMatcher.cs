@@ -128,6 +128,9 @@ public sealed class LocalModelCatalogueMatcher(
     private async Task<bool> IsAttachedAsync(
         CatalogueEntry entry, DiscoveredModel model, CancellationToken cancellation)
     {
+        // These files cannot complete the torrent, so they must become a model if no node has all of that.
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (!ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty) return false;
         var id = GitCommitProofVerifier.GetCommitId(model.Revision);
         var commit = entry.ListCommits().Skip(1).FirstOrDefault(one => HasSameName(one, model) && one.Revision == id);
         if (commit is null || (await contents.GetAsync(commit, cancellation)).Content is not { } content) return false;

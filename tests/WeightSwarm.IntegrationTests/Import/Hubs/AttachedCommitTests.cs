@@ -118,6 +118,24 @@ public sealed class AttachedCommitTests
         await lab.AssertRestoresAllAsync(founder);
     }
 
+    [Fact]
+    public async Task AttachedCommit_OfLostWeights_IsDownloadedInFull()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        await lab.ReleaseAsync((Weights, 50_000));
+        var commit = await lab.ReleaseAsync((Template, 100));
+        await lab.Swarm[0].StopAsync();
+        File.Delete(Directory.GetFiles(lab.Swarm.GetDonation(0), Weights, SearchOption.AllDirectories).Single());
+        await lab.Swarm[0].RestartAsync();
+        await lab.Swarm.UntilAsync(
+            async () => (await Swarm.GetHealthAsync(lab.Swarm[0], Model)).GetProperty("risk").GetString() == "lost",
+            "the loss to be noticed");
+
+        (await lab.AddAsync()).Succeeded();
+
+        await lab.Swarm[0].AssertRestoresAsync(Model, commit.Folder);
+    }
+
     private static async Task ReleaseHistoryAsync(LabUnderTest lab)
     {
         await lab.ReleaseAsync((Weights, 1_500_000), (Template, 100), ("old.txt", 20), ("vocab.txt", 30));
