@@ -158,7 +158,8 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         string[] names = [add.Name.ToString(), .. add.Plan.Aliases.Names];
         var models = (await swarm.GetViewAsync(cancellation))?.Models ?? [];
         List<(CatalogueEntry, IReadOnlyList<ManifestFile>)> earlier = [];
-        foreach (var model in models.Where(model => names.Contains(model.Entry.Model))
+        foreach (var model in models.Where(model => names.Contains(model.Entry.Model)
+                || model.Entry.RepositoryId == add.Request.HubModel?.Id)
             .OrderByDescending(model => model.AddedMs).Take(MaxCompared))
             if (await GetManifestAsync(model.Entry, cancellation) is { } other) earlier.Add((model.Entry, other.Files));
         return SharedFiles.Find(manifest.Files, earlier);
