@@ -3,6 +3,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Import.OriginChecks;
 using WeightSwarm.Import.Upgrades;
 using WeightSwarm.Node.Lifecycle.Networks;
@@ -40,6 +41,7 @@ public static class ImportServices
             .AddSingleton<HubCommitAttacher>()
             .AddSingleton<MirroredCommits>()
             .AddSingleton<HuggingFaceClientFactory>()
+            .AddSingleton<LocalHubFiles>()
             .AddSingleton<HuggingFaceAddPlanner>()
             .AddSingleton<HuggingFaceAdder>()
             .AddSingleton<TorrentAddPlanner>()

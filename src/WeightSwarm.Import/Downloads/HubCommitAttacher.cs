@@ -72,7 +72,8 @@ public sealed class HubCommitAttacher(
                 throw new CommandException(
                     CommandExitCode.Incomplete, ErrorCode.Unavailable,
                     $"{model.Name} was not added, because downloads are paused {reason.Description}: {reason.Remedy}");
-            var bytes = file.Bytes == 0 ? [] : await client.GetFileAsync(
+            var bytes = file.Bytes == 0 ? [] : await client.FindLocalFileAsync(file, cancellation);
+            bytes ??= await client.GetFileAsync(
                 origin.GetFileUrl(file.Path), (int)file.Bytes, throttle.ConsumeAsync, cancellation);
             var verified = files[file] = Verify(file, bytes);
             if (torrent.Manifest.Files.Contains(verified)) continue;

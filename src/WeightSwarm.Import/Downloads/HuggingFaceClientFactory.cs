@@ -8,7 +8,7 @@ namespace WeightSwarm.Import.Downloads;
 
 /// <summary>Creates clients for Hugging Face or a mirror that obey the daemon's network settings.</summary>
 public sealed class HuggingFaceClientFactory(
-    DaemonOptions options, HttpServerPorts ports, SwarmHandle swarm, Clock clock)
+    DaemonOptions options, HttpServerPorts ports, SwarmHandle swarm, LocalHubFiles localFiles, Clock clock)
 {
     private const long QuickTimeoutMs = 5_000;
 
@@ -36,6 +36,7 @@ public sealed class HuggingFaceClientFactory(
         {
             WaitForRateLimit = waitForRateLimit,
             Quota = GetQuota(access),
+            LocalFiles = localFiles,
             Pace = trigger == AddTrigger.Command || waitForRateLimit is null ? null : async cancellation =>
             {
                 while (GetQuota(access).Take(trigger == AddTrigger.Backfill) is { Ticks: > 0 } wait)
@@ -52,6 +53,7 @@ public sealed class HuggingFaceClientFactory(
             () => swarm.Timings with { OriginStallMs = QuickTimeoutMs }, clock)
         {
             MaxAttempts = 1,
+            LocalFiles = localFiles,
             Quota = GetQuota(access),
             WaitForRateLimit = waitForRateLimit,
         };

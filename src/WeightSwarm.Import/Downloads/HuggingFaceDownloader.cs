@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Downloads a job's model from Hugging Face or a mirror.</summary>
 internal sealed class HuggingFaceDownloader(
     DaemonOptions options, NodeStore store, OriginRegistry origins, BandwidthLimiter bandwidth, TrafficMeter traffic,
-    Clock clock) : IDownloadSource
+    LocalHubFiles localFiles, Clock clock) : IDownloadSource
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
 
@@ -122,7 +122,8 @@ internal sealed class HuggingFaceDownloader(
             attempt, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
             new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
             () => origins.Timings, clock);
-        var download = new ModelDownload(model, attempt, source, log, verifier);
+        var local = await localFiles.OpenAsync(model.Name, cancellation);
+        var download = new ModelDownload(model, attempt, source, local, log, verifier);
         await download.PrepareAsync(cancellation);
         using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(cancellation);
         job.IsTokenRejected = files.IsTokenRejected;

@@ -25,8 +25,7 @@ internal sealed class HuggingFaceModelInspector(
     /// <summary>Finds the models that this one depends on, ignoring files that cannot be fetched in time.</summary>
     public async Task<RelatedModels> ReadRelatedAsync(Clock clock, CancellationToken cancellation)
     {
-        var small = model.Files.Where(file => file.Bytes <= RelatedModelsReader.MaxBytes).Select(file => file.Path)
-            .ToList();
+        var small = model.Files.Where(file => file.Bytes <= RelatedModelsReader.MaxBytes).ToLookup(file => file.Path);
         var reader = new RelatedModelsReader(model.Name, [.. model.Files.Select(file => file.Path)]);
         var origin = OriginUrl.Parse(choice.Hub.GetFilesUrl(model.Name, model.Commit), out _);
         using var deadline = new CancellationTokenSource(_relatedTimeout, clock.Time);
@@ -34,7 +33,7 @@ internal sealed class HuggingFaceModelInspector(
         foreach (var path in origin is null ? [] : reader.ConfigPaths.Where(small.Contains))
             try
             {
-                reader.Read(path, await client.GetBytesAsync(origin!.GetFileUrl(path), linked.Token));
+                reader.Read(path, await client.ReadFileAsync(origin!, small[path].First(), linked.Token));
             }
             catch (CommandException)
             {
@@ -111,11 +110,12 @@ internal sealed class HuggingFaceModelInspector(
     {
         var origin = OriginUrl.Parse(choice.Hub.GetFilesUrl(model.Name, model.Commit), out _);
         var (files, fetched) = (new List<FileInspectionResult>(), 0);
-        foreach (var (path, bytes, _, _) in model.Files)
+        foreach (var file in model.Files)
         {
+            var (path, bytes) = (file.Path, file.Bytes);
             ReadOnlyMemory<byte>? content = null;
             if (origin is not null && bytes <= MaxFetchedBytes && shouldFetch(path) && fetched++ < MaxFetchedFiles)
-                content = await client.GetBytesAsync(origin.GetFileUrl(path), cancellation);
+                content = await client.ReadFileAsync(origin, file, cancellation);
             files.Add(ModelInspector.InspectRemote(path, bytes, content));
         }
         return files;

@@ -15,8 +15,8 @@ namespace WeightSwarm.Import.Downloads;
 /// resumes from its log of completed ranges and <see cref="DownloadJob.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
-    HuggingFaceModel model, DownloadAttempt attempt, HuggingFaceRangeFetcher source, DownloadedRangeLog log,
-    DownloadVerifier verifier)
+    HuggingFaceModel model, DownloadAttempt attempt, HuggingFaceRangeFetcher source, LocalRepositoryFiles local,
+    DownloadedRangeLog log, DownloadVerifier verifier)
 {
     private const long RangeBytes = 16 << 20;
     private const int MaxHashFailures = 2;
@@ -134,7 +134,9 @@ internal sealed class ModelDownload(
         {
             await using var target = new DiskFileWriter(GetPath(file));
             ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) => WriteAsync(file, target, bytes, offset);
-            if (range is { } part) return await source.FetchAsync(file, GetRemainder(file, part), Write, cancellation);
+            if (range is { } part)
+                return await Task.Run(() => CopyLocalAsync(file, part, target), cancellation)
+                    || await source.FetchAsync(file, GetRemainder(file, part), Write, cancellation);
             await source.FetchWholeAsync(file, Write, cancellation);
             return true;
         }
@@ -147,6 +149,17 @@ internal sealed class ModelDownload(
         }
     }
 
+    /// <summary>Copies as much of a range as this node has already, and returns whether that was all.</summary>
+    private async Task<bool> CopyLocalAsync(int file, int range, DiskFileWriter target)
+    {
+        // The SHA-256 in another revision's manifest is only its curator's assertion.
+        if (_hashFailures.ContainsKey(file)) return false;
+        var missing = GetRemainder(file, range);
+        foreach (var (offset, bytes) in local.ReadBlocks(model.Files[file], missing.First, missing.Last + 1))
+            await WriteAsync(file, target, bytes, offset, isFetched: false);
+        return log.Contains(file, range);
+    }
+
     private void ForgetPartialRanges(int file)
     {
         foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
@@ -156,7 +169,8 @@ internal sealed class ModelDownload(
     /// <summary>
     /// Writes received bytes, skipping any already written. Flushes and journals each completed range.
     /// </summary>
-    private async ValueTask WriteAsync(int file, DiskFileWriter target, ReadOnlyMemory<byte> bytes, long offset)
+    private async ValueTask WriteAsync(
+        int file, DiskFileWriter target, ReadOnlyMemory<byte> bytes, long offset, bool isFetched = true)
     {
         var end = offset + bytes.Length;
         for (var range = (int)(offset / RangeBytes); range * RangeBytes < end; range++)
@@ -165,7 +179,7 @@ internal sealed class ModelDownload(
             var count = (int)(Math.Min(end, missing.Last + 1) - missing.First);
             if (count <= 0 || log.Contains(file, range)) continue;
             await target.WriteAsync(bytes.Slice((int)(missing.First - offset), count), missing.First);
-            Job.Progress.Add(count, isFetched: true);
+            Job.Progress.Add(count, isFetched);
             _reservations[model.Files[file].Path].AddWritten(count);
             if (count < missing.Length)
             {

@@ -33,7 +33,7 @@ internal sealed class HubCommitReader(
     {
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(listed.Name, listed.Commit), out var fault)
             ?? throw CommandException.Usage(ErrorCode.BadHub, $"the URL of its files {fault}");
-        var bytes = await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+        var bytes = await client.ReadFileAsync(origin, file, cancellation);
         return Convert.ToHexStringLower(SHA256.HashData(bytes.Span));
     }
 

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;
 
@@ -19,6 +20,8 @@ public sealed class HuggingFaceClient(
     private const int MaxBytes = 64 << 20;
     private const long MaxWaitMs = 60_000, RateLimitWindowMs = 5 * 60_000;
 
+    private LocalRepositoryFiles? _stored;
+
     /// <summary>Creates a client for one repository. The token may be empty.</summary>
     public HuggingFaceClient(
         HuggingFaceModelReference target, string token, DaemonOptions options, Func<TimingProfile> timings, Clock clock)
@@ -35,6 +38,9 @@ public sealed class HuggingFaceClient(
 
     /// <summary>Receives the rate limit that each response reports.</summary>
     internal HuggingFaceQuota? Quota { get; init; }
+
+    /// <summary>The files that need not be requested.</summary>
+    internal LocalHubFiles? LocalFiles { get; init; }
 
     /// <summary>Awaited before each attempt, outside its timeout.</summary>
     internal Func<CancellationToken, Task>? Pace { get; init; }
@@ -71,6 +77,26 @@ public sealed class HuggingFaceClient(
     internal Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
         RequestAsync(url, ReadAsync, cancellation);
 
+    /// <summary>Gets a small file for inspection, from this node if it has it, and keeps it for the download.</summary>
+    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
+    internal async Task<ReadOnlyMemory<byte>> ReadFileAsync(
+        OriginUrl origin, HuggingFaceFile file, CancellationToken cancellation)
+    {
+        var bytes = await FindLocalFileAsync(file, cancellation)
+            ?? await GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+        LocalFiles?.Remember(target.Model, file, bytes.Span);
+        return bytes;
+    }
+
+    /// <summary>Returns a small file's verified content if this node has it, and otherwise null.</summary>
+    internal async Task<byte[]?> FindLocalFileAsync(HuggingFaceFile file, CancellationToken cancellation)
+    {
+        if (LocalFiles is null) return null;
+        if (LocalFiles.FindRecent(target.Model, file) is { } recent) return recent;
+        var stored = _stored ??= await LocalFiles.OpenAsync(target.Model, cancellation);
+        return await Task.Run(() => stored.Read(file), cancellation);
+    }
+
     /// <summary>
     /// Downloads a file of a known size into memory, however long that takes while data arrives.
     /// <paramref name="onReceived"/> is awaited with the size of each block.
@@ -94,18 +120,19 @@ public sealed class HuggingFaceClient(
             return content;
         }, cancellation);
 
-    /// <summary>Checks that the hub serves a file, without reading it.</summary>
+    /// <summary>Checks that the hub serves a file, by asking for its first byte.</summary>
     /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     internal Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>
-        RequestAsync(url, (_, _) => Task.FromResult(true), cancellation);
+        RequestAsync(url, (_, _) => Task.FromResult(true), cancellation, new ByteRange(0, 0));
 
     private async Task<T> RequestAsync<T>(
-        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
+        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation,
+        ByteRange? range = null)
     {
         for (var (failures, rateLimits) = (0, 0); ;)
         {
             if (Pace is not null) await Pace(cancellation);
-            var (answer, error) = await TryRequestAsync(url, read, cancellation);
+            var (answer, error) = await TryRequestAsync(url, range, read, cancellation);
             if (error is null) return answer!;
             if (WaitForRateLimit is not null
                 && (error.Kind == OriginErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
@@ -124,14 +151,15 @@ public sealed class HuggingFaceClient(
 
     /// <summary>Sends a request once. A temporary failure is returned as an error; a permanent one is thrown.</summary>
     private async Task<(T? Answer, OriginError? Error)> TryRequestAsync<T>(
-        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation)
+        Uri url, ByteRange? range, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        CancellationToken cancellation)
     {
         try
         {
             using var timeout = new CancellationTokenSource(
                 TimeSpan.FromMilliseconds(timings().OriginStallMs), clock.Time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-            var (received, isAnonymous) = await GetWithRedirectsAsync(url, linked.Token);
+            var (received, isAnonymous) = await GetWithRedirectsAsync(url, range, linked.Token);
             using var response = received;
             Quota?.Observe(response.Headers);
             if (HuggingFaceErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } error)
@@ -165,17 +193,17 @@ public sealed class HuggingFaceClient(
 
     /// <summary>Returns the final response, and whether it is anonymous because the token was rejected.</summary>
     private async Task<(HttpResponseMessage Response, bool IsAnonymous)> GetWithRedirectsAsync(
-        Uri url, CancellationToken cancellation)
+        Uri url, ByteRange? range, CancellationToken cancellation)
     {
         var isAnonymous = IsTokenRejected;
         for (var hops = 0; ; hops++)
         {
             var token = !isAnonymous && url.GetLeftPart(UriPartial.Authority) == target.Hub.Server ? accessToken : "";
-            var response = await http.GetAsync(url, range: null, token, cancellation);
+            var response = await http.GetAsync(url, range, token, cancellation);
             if (token.Length > 0 && response.StatusCode == HttpStatusCode.Unauthorized)
             {
                 response.Dispose();
-                (response, isAnonymous) = (await http.GetAsync(url, range: null, token: "", cancellation), true);
+                (response, isAnonymous) = (await http.GetAsync(url, range, token: "", cancellation), true);
             }
             if (HttpRedirectPolicy.GetLocation(response) is not { } location)
             {

@@ -120,7 +120,7 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
                 hashes.Add((file.Path, file.Sha256));
                 continue;
             }
-            var bytes = await client.GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+            var bytes = await client.ReadFileAsync(origin, file, cancellation);
             texts.Add(Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, LicenceTextDetector.MaxBytes)]));
             hashes.Add((file.Path, $"{Hash256.Compute(bytes.Span)}"));
         }

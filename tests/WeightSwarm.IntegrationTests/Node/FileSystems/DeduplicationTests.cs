@@ -183,6 +183,20 @@ public sealed class DeduplicationTests
         ModelFolder.AssertSame(second.Folder, swarm.At("back"));
     }
 
+    [Fact]
+    public async Task HubRevision_WithAnotherFormat_CopiesTheOtherFilesFromTheOwnersFolder()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var first = lab.Push(("old.bin", 17 * MiB + 1), ("old.txt", 100), ("edited.txt", 100));
+        await lab.Swarm.AddAsync(0, first.Folder, LabUnderTest.Model);
+
+        var second = await lab.ReleaseAsync(("new.bin", MiB), ("edited.txt", 100));
+
+        Assert.DoesNotContain(lab.Hub.Log, line => line.Contains("old.", StringComparison.Ordinal));
+        await lab.Swarm[0].AskAsync("restore", $"{LabUnderTest.Model}@{second.Commit}", lab.Swarm.At("back"));
+        ModelFolder.AssertSame(second.Folder, lab.Swarm.At("back"));
+    }
+
     /// <summary>
     /// Creates the same weights under a per-model name, after enough small files to shift them into different slices.
     /// </summary>
