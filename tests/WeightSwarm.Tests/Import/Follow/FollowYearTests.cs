@@ -1,6 +1,7 @@
 using System.Globalization;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Tests.Core.Replication.Planning;
 using Xunit.Abstractions;
 using static WeightSwarm.Tests.Import.Follow.GeneratedLab;
 
@@ -46,12 +47,38 @@ public sealed class FollowYearTests(ITestOutputHelper output)
 
         output.WriteLine(
             $"{releases.Lasting.Count} lasting states, {curator.Published.Count} entries, " +
-            $"{curator.Notifications.Count} notifications");
+            $"{curator.Published.Sum(one => one.Commits.Count)} commits, {curator.Notifications.Count} notifications");
         Assert.NotEmpty(releases.Lasting);
         foreach (var (repository, index) in releases.Lasting) CheckPreservedOrNamed(repository, index, curator, seed);
         CheckPublished(curator, lab, seed);
         CheckBudget(curator, rule.BudgetBytes, seed);
         CheckNotifications(curator, lab, seed);
+        CheckNetworkBytes(curator, seed);
+    }
+
+    /// <summary>Has four nodes with a target of two place the entries in order, and counts what they store.</summary>
+    private void CheckNetworkBytes(SimulatedCurator curator, int seed)
+    {
+        var storedBytes = 0L;
+        // Space is plentiful, so repositories do not affect each other, and small catalogues are quicker to plan.
+        foreach (var (index, revisions) in curator.Published.GroupBy(one => one.Repository).Index())
+        {
+            var network = new RevisionNetwork(seed * 100 + index, 1 << 30, 0, 2_000 * GB, 2_000 * GB, 2_000 * GB);
+            foreach (var published in revisions)
+            {
+                network.Add(revisions.Key.Name, published.Commit.ListManifestFiles());
+                network.Settle();
+                // Attached files as small as these are on every node.
+                var attached = published.Commits.SelectMany(commit => commit.Files).Except(published.Commit.Files);
+                storedBytes += attached.Sum(file => file.Bytes) * network.Members.Count;
+            }
+            storedBytes += network.StoredBytes;
+        }
+        var distinct = curator.Published.SelectMany(one => one.Commits).SelectMany(commit => commit.Files)
+            .DistinctBy(LabCommit.GetHash).Sum(file => file.Bytes);
+        var copies = (double)storedBytes / distinct;
+        output.WriteLine($"{copies:0.000} copies of {distinct / GB} GB");
+        Assert.True(copies is >= 2 and <= 2.01, $"seed {seed}: the network stores each byte {copies} times");
     }
 
     private static void CheckPreservedOrNamed(LabRepository repository, int index, SimulatedCurator curator, int seed)
@@ -59,7 +86,8 @@ public sealed class FollowYearTests(ITestOutputHelper output)
         var (commit, sinceMs) = repository.Heads[index];
         var isLast = index == repository.Heads.Count - 1;
         // A correction that the lab itself replaced is not a release, but its weights are.
-        var isPreserved = curator.Published.Exists(one => isLast ? one.Commit.Files.SequenceEqual(commit.Files)
+        var isPreserved = curator.Published.Exists(one => isLast
+            ? one.Commits.Exists(other => other.Files.SequenceEqual(commit.Files))
             : !commit.Weights.Except(one.Commit.Weights).Any());
         var isNamed = repository.Names.Exists(name => curator.NamedMs.GetValueOrDefault(name) >= sinceMs);
         Assert.True(
@@ -74,32 +102,38 @@ public sealed class FollowYearTests(ITestOutputHelper output)
         {
             var (repository, about) = (revisions.Key, $"seed {seed}: {revisions.Key.Name}");
             Assert.True(repository.IsAcceptable, $"{about} must not be published");
-            Assert.True(revisions.All(one => one.Commit.IsComplete), $"{about} was published incomplete");
+            Assert.True(
+                revisions.SelectMany(one => one.Commits).All(one => one.IsComplete),
+                $"{about} was published incomplete");
             Assert.True(
                 !repository.IsStrangers || !curator.Published.Exists(
                     one => one.Repository != repository && one.Repository.Name == repository.Name),
                 $"{about} has taken another repository's name");
             Assert.True(
-                revisions.DistinctBy(one => string.Join(' ', one.Commit.Files)).Count() == revisions.Count(),
-                $"{about} was published twice");
-            // Up to four later changes follow the upload or the training run.
-            Assert.True(revisions.Count() <= MaxRevisionsOfARun + 4, $"{about} has {revisions.Count()} revisions");
-            var head = revisions.FirstOrDefault(one => one.Commit.Files.SequenceEqual(repository.Head.Files));
+                revisions.DistinctBy(one => string.Join(' ', one.Commit.Weights)).Count() == revisions.Count(),
+                $"{about} has two entries for one set of weights");
+            // One later set of weights may follow the upload or the training run.
+            Assert.True(revisions.Count() <= MaxRevisionsOfARun + 1, $"{about} has {revisions.Count()} revisions");
+            var heads = revisions.SelectMany(one => one.Commits)
+                .Where(one => one.Files.SequenceEqual(repository.Head.Files)).Select(one => one.Id).ToList();
             // A name that has entries of its own does not lead to one under a former name, as the manual says.
-            var isRevertedPastRename =
-                head?.Model.Entry.Model != repository.Name && entries.Exists(entry => entry.Model == repository.Name);
-            if (head is not null && repository.IsPublic && !isRevertedPastRename)
-                Assert.True(Resolve(repository.Name, entries) == head.Model.Entry, $"{about} does not name its head");
+            var isRevertedPastRename = entries.ListCommits().Where(one => one.Model == repository.Name).ToList()
+                is [_, ..] named && !named.Exists(one => heads.Contains(one.Revision));
+            if (heads.Count > 0 && repository.IsPublic && !isRevertedPastRename)
+                Assert.True(
+                    heads.Contains(Resolve(repository.Name, entries)?.Revision ?? ""),
+                    $"{about} does not name its head");
         }
         var superseded = curator.Unfinished.Where(job => lab.Find(job.Model) is { } now
-            && curator.Published.Exists(one => one.Commit == now.Head));
+            && curator.Published.Exists(one => one.Commits.Contains(now.Head)));
         Assert.Empty(superseded);
     }
 
     private static CatalogueEntry? Resolve(string name, List<CatalogueEntry> entries)
     {
-        var found = ModelReferenceResolver.Find(name, entries);
-        return ModelReferenceResolver.SelectOnMain(found, entries) is [var main] ? main : found.FirstOrDefault();
+        var found = ModelReferenceResolver.FindCommits(name, entries);
+        return ModelReferenceResolver.SelectOnMain(found, entries.ListCommits()) is [var main]
+            ? main : found.FirstOrDefault();
     }
 
     private static void CheckBudget(SimulatedCurator curator, long budget, int seed)

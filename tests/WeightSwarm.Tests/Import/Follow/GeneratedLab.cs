@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
@@ -12,6 +13,9 @@ internal sealed record LabCommit(string Id, ImmutableArray<HuggingFaceFile> File
     public IEnumerable<string> Weights => Files.Select(file => file.Sha256).Where(hash => hash.Length > 0);
 
     public long Bytes => Files.Sum(file => file.Bytes);
+
+    public List<ManifestFile> ListManifestFiles() =>
+        [.. Files.Select(file => new ManifestFile(file.Path, file.Bytes, GetHash(file), GetHash(file)))];
 
     /// <summary>A small file has only a Git id in the listing, from which its content follows here.</summary>
     public static Hash256 GetHash(HuggingFaceFile file) => file.Sha256.Length > 0
@@ -56,6 +60,9 @@ internal sealed class GeneratedLab : IRepositoryLister
 {
     public const long Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour, StartMs = 1_800_000_000_000;
     public const long EndMs = StartMs + 365 * Day, GB = 1_000_000_000;
+
+    // Nineteen real histories had 161 lasting commits for 40 sets of weights. This gives the lab the same rate.
+    private const int MaxCardEdits = 6;
 
     private readonly Random _random;
     private readonly PriorityQueue<Action, (long AtMs, int Order)> _events = new();
@@ -123,6 +130,7 @@ internal sealed class GeneratedLab : IRepositoryLister
         Repositories.Add(repository);
         Commit(repository, CreateModel(shards: 4));
         if (Chance(20)) At(Between(StartMs + Day, EndMs), () => Correct(repository));
+        EditCard(repository, Between(StartMs + Day, EndMs - 40 * Day));
         if (Chance(10)) At(Between(StartMs + Day, EndMs), () => Rename(repository));
     }
 
@@ -139,7 +147,10 @@ internal sealed class GeneratedLab : IRepositoryLister
         };
         for (var i = _random.Next(4); i > 0; i--)
             At(doneMs += Between(10 * Minute, Chance(50) ? 3 * Hour : 9 * Day), () => Correct(repository));
-        if (Chance(20)) At(doneMs += Between(Hour, 5 * Day), () => Commit(repository, CreateModel(shards: 2)));
+        doneMs = EditCard(repository, doneMs);
+        if (Chance(40))
+            At(doneMs += Between(Hour, 5 * Day), () => Commit(
+                repository, Chance(50) ? CreateModel(shards: 2) : Replace(repository.Head.Files, 0)));
         if (Chance(25)) At(doneMs += Between(Hour, 5 * Day), () => Revert(repository));
         if (Chance(15)) At(doneMs += Between(Minute, 5 * Day), () => Rename(repository));
         if (!Chance(25)) return;
@@ -199,6 +210,16 @@ internal sealed class GeneratedLab : IRepositoryLister
         return atMs;
     }
 
+    /// <summary>Schedules edits of the model card after a time, and returns the time of the last.</summary>
+    private long EditCard(LabRepository repository, long atMs)
+    {
+        for (var i = _random.Next(MaxCardEdits + 1); i > 0; i--)
+            At(
+                atMs += Between(Hour, Chance(50) ? 6 * Hour : 4 * Day),
+                () => Commit(repository, Replace(repository.Head.Files, repository.Head.Files.Length - 2)));
+        return atMs;
+    }
+
     private void Correct(LabRepository repository) =>
         Commit(repository, Replace(repository.Head.Files, repository.Head.Files.Length - 1));
 
@@ -239,7 +260,8 @@ internal sealed class GeneratedLab : IRepositoryLister
     [
         .. Enumerable.Range(0, shards)
             .Select(i => new HuggingFaceFile($"w{i}.safetensors", Between(GB / 2, 5 * GB), NewHex(), "")),
-        new("config.json", 700, "", NewHex()), new("chat_template.jinja", 4_000, "", NewHex()),
+        new("config.json", 700, "", NewHex()), new("README.md", 9_000, "", NewHex()),
+        new("chat_template.jinja", 4_000, "", NewHex()),
     ];
 
     private ImmutableArray<HuggingFaceFile> Replace(ImmutableArray<HuggingFaceFile> files, int index) => files.SetItem(

@@ -16,7 +16,11 @@ using static WeightSwarm.Tests.Import.Follow.GeneratedLab;
 namespace WeightSwarm.Tests.Import.Follow;
 
 /// <summary>A catalogue entry, and the commit from which it was downloaded.</summary>
-internal sealed record PublishedCommit(LabRepository Repository, LabCommit Commit, ModelView Model);
+internal sealed record PublishedCommit(LabRepository Repository, LabCommit Commit, ModelView Model)
+{
+    /// <summary>That commit, and those that were attached to the entry.</summary>
+    public ImmutableList<LabCommit> Commits { get; init; } = [Commit];
+}
 
 /// <summary>
 /// Runs a rule's listing, inspection, planning and problems with the default timers, in virtual time. Only the I/O is
@@ -146,6 +150,11 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
             _follower.Update(repository, now => now with { Verdict = new(FollowCode.Unchanged) });
             return;
         }
+        if (TryAttach(repository, found, context))
+        {
+            _follower.Update(repository, now => now with { Verdict = new(FollowCode.Unchanged) });
+            return;
+        }
         var job = new HubDownloadJob(rule.Hub, Proxy: null)
         {
             Model = found.Name,
@@ -155,9 +164,29 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
             Trigger = repository.IsNew ? AddTrigger.NewRelease : AddTrigger.Backfill,
         };
         _downloads.RemoveAll(one => one.Job.IsSame(job));
-        _downloads.Add(new(found, found.Head, repository.Listed) { Job = job });
+        _downloads.Add(new(found, found.Head, repository.Listed, repository.Licence) { Job = job });
         _follower.Update(
             repository, now => FollowBudget.Charge(now, job.Bytes, context) with { JobRevision = job.Revision });
+    }
+
+    private bool TryAttach(FollowedRepository repository, LabRepository found, FollowContext context)
+    {
+        var (commit, revisions) = (found.Head, context.GetRevisions(repository));
+        var index = Published.FindLastIndex(one => revisions.Contains(one.Model)
+            && AttachmentRule.Allows(CommitFile.From(commit.Files), isWhole: true, one.Commit.ListManifestFiles()));
+        if (index < 0) return false;
+        var attachment = new CommitAttachment(
+            found.Name, commit.Id, ManifestHash: default, commit.Bytes, commit.Files.Length, lab.NowMs)
+        {
+            Aliases = ModelAliases.Create([new GitRef(GitRef.Main, IsTag: false, lab.NowMs)], []),
+        };
+        var published = Published[index];
+        Published[index] = published with
+        {
+            Model = published.Model with { Entry = published.Model.Entry.Attach([attachment]) },
+            Commits = published.Commits.Add(commit),
+        };
+        return true;
     }
 
     private void Advance(Download download, long elapsedMs, bool isReachable)
@@ -180,6 +209,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
         {
             ModelId = Hash256.Compute(BitConverter.GetBytes(Published.Count)),
             Bytes = download.Commit.Bytes,
+            Licence = download.Licence,
             Completeness = ModelFileSetCompleteness.Commit,
         };
         Published.Add(new(download.Repository, download.Commit, new ModelView(entry, [], []) { AddedMs = lab.NowMs }));
@@ -213,7 +243,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
         Scope = "",
     };
 
-    private sealed record Download(LabRepository Repository, LabCommit Commit, ListedRepository Listed)
+    private sealed record Download(LabRepository Repository, LabCommit Commit, ListedRepository Listed, string Licence)
     {
         public required HubDownloadJob Job { get; set; }
         public long DoneBytes { get; set; }
@@ -240,9 +270,6 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
 
         public Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(
             CatalogueEntry entry, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<ManifestFile>>(
-        [
-            .. published.Single(one => one.Model.Entry.ModelId == entry.ModelId).Commit.Files
-                .Select(file => new ManifestFile(file.Path, file.Bytes, LabCommit.GetHash(file), default)),
-        ]);
+            published.Single(one => one.Model.Entry.ModelId == entry.ModelId).Commit.ListManifestFiles());
     }
 }
