@@ -22,6 +22,9 @@ public:
     bool on_request(lt::peer_request const&) override { return on_payload(); }
     bool on_piece(lt::peer_request const&, lt::span<char const>) override { return on_payload(); }
 
+    // The peer is downloading too. Even if it fetches other pieces now, each side may soon want the other's.
+    bool on_have(lt::piece_index_t) override { return on_payload(); }
+
     // Transmission 3 reads the messages that arrived with our handshake only when more data follows. Without this
     // keep-alive, it would wait a minute for libtorrent's first one.
     bool on_extension_handshake(lt::bdecode_node const&) override

@@ -5,6 +5,32 @@ namespace WeightSwarm.Tests.Torrent;
 
 public sealed class ReconnectTests : EngineContract<LibtorrentTestFactory>
 {
+    [Fact]
+    public async Task TwoDownloaders_ThatFinishDifferentPieces_StayConnectedForEachOthers()
+    {
+        var options = LibtorrentTestFactory.Options with { Settings = ["min_reconnect_time=3600"] };
+        var seeder = await StartSeederAsync();
+        await using var one = new EngineProbe(await LibtorrentEngine.CreateAsync(options));
+        await using var other = new EngineProbe(await LibtorrentEngine.CreateAsync(options));
+        await one.AddAndCheckAsync(Spec("one") with { PiecePriorities = Priorities(0) });
+        await other.AddAndCheckAsync(Spec("other") with { PiecePriorities = Priorities(1) });
+        await one.Engine.ConnectPeerAsync(Torrent.Key, other.Address, default);
+        foreach (var each in new[] { one, other })
+            await Eventually.True(
+                async () => (await each.Engine.GetCountersAsync(default))["ses.num_incoming_ext_handshake"] > 0,
+                TimeSpan.FromSeconds(40), () => "the downloaders did not connect");
+        foreach (var each in new[] { one, other })
+        {
+            await each.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
+            await each.WaitForAsync<TorrentFinished>("its piece");
+        }
+        await seeder.Engine.RemoveAsync(Torrent.Key, default);
+
+        await one.Engine.SetPiecePrioritiesAsync(Torrent.Key, Priorities(0, 1), default);
+
+        await one.WaitForPiecesAsync(Torrent.Key, 2);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3600)]
