@@ -22,6 +22,7 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     private readonly FetchThroughputMeter _throughput = new();
     private readonly FetchPaceMeter _paces = new();
     private TokenBucket _claims;
+    private long _plannedBytes;
     // Models of which a fetch has finished since the last planner pass.
     private readonly SortedSet<Hash256> _advanced = [];
 
@@ -116,8 +117,17 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     public FetchThroughput MeasureThroughput(TimingProfile timings, Instant now)
     {
         AdvanceMeter(timings, now);
-        return AllowsBatch(timings, now) ? _throughput.Get(timings) : default;
+        var throughput = _throughput.Get(timings);
+        _plannedBytes = throughput.Bytes;
+        return AllowsBatch(timings, now) ? throughput : default;
     }
+
+    /// <summary>
+    /// Whether the line has proved fast enough for several full slices, and twice as fast as the last planner pass
+    /// assumed. Without another pass, it would be idle while the running fetches are flushed.
+    /// </summary>
+    public bool HasOutgrownPlan(TimingProfile timings) =>
+        _throughput.Get(timings).Bytes >= 2 * Math.Max(_plannedBytes, ReplicationPolicy.Default.SliceBytes);
 
     /// <summary>
     /// Returns the total size of the running fetches that have no disk space reserved yet. The planner must subtract

@@ -21,6 +21,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     private readonly SortedDictionary<Hash256, StoredSlicesOfModel> _held = [];
     private readonly ActiveFetchTracker _fetches = new(outbox, publisher);
     private readonly ReplicationPlanner _planner = new();
+    private SwarmView? _plannedView;
     private long? _oldestPublishedMs;
     // Whether every holding is marked as dirty, so that thousands of requests to republish cost one pass.
     private bool _areAllDirty;
@@ -229,10 +230,14 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
     public void OnSliceVerified(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
-        HasNewCapacity |= _fetches.OnVerified(model, slice, timings, now);
+        var allowsPass = _fetches.OnVerified(model, slice, timings, now);
         // The next pass promotes the slice if the network needs it.
-        HasNewCapacity |= Cache.IsMarked(model, slice);
+        HasNewCapacity |= allowsPass || Cache.IsMarked(model, slice);
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
+        // The next tick would publish a complete copy too. Only small models arrive fast enough to be worth batching.
+        if (allowsPass && _plannedView?.Find(model)?.Entry.Slices is > 1 and var slices
+            && _held.TryGetValue(model, out var held) && held.Slices.Count == slices)
+            PublishHolding(model, held, timings, now);
     }
 
     /// <summary>Immediately stops advertising a damaged or missing slice.</summary>
@@ -263,6 +268,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         _idleUntilMs = long.MinValue;
         _fetches.OnProgress(progress, timings, now);
+        HasNewCapacity |= _fetches.HasOutgrownPlan(timings);
     }
 
     /// <summary>Ends a failed fetch. The retry waits for a regular planner pass, to avoid a tight loop.</summary>
@@ -298,7 +304,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         var timings = view.Policy.Timings;
         Plan = _planner.Plan(view, CreatePlannerInput(view, quiet, now), now);
-        _fetches.Epoch = Plan.Epoch;
+        (_fetches.Epoch, _plannedView) = (Plan.Epoch, view);
         (PlanDueMs, HasNewCapacity) = (ReplicationPlanExpiry.GetNextPassMs(view, Plan, now), false);
         foreach (var step in Plan.Steps)
         {

@@ -136,6 +136,17 @@ public sealed class FetchTimingTests
     }
 
     [Fact]
+    public void CompleteCopy_IsAnnouncedWithoutWaitingForATick()
+    {
+        StartWithModel(slices: 2);
+        foreach (var fetch in _running) _bench.Handle(new CoreInput.SliceVerified(fetch.Model, fetch.Slice));
+
+        var holding = _bench.Core.FindRecord(
+            RecordKey.Create(_bench.Core.Self, RecordKind.Holding, _entry.ModelId.ToArray()));
+        Assert.Equal(SliceSet.All(2).ToBitmap(), RecordBodyCodec.ReadHolding(holding!).Verified.ToByteArray());
+    }
+
+    [Fact]
     public void FetchFails_RetryWaitsForTheRegularPass()
     {
         StartWithModel(slices: 1);
@@ -157,6 +168,20 @@ public sealed class FetchTimingTests
         FinishFetches();
 
         Assert.InRange(_running.Count, least, most);
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(40, false)]
+    public void FastLine_GetsFurtherSlices_BeforeTheFirstIsComplete(int halfSliceSeconds, bool isFast)
+    {
+        StartWithModel(slices: 20, sliceBytes: GiB);
+        Advance(halfSliceSeconds * Second);
+        _bench.Handle(new CoreInput.SliceFetchProgressed(
+            _entry.ModelId, Assert.Single(_running).Slice, 50, SliceProgressMap.Empty));
+        Advance(2 * Second);
+
+        Assert.Equal(isFast, _running.Count > 1);
     }
 
     [Fact]
