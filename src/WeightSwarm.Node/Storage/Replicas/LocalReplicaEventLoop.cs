@@ -32,6 +32,8 @@ internal sealed class LocalReplicaEventLoop(
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1), _stopTimeout = TimeSpan.FromSeconds(3);
 
+    private volatile bool _isPollQueued;
+
     protected override bool IsRestartable => false;
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -61,6 +63,9 @@ internal sealed class LocalReplicaEventLoop(
         {
             await clock.WaitForPollAsync(_pollInterval, stopping);
             stalls.Update();
+            // Each poll visits every model, so they must not pile up behind other work.
+            if (_isPollQueued) continue;
+            _isPollQueued = true;
             queue.Post(new PollReplicasRequest());
         }
     }
@@ -71,7 +76,8 @@ internal sealed class LocalReplicaEventLoop(
         await Task.Yield();
         await foreach (var (work, done) in queue.Reader.ReadAllAsync(stopping))
         {
-            if (work is not PollReplicasRequest) poller.OnActivity();
+            if (work is PollReplicasRequest) _isPollQueued = false;
+            else poller.OnActivity();
             var error = await HandleAsync(work, hasRequester: done is not null, stopping);
             await TryRunAsync(nameof(ReplicaSynchroniser), () => synchroniser.SyncAsync(stopping), stopping);
             if (error is null) done?.SetResult();

@@ -40,6 +40,12 @@ internal sealed class ReplicaStatePoller(
     {
         foreach (var request in ledger.Cache.TakeRequests(ledger.GetStatus)) swarm.Post(request);
         if (!clock.IsIdle && _throttle.ShouldSkip(table.Models.Count, ledger.GetStatus)) return;
+        if (!clock.IsIdle && checks.Count > ManyModels
+            && _throttle.ShouldShorten(Math.Max(table.Count, checks.Count), ledger.GetStatus))
+        {
+            if (await synchroniser.PollAsync(clock.Now.MonotonicMs, stopping)) OnActivity();
+            return;
+        }
         await ReconcileAsync(stopping);
         await cleaner.UpdateAsync(stopping);
         await capacity.SettleReservationsAsync(stopping);

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -6,6 +7,20 @@ namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 public sealed class IdlePollThrottleTests
 {
+    [Fact]
+    public async Task CheckOfThousandsOfModels_GetsOneFullPollInTen_UnlessADiskChanges()
+    {
+        await using var rig = new ReplicaRig(quota: 1_000_000_000, new LibtorrentEngineFactory());
+        var (throttle, status) = (new IdlePollThrottle(), rig.Get<DonationLedger>().GetStatus().Single());
+        bool IsFull(DonationStatus next) => !throttle.ShouldShorten(10_000, () => [status = next]);
+
+        Assert.Equal([0, 10, 20], Enumerable.Range(0, 25)
+            .Where(poll => IsFull(status with { UsedBytes = poll, Generation = poll })).ToList());
+        Assert.True(IsFull(status with { Generation = 3 }));
+        Assert.True(IsFull(status with { State = DonationState.Away }));
+        Assert.False(throttle.ShouldShorten(1_999, () => [status]));
+    }
+
     [Fact]
     [Trait("takes", "medium")]
     public async Task IdleNodeThatSkipsPolls_NoticesAMissingDiskAtTheNextOne()
