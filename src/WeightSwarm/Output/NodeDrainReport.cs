@@ -8,21 +8,17 @@ namespace WeightSwarm.Cli.Output;
 /// </summary>
 internal static class NodeDrainReport
 {
+    // The rows of each table on a terminal without --wide.
+    private const int MaxRows = 10;
+
     public static void WriteText(
         TextOutput text, IReadOnlyCollection<ReleaseInfo> releases, IReadOnlyCollection<TrashInfo> trash)
     {
-        if (releases.Count > 0) text.Line();
-        if (releases.Count > 0) text.Table(BuildTable(text, releases));
-        if (trash.Count == 0) return;
-        text.Line();
-        var table = new Table("TRASH OF", "+>PARTS", ">SIZE", "+WHY", "COPIES ELSEWHERE", "DELETED");
-        foreach (var item in trash)
-            table.Add(
-                FormatName(item.Model, item.Revision), TableCell.FromNumber(item.Slices),
-                ByteSize.FormatCompact(item.Bytes), item.Reason,
-                item.Unproven > 0 ? $"{item.FewestCopies} known, not proven" : $"{item.FewestCopies} proven",
-                FormatTimeUntil(item.EmptiedMs, text.Now));
-        text.Table(table);
+        // A shortened table keeps the rows with the fewest copies elsewhere.
+        WriteTable(text, releases, release => release.Copies, release => release.Bytes, rows => BuildTable(text, rows));
+        WriteTable(
+            text, trash, item => item.Unproven > 0 ? 0 : item.FewestCopies, item => item.Bytes,
+            rows => BuildTable(text, rows));
     }
 
     public static void WriteDrain(TextOutput text, DrainReply reply)
@@ -43,6 +39,32 @@ internal static class NodeDrainReport
         text.Line();
         DonationSummary.WriteText(text, reply.Donations);
         WriteText(text, reply.Releases, reply.Trash);
+    }
+
+    private static void WriteTable<T>(
+        TextOutput text, IReadOnlyCollection<T> items, Func<T, uint> getCopies, Func<T, ulong> getBytes,
+        Func<IEnumerable<T>, Table> build)
+    {
+        if (items.Count == 0) return;
+        var shown = text.GetShownCount(items.Count, MaxRows);
+        var rows = shown < items.Count ? [.. items.OrderBy(getCopies)] : items;
+        text.Line();
+        text.Table(build(rows.Take(shown)));
+        if (shown == items.Count) return;
+        var size = ByteSize.FormatCompact(rows.Skip(shown).Sum(item => (decimal)getBytes(item)));
+        text.Line($"And {items.Count - shown} more ({size}); `weightswarm donations --wide` lists all.");
+    }
+
+    private static Table BuildTable(TextOutput text, IEnumerable<TrashInfo> trash)
+    {
+        var table = new Table("TRASH OF", "+>PARTS", ">SIZE", "+WHY", "COPIES ELSEWHERE", "DELETED");
+        foreach (var item in trash)
+            table.Add(
+                FormatName(item.Model, item.Revision), TableCell.FromNumber(item.Slices),
+                ByteSize.FormatCompact(item.Bytes), item.Reason,
+                item.Unproven > 0 ? $"{item.FewestCopies} known, not proven" : $"{item.FewestCopies} proven",
+                FormatTimeUntil(item.EmptiedMs, text.Now));
+        return table;
     }
 
     private static Table BuildTable(TextOutput text, IEnumerable<ReleaseInfo> releases)

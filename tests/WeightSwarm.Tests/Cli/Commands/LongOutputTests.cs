@@ -7,6 +7,24 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public sealed class LongOutputTests
 {
     [Fact]
+    public async Task Drain_OnATerminal_ShowsOnlyTheRowsWithTheFewestCopies()
+    {
+        var reply = Samples.Drain();
+        for (var n = 0; n < 300; n++)
+        {
+            reply.Releases.Add(new ReleaseInfo(reply.Releases[0]) { Model = $"org/m{n}", Copies = n == 299 ? 0u : 1 });
+            reply.Trash.Add(reply.Trash[0]);
+        }
+
+        var text = await RunAsync(reply, isTerminal: true, "drain", "show");
+
+        Assert.Matches(@"HANDING OVER.*\norg/m299@", text);
+        Assert.Equal(3, text.Split("And 291 more").Length);
+        Assert.InRange(text.Split('\n').Length, 20, 60);
+        Assert.InRange((await RunAsync(reply, isTerminal: false, "drain", "show")).Split('\n').Length, 602, 620);
+    }
+
+    [Fact]
     public async Task Health_OnATerminal_SummarisesWithTheWorstFirst()
     {
         var text = await RunAsync(CreateHealth(), isTerminal: true, "health");
