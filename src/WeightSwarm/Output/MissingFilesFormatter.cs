@@ -12,14 +12,12 @@ internal static class MissingFilesFormatter
     /// </summary>
     public static string DescribeExtent(string extent, string name, string revision)
     {
+        if (extent is not ("selection" or "unconfirmed")) return "";
         // A selection's revision is its commit, a plus sign and a suffix.
         var add = $"`weightswarm add {ShellQuoting.Quote($"{name}@{revision.Split('+')[0]}")}`";
-        return extent switch
-        {
-            "selection" => $"only some files of the source Git commit are kept; {add} adds the whole repository",
-            "unconfirmed" => $"some files of the source Git commit may be missing; {add} checks and adds them",
-            _ => "",
-        };
+        return extent == "selection"
+            ? $"only some files of the source Git commit are kept; {add} adds the whole repository"
+            : $"some files of the source Git commit may be missing; {add} checks and adds them";
     }
 
     /// <summary>Label appended to the state or risk level of a model that has missing files.</summary>

@@ -5,10 +5,19 @@ namespace WeightSwarm.Cli.Output;
 /// </summary>
 internal sealed class ModelNameFormatter(IEnumerable<(string Name, string Revision)> models)
 {
-    private readonly HashSet<string> _ambiguous =
-        [.. models.Distinct().GroupBy(model => model.Name).Where(g => g.Count() > 1).Select(g => g.Key)];
+    private readonly HashSet<string> _ambiguous = FindAmbiguous(models);
 
     /// <summary>Returns "org/model" or "org/model@d3bb257b8e3b".</summary>
     public string Format(string name, string revision) =>
         _ambiguous.Contains(name) ? $"{name}@{DisplayFormatter.Abbreviate(revision)}" : name;
+
+    private static HashSet<string> FindAmbiguous(IEnumerable<(string Name, string Revision)> models)
+    {
+        Dictionary<string, string> first = [];
+        HashSet<string> ambiguous = [];
+        foreach (var (name, revision) in models)
+            if (!first.TryAdd(name, revision) && first[name] != revision)
+                ambiguous.Add(name);
+        return ambiguous;
+    }
 }

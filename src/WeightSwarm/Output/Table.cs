@@ -32,10 +32,12 @@ internal sealed class Table(params string[] headings)
         return brief;
     }
 
-    public void Add(params TableCell[] cells)
+    public void Add(params ReadOnlySpan<TableCell> cells)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, Columns.Count);
-        _rows.Add(Array.ConvertAll(cells, cell => cell with { Text = PlainText.ToPrintable(cell.Text) }));
+        var row = cells.ToArray();
+        foreach (ref var cell in row.AsSpan()) cell = cell with { Text = PlainText.ToPrintable(cell.Text) };
+        _rows.Add(row);
     }
 }
 

@@ -5,6 +5,8 @@ namespace WeightSwarm.Cli.Output;
 
 internal readonly record struct TableCell(string Text, Style? Style = null)
 {
+    private static readonly Style _green = new(Color.Green), _yellow = new(Color.Yellow), _red = new(Color.Red);
+
     public static implicit operator TableCell(string text) => new(text);
 
     public static TableCell FromNumber(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
@@ -13,8 +15,8 @@ internal readonly record struct TableCell(string Text, Style? Style = null)
     public static TableCell FromRisk(string risk, MissingFiles? missing = null) => new(
         MissingFilesFormatter.AppendLabel(risk, missing), EnumNames.Parse<ModelLossRisk>(risk) switch
         {
-            ModelLossRisk.Safe when missing is null => new Style(Color.Green),
-            ModelLossRisk.Safe or ModelLossRisk.Thin or ModelLossRisk.Checking => new Style(Color.Yellow),
-            _ => new Style(Color.Red),
+            ModelLossRisk.Safe when missing is null => _green,
+            ModelLossRisk.Safe or ModelLossRisk.Thin or ModelLossRisk.Checking => _yellow,
+            _ => _red,
         });
 }

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output.Json;
@@ -7,12 +6,15 @@ namespace WeightSwarm.Cli.Output.Json;
 /// <summary>Computes the JSON keys that are derived from a message's fields; see output_extras.proto.</summary>
 internal static class JsonExtras
 {
-    /// <summary>Returns the extra keys for a serialised message, or null if its type has none.</summary>
-    public static IMessage? Compute(string type, ByteString message) => type switch
+    /// <summary>
+    /// Returns the extra keys for a serialised message, or null if its type has none. <paramref name="parsed"/> is the
+    /// same message, if the caller has it, which spares parsing a long one again.
+    /// </summary>
+    public static IMessage? Compute(string type, ReadOnlySpan<byte> message, IMessage? parsed = null) => type switch
     {
         nameof(DashboardReply) => Compute(DashboardReply.Parser.ParseFrom(message)),
         nameof(DrillInfo) => Compute(DrillInfo.Parser.ParseFrom(message)),
-        nameof(HealthReply) => Compute(HealthReply.Parser.ParseFrom(message)),
+        nameof(HealthReply) => Compute(parsed as HealthReply ?? HealthReply.Parser.ParseFrom(message)),
         nameof(LimitRuleInfo) => Compute(LimitRuleInfo.Parser.ParseFrom(message)),
         nameof(ModelHealth) => Compute(ModelHealth.Parser.ParseFrom(message)),
         nameof(ModelInfo) => Compute(ModelInfo.Parser.ParseFrom(message).Missing),
@@ -22,7 +24,7 @@ internal static class JsonExtras
         nameof(ReceiverInfo) => Compute(ReceiverInfo.Parser.ParseFrom(message)),
         nameof(ShowReply) => Compute(ShowReply.Parser.ParseFrom(message)),
         nameof(SingleCopyReply) => Compute(SingleCopyReply.Parser.ParseFrom(message)),
-        nameof(StatusReply) => Compute(StatusReply.Parser.ParseFrom(message)),
+        nameof(StatusReply) => Compute(parsed as StatusReply ?? StatusReply.Parser.ParseFrom(message)),
         nameof(VerifiedModel) => Compute(VerifiedModel.Parser.ParseFrom(message)),
         nameof(VerifyResult) => Compute(VerifyResult.Parser.ParseFrom(message)),
         nameof(WhySlice) => Compute(WhySlice.Parser.ParseFrom(message)),
@@ -34,16 +36,22 @@ internal static class JsonExtras
 
     private static DrillInfoExtras Compute(DrillInfo drill) => new() { Seconds = drill.Milliseconds / 1000.0 };
 
-    private static HealthReplyExtras Compute(HealthReply reply) => new()
+    private static HealthReplyExtras Compute(HealthReply reply)
     {
-        Safe = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Safe),
-        Thin = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Thin),
-        Endangered = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Endangered),
-        Critical = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Critical),
-        Lost = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Lost),
-        Checking = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Checking),
-        Unreachable = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Unreachable),
-    };
+        var counts = reply.Models.CountBy(model => model.Risk).ToDictionary();
+        return new HealthReplyExtras
+        {
+            Safe = Count(ModelLossRisk.Safe),
+            Thin = Count(ModelLossRisk.Thin),
+            Endangered = Count(ModelLossRisk.Endangered),
+            Critical = Count(ModelLossRisk.Critical),
+            Lost = Count(ModelLossRisk.Lost),
+            Checking = Count(ModelLossRisk.Checking),
+            Unreachable = Count(ModelLossRisk.Unreachable),
+        };
+
+        int Count(ModelLossRisk risk) => counts.GetValueOrDefault(risk.ToName());
+    }
 
     private static LimitRuleInfoExtras Compute(LimitRuleInfo rule) =>
         new() { From = DisplayFormatter.FormatSource(rule.IsConfigured) };

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.Text.Encodings.Web;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -9,7 +8,7 @@ using FieldType = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 namespace WeightSwarm.Cli.Output.Json;
 
 /// <summary>Prints a protobuf message as JSON, by the rules in json_options.proto.</summary>
-internal static class JsonOutput
+internal sealed class JsonOutput(Utf8JsonWriter writer, ArrayBufferWriter<byte> buffer, TextWriter destination)
 {
     private const int MaxBufferedBytes = 16_000;
 
@@ -17,122 +16,154 @@ internal static class JsonOutput
     private static readonly JsonWriterOptions _options =
         new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private static readonly ConcurrentDictionary<string, Field[]> _fields = new();
+    private readonly Dictionary<Type, Schema> _schemas = [];
+    private readonly Stack<List<Member>> _spareLists = [];
 
-    /// <summary>A field, with what would otherwise be looked up again for each of thousands of messages.</summary>
-    private sealed class Field(FieldDescriptorProto proto)
+    /// <summary>A message type, with what would otherwise be looked up for each of thousands of messages.</summary>
+    private sealed class Schema(DescriptorProto proto)
+    {
+        public DescriptorProto Proto => proto;
+        public Field[] Fields { get; } = [.. proto.Field.Select(each => new Field(each, proto))];
+        public int[] Numbers { get; } = [.. proto.Field.Select(each => each.Number)];
+    }
+
+    private sealed class Field(FieldDescriptorProto proto, DescriptorProto owner)
     {
         public FieldDescriptorProto Proto => proto;
-        public int Number { get; } = proto.Number;
         public JsonFieldOptions Options { get; } = proto.GetJsonOptions();
-        public string[] Path { get; } = proto.GetKey().Split('.');
+        public JsonEncodedText[] Path { get; } = [.. proto.GetKey().Split('.').Select(k => JsonEncodedText.Encode(k))];
         public bool IsNullIfEmpty { get; } = proto.IsNullIfEmpty();
-        public DescriptorProto MessageType => field ??= proto.GetMessageType();
+        public bool IsRepeated { get; } = proto.IsRepeated();
+        public Schema MessageType => field ??= new Schema(proto.GetMessageType());
+
+        // The indexes of the fields that these options name; -1 for none.
+        public int OnlyIf { get; } = Find(owner, proto.GetJsonOptions().OnlyIf);
+        public int NullUnless { get; } = Find(owner, proto.GetJsonOptions().NullUnless);
+
+        private static int Find(DescriptorProto type, string name) =>
+            name.Length == 0 ? -1 : type.Field.Index().First(each => each.Item.Name == name).Index;
     }
 
     /// <summary>
-    /// A key with a field's value from <see cref="ReadFields"/>, or else with a list of members or null. A repeated
-    /// field is decoded only as it is written, so that a long list is never in memory.
+    /// A key with a field of a message, or else with inner members or null. <c>Value</c> is the first item of a
+    /// repeated field. The others are decoded only as they are written, so that a long list is never in memory.
     /// </summary>
-    private readonly record struct Member(string Key, Field? Field, object? Value);
+    private readonly record struct Member(
+        JsonEncodedText Key, List<Member>? Inner, Field? Field = null, ReadOnlyMemory<byte> Message = default,
+        WireField Value = default);
 
     /// <summary>Writes one object. The command's name selects the schema if the message has several.</summary>
     public static void Write(TextWriter destination, IMessage message, string command = "")
     {
         var buffer = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(buffer, _options);
+        var output = new JsonOutput(writer, buffer, destination);
+        var type = output.GetSchema(message);
         writer.WriteStartObject();
-        if (GetDescriptor(message).GetSchemas() is [var first, ..] schemas)
+        if (type.Proto.GetSchemas() is [var first, ..] schemas)
             writer.WriteString("schema", $"weightswarm.{(schemas.Contains(command) ? command : first)}/1");
-        WriteMembers(writer, AddFields([], GetDescriptor(message), message.ToByteString()), Flush);
+        output.WriteMembers(output.AddFields([], type, message.ToByteArray(), message));
         writer.WriteEndObject();
-        Flush(0);
+        output.Flush();
         destination.Write('\n');
-
-        void Flush(int minBytes)
-        {
-            if (buffer.WrittenCount + writer.BytesPending < minBytes) return;
-            writer.Flush();
-            destination.Write(Encoding.UTF8.GetString(buffer.WrittenSpan));
-            buffer.ResetWrittenCount();
-        }
     }
 
-    private static DescriptorProto GetDescriptor(IMessage message) => JsonSchemas.Messages[message.GetType().Name];
+    private Schema GetSchema(IMessage message) => _schemas.TryGetValue(message.GetType(), out var known) ? known
+        : _schemas[message.GetType()] = new Schema(JsonSchemas.Messages[message.GetType().Name]);
 
-    private static List<Member> AddFields(List<Member> json, DescriptorProto type, ByteString message)
+    private List<Member> TakeList() => _spareLists.TryPop(out var spare) ? spare : [];
+
+    private List<Member> AddFields(
+        List<Member> json, Schema type, ReadOnlyMemory<byte> message, IMessage? parsed = null)
     {
-        var fields = _fields.GetOrAdd(type.Name, static (_, each) => [.. each.Field.Select(f => new Field(f))], type);
-        var values = ReadFields(fields, message);
-        json.EnsureCapacity(fields.Length);
-        for (var i = 0; i < fields.Length; i++)
+        Span<WireField> values = stackalloc WireField[type.Fields.Length];
+        ReadFields(type, message.Span, values);
+        for (var i = 0; i < values.Length; i++)
         {
-            var (field, options, value) = (fields[i], fields[i].Options, values[i]);
-            if (options.Hidden || IsEmpty(options.OnlyIf) || options.OmitEmpty && value is null) continue;
-            var isNull = IsEmpty(options.NullUnless) || value is null && field.IsNullIfEmpty;
+            var (field, options, value) = (type.Fields[i], type.Fields[i].Options, values[i]);
+            if (options.Hidden || IsAbsent(values, field.OnlyIf) || options.OmitEmpty && value.IsAbsent) continue;
+            var isNull = IsAbsent(values, field.NullUnless) || value.IsAbsent && field.IsNullIfEmpty;
             if (options.Flatten)
             {
-                if (!isNull) AddFields(json, field.MessageType, ToBytes(value));
+                if (!isNull) AddFields(json, field.MessageType, value.GetBytes(message));
+                continue;
             }
-            else if (isNull) Add(json, field.Path, null, null);
-            else if (field.Proto.Type == FieldType.Message && !field.Proto.IsRepeated())
-                Add(json, field.Path, null, AddFields([], field.MessageType, ToBytes(value)));
-            else Add(json, field.Path, field, value);
+            var (parent, key) = (GetParent(json, field.Path), field.Path[^1]);
+            if (isNull) parent.Add(new Member(key, Inner: null));
+            else if (field.Proto.Type == FieldType.Message && !field.IsRepeated)
+                parent.Add(new Member(key, AddFields(TakeList(), field.MessageType, value.GetBytes(message))));
+            else parent.Add(new Member(key, Inner: null, field, message, value));
         }
-        return JsonExtras.Compute(type.Name, message) is { } extras
-            ? AddFields(json, GetDescriptor(extras), extras.ToByteString()) : json;
+        return JsonExtras.Compute(type.Proto.Name, message.Span, parsed) is { } extras
+            ? AddFields(json, GetSchema(extras), extras.ToByteArray()) : json;
 
-        bool IsEmpty(string name) => name.Length > 0 && values[FindField(fields, name)] is null;
+        static bool IsAbsent(Span<WireField> values, int index) => index >= 0 && values[index].IsAbsent;
     }
 
-    private static int FindField(Field[] fields, string name) => Array.FindIndex(fields, f => f.Proto.Name == name);
+    /// <summary>
+    /// Finds the first value of each field. Protobuf does not serialise empty fields, so exactly those stay absent.
+    /// Skips a newer daemon's unknown fields.
+    /// </summary>
+    private static void ReadFields(Schema type, ReadOnlySpan<byte> message, Span<WireField> values)
+    {
+        values.Clear();
+        for (var value = WireField.Read(message, 0); !value.IsAbsent; value = WireField.Read(message, value.End))
+            if (type.Numbers.AsSpan().IndexOf(value.Number) is >= 0 and var at && values[at].IsAbsent)
+                values[at] = value;
+    }
 
-    private static void Add(List<Member> json, string[] path, Field? field, object? value)
+    /// <summary>Returns the members of the object in which a path ends, creating it if necessary.</summary>
+    private List<Member> GetParent(List<Member> json, JsonEncodedText[] path)
     {
         foreach (var outer in path.AsSpan(..^1))
         {
-            var at = json.FindLastIndex(member => member.Key == outer);
-            var inner = at >= 0 && json[at].Value is List<Member> known ? known : [];
-            if (at < 0) json.Add(new Member(outer, null, inner));
-            else json[at] = new Member(outer, null, inner);
+            var at = json.Count - 1;
+            while (at >= 0 && !json[at].Key.Equals(outer)) at--;
+            var inner = (at < 0 ? null : json[at].Inner) ?? TakeList();
+            if (at < 0) json.Add(new Member(outer, inner));
+            else json[at] = new Member(outer, inner);
             json = inner;
         }
-        json.Add(new Member(path[^1], field, value));
+        return json;
     }
 
-    private static void WriteMembers(Utf8JsonWriter writer, List<Member> members, Action<int> flush)
+    private void WriteMembers(List<Member> members)
     {
-        foreach (var (key, field, value) in members)
+        foreach (var (key, inner, field, message, value) in members)
         {
             writer.WritePropertyName(key);
-            if (value is List<Member> inner) WriteObject(writer, inner, flush);
+            if (inner is not null) WriteObject(inner);
             else if (field is null) writer.WriteNullValue();
-            else if (!field.Proto.IsRepeated()) WriteValue(writer, field, value, flush);
-            else
-            {
-                writer.WriteStartArray();
-                foreach (var item in value as List<object> ?? []) WriteValue(writer, field, item, flush);
-                writer.WriteEndArray();
-            }
+            else if (field.IsRepeated) WriteArray(field, message, value);
+            else WriteValue(field, value.Bits, value.GetBytes(message));
         }
     }
 
-    private static void WriteObject(Utf8JsonWriter writer, List<Member> members, Action<int> flush)
+    // The items of a field are serialised consecutively.
+    private void WriteArray(Field field, ReadOnlyMemory<byte> message, WireField first)
     {
-        writer.WriteStartObject();
-        WriteMembers(writer, members, flush);
-        writer.WriteEndObject();
-        flush(MaxBufferedBytes);
+        writer.WriteStartArray();
+        for (var item = first; item.Number == field.Proto.Number; item = WireField.Read(message.Span, item.End))
+            WriteValue(field, item.Bits, item.GetBytes(message));
+        writer.WriteEndArray();
     }
 
-    /// <summary>Writes a value from <see cref="ReadFields"/>; null stands for the type's default.</summary>
-    private static void WriteValue(Utf8JsonWriter writer, Field field, object? value, Action<int> flush)
+    private void WriteObject(List<Member> members)
     {
-        var bits = value as ulong? ?? 0;
+        writer.WriteStartObject();
+        WriteMembers(members);
+        writer.WriteEndObject();
+        members.Clear();
+        _spareLists.Push(members);
+        if (buffer.WrittenCount + writer.BytesPending >= MaxBufferedBytes) Flush();
+    }
+
+    private void WriteValue(Field field, ulong bits, ReadOnlyMemory<byte> bytes)
+    {
         switch (field.Proto.Type)
         {
-            case FieldType.Message: WriteObject(writer, AddFields([], field.MessageType, ToBytes(value)), flush); break;
-            case FieldType.String: writer.WriteStringValue(ToBytes(value).Span); break;
+            case FieldType.Message: WriteObject(AddFields(TakeList(), field.MessageType, bytes)); break;
+            case FieldType.String: writer.WriteStringValue(bytes.Span); break;
             case FieldType.Bool: writer.WriteBooleanValue(bits != 0); break;
             case FieldType.Double: writer.WriteNumberValue(BitConverter.UInt64BitsToDouble(bits)); break;
             case FieldType.Uint64 when field.Options.Time:
@@ -150,32 +181,12 @@ internal static class JsonOutput
         }
     }
 
-    private static ByteString ToBytes(object? value) => value as ByteString ?? ByteString.Empty;
-
-    /// <summary>
-    /// Reads each field as a ulong, a ByteString or a list of them. Protobuf does not serialise empty fields, so
-    /// exactly those are null. Skips a newer daemon's unknown fields.
-    /// </summary>
-    private static object?[] ReadFields(Field[] fields, ByteString message)
+    private void Flush()
     {
-        var values = new object?[fields.Length];
-        using var input = message.CreateCodedInput();
-        while (input.ReadTag() is not 0 and var tag)
-        {
-            var at = 0;
-            while (at < fields.Length && fields[at].Number != WireFormat.GetTagFieldNumber(tag)) at++;
-            if (at == fields.Length) input.SkipLastField();
-            else if (!fields[at].Proto.IsRepeated()) values[at] = ReadValue(input, tag);
-            else ((List<object>)(values[at] ??= new List<object>())).Add(ReadValue(input, tag));
-        }
-        return values;
+        writer.Flush();
+        var text = ArrayPool<char>.Shared.Rent(buffer.WrittenCount);
+        destination.Write(text, 0, Encoding.UTF8.GetChars(buffer.WrittenSpan, text));
+        ArrayPool<char>.Shared.Return(text);
+        buffer.ResetWrittenCount();
     }
-
-    private static object ReadValue(CodedInputStream input, uint tag) => WireFormat.GetTagWireType(tag) switch
-    {
-        WireFormat.WireType.Varint => input.ReadUInt64(),
-        WireFormat.WireType.Fixed64 => input.ReadFixed64(),
-        WireFormat.WireType.Fixed32 => (ulong)input.ReadFixed32(),
-        _ => input.ReadBytes(),
-    };
 }

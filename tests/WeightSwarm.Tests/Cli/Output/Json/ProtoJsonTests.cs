@@ -49,7 +49,7 @@ public class ProtoJsonTests
                 ? new VerifiedModel { Model = new() }.ToByteString() : ByteString.Empty;
             Assert.Equal(
                 JsonSchemas.Messages.GetValueOrDefault($"{name}Extras")?.Name,
-                JsonExtras.Compute(name, message)?.Descriptor.Name);
+                JsonExtras.Compute(name, message.Span)?.Descriptor.Name);
         }
     }
 
