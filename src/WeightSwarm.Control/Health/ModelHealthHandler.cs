@@ -87,18 +87,17 @@ public sealed class ModelHealthHandler(
             WatchedByOthers = view.WatchesAll ? 0 : (uint)requested.Models.Count(m => !m.IsWatched),
             SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now),
         };
-        var verified = report.Audits.CreateEvaluator().CountMinVerified(requested.Watched);
+        var audits = report.Audits.CreateEvaluator();
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = reports.FindDependencies(report, requested.Watched);
         var gettingRoom = ListBeneficiariesOfHostedModels(view);
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
-        foreach (var health in ModelHealthReport.Compute(reach.WithView(requested)).Models)
+        foreach (var (model, health) in requested.Watched.Zip(ModelHealthReport.Enumerate(reach.WithView(requested))))
         {
-            var model = view.Find(health.Entry.ModelId)!;
             var info = Map(health, view);
-            info.Verified = (uint)verified[health.Entry.ModelId];
+            info.Verified = (uint)audits.CountMinVerified(model);
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
             info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target
                 && gettingRoom.Contains(health.Entry.ModelId);
@@ -113,7 +112,7 @@ public sealed class ModelHealthHandler(
             if (health.Risk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
                 && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
-            info.Needed.AddRange(needed.Map(model.Entry.WeightMetadata?.Related));
+            if (model.Entry.WeightMetadata?.Related is { } related) info.Needed.AddRange(needed.Map(related));
             if (loss is not null && health.Risk != ModelLossRisk.Checking) info.LossWithinAYear = loss.Compute(model);
             info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
                 ? RestoreHandler.MapTestRestore(drill) : null;

@@ -134,9 +134,14 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
-    internal static IEnumerable<CatalogueEntry> ListUnlisted(SwarmSnapshot? snapshot, NodeStore store) =>
-        store.Entries.Snapshot.Values.Where(entry => snapshot?.View?.Find(entry.ModelId) is null)
+    internal static IEnumerable<CatalogueEntry> ListUnlisted(SwarmSnapshot? snapshot, NodeStore store)
+    {
+        var models = snapshot?.View?.Models ?? [];
+        HashSet<Hash256> catalogued = new(models.Length);
+        foreach (var model in models) catalogued.Add(model.Entry.ModelId);
+        return store.Entries.Snapshot.Where(pair => !catalogued.Contains(pair.Key)).Select(pair => pair.Value)
             .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
+    }
 
     // Nobody vouches for the aliases of an unlisted model, so they must not divert a name from the catalogue.
     internal static List<CatalogueEntry> ListAll(SwarmSnapshot? snapshot, NodeStore store) =>

@@ -11,7 +11,9 @@ public sealed class AuditSnapshot
 {
     private readonly SwarmView _view;
     private readonly Instant _now;
-    private readonly KeyValuePair<ReplicaKey, ReplicaAuditHistory>[] _histories;
+    // In ascending order, with the history of each at the same index.
+    private readonly ReplicaKey[] _copies;
+    private readonly ReplicaAuditHistory[] _histories;
     private readonly IReadOnlyList<Record> _reports;
     private readonly SortedSet<ReplicaKey> _slow;
 
@@ -24,25 +26,23 @@ public sealed class AuditSnapshot
         (_view, _now) = (core.View!, core.Now);
         _reports = core.ListRecords(record => record is { Kind: RecordKind.AuditReport, Subject.IsEmpty: true });
         var replicas = model is { } id ? ListReplicas(id) : null;
-        _histories = replicas is null
-            ? [.. core.Audits.Copies] : [.. replicas.Select(copy => KeyValuePair.Create(copy, core.Audits.Get(copy)))];
+        _copies = [.. replicas?.Order() ?? core.Audits.Copies.Keys];
+        _histories = [.. replicas is null ? core.Audits.Copies.Values : _copies.Select(core.Audits.Get)];
         _slow = [.. (replicas ?? core.TimedHashes.Copies.Keys).Where(copy => core.TimedHashes.Get(copy).WasSlow)];
     }
 
     /// <summary>Whether a replica's last correct answer to a timed challenge was late.</summary>
     public bool WasSlow(ReplicaKey copy) => _slow.Contains(copy);
 
-    /// <summary>
-    /// Creates an object that determines which replicas were audited recently. Takes time proportional to the number of
-    /// audit results.
-    /// </summary>
+    /// <summary>Creates an object that determines which replicas were audited recently.</summary>
     public AuditFreshnessEvaluator CreateEvaluator()
     {
-        var tracker = new AuditTracker();
-        foreach (var (copy, history) in _histories) tracker.Put(copy, history);
         var reports = _reports.ToImmutableSortedDictionary(report => report.Author, report => report);
-        return new AuditFreshnessEvaluator(_view, tracker, auditor => reports.GetValueOrDefault(auditor), _now);
+        return new AuditFreshnessEvaluator(_view, GetHistory, auditor => reports.GetValueOrDefault(auditor), _now);
     }
+
+    private ReplicaAuditHistory GetHistory(ReplicaKey copy) =>
+        _copies.AsSpan().BinarySearch(copy) is >= 0 and var at ? _histories[at] : ReplicaAuditHistory.None;
 
     private IEnumerable<ReplicaKey> ListReplicas(Hash256 model) => (_view.Find(model)?.Holders ?? [])
         .SelectMany(holder => holder.Verified.Slices.Select(slice => new ReplicaKey(holder.Node, model, slice)));

@@ -30,10 +30,11 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        var all = (snapshot?.Reach?.View.Models.Select(model => model.Entry) ?? [])
-            .Where(entry => entry.Active).ToLookup(entry => entry.Model);
-        var older = all.SelectMany(same => same.Where(
-            entry => !entry.KeepsHiddenFiles && !same.Any(other => Completes(other, entry)))).ToList();
+        var all = (snapshot?.Reach?.View.Models.Select(model => model.Entry) ?? []).Where(entry => entry.Active);
+        var older = all.Where(entry => !entry.KeepsHiddenFiles).ToList();
+        if (older.Count == 0) return [];
+        var newer = all.Where(entry => entry.KeepsHiddenFiles).ToLookup(entry => entry.Model);
+        if (newer.Count > 0) older.RemoveAll(entry => newer[entry.Model].Any(other => Completes(other, entry)));
         if (older.FindAll(entry => _examined.TryAdd(entry.ModelId, null)) is [_, ..] pending)
         {
             var examination = Task.Run(() => ExamineAll(pending));
@@ -55,7 +56,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
     }
 
     private static bool Completes(CatalogueEntry other, CatalogueEntry entry) =>
-        other.KeepsHiddenFiles && other.Files > entry.Files && other.Bytes >= entry.Bytes
+        other.Files > entry.Files && other.Bytes >= entry.Bytes
         && (other.ProofHash is not null || entry.ProofHash is null)
         && GitCommitProofVerifier.GetCommitId(other.Revision) == GitCommitProofVerifier.GetCommitId(entry.Revision);
 

@@ -5,12 +5,16 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>An immutable set of one model's slice numbers, sent as a bitmap, least significant bit first.</summary>
 public sealed class SliceSet : IEquatable<SliceSet>
 {
+    // Most sets fit in one byte. Sharing them spares a pass over thousands of models two cache misses for each.
+    private static readonly SliceSet[] _small =
+        [.. Enumerable.Range(0, 256).Select(bits => new SliceSet(bits == 0 ? [] : [(byte)bits]))];
+
     private readonly byte[] _bits;
 
     private SliceSet(byte[] bits) => _bits = bits;
 
     /// <summary>The empty set.</summary>
-    public static SliceSet Empty { get; } = new([]);
+    public static SliceSet Empty => _small[0];
 
     /// <summary>Returns slices 0 to <paramref name="count"/> - 1.</summary>
     public static SliceSet All(int count) => Create(Enumerable.Range(0, count));
@@ -24,7 +28,7 @@ public sealed class SliceSet : IEquatable<SliceSet>
             while (bits.Count <= slice >> 3) bits.Add(0);
             bits[slice >> 3] |= (byte)(1 << (slice & 7));
         }
-        return new SliceSet(bits.ToArray());
+        return FromTrimmed([.. bits]);
     }
 
     /// <summary>Reads a bitmap, ignoring bits at or beyond <paramref name="slices"/> to bound the set's size.</summary>
@@ -32,9 +36,11 @@ public sealed class SliceSet : IEquatable<SliceSet>
     {
         var bits = bitmap[..Math.Min(bitmap.Length, (slices + 7) / 8)].ToArray();
         if (slices % 8 != 0 && bits.Length == slices / 8 + 1) bits[^1] &= (byte)((1 << slices % 8) - 1);
-        var used = bits.AsSpan().TrimEnd((byte)0);
-        return used.IsEmpty ? Empty : new SliceSet(used.ToArray());
+        return FromTrimmed(bits.AsSpan().TrimEnd((byte)0));
     }
+
+    private static SliceSet FromTrimmed(ReadOnlySpan<byte> bits) =>
+        bits.Length > 1 ? new SliceSet(bits.ToArray()) : _small[bits.IsEmpty ? 0 : bits[0]];
 
     /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToBitmap() => (byte[])_bits.Clone();
@@ -70,14 +76,13 @@ public sealed class SliceSet : IEquatable<SliceSet>
         IsEmpty || other.IsEmpty ? this : Create(Slices.Where(slice => !other.Contains(slice)));
 
     /// <summary>The slice numbers in ascending order.</summary>
-    public IEnumerable<int> Slices
+    public IEnumerable<int> Slices => IsEmpty ? [] : Enumerate();
+
+    private IEnumerable<int> Enumerate()
     {
-        get
-        {
-            for (var slice = 0; slice < _bits.Length * 8; slice++)
-                if (Contains(slice))
-                    yield return slice;
-        }
+        for (var slice = 0; slice < _bits.Length * 8; slice++)
+            if (Contains(slice))
+                yield return slice;
     }
 
     /// <inheritdoc/>

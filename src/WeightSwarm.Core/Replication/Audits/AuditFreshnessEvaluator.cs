@@ -37,7 +37,7 @@ public enum ReplicaAuditStatus
 /// it. <paramref name="findReport"/> returns another node's audit report, or null.
 /// </summary>
 public sealed class AuditFreshnessEvaluator(
-    SwarmView view, AuditTracker tracker, Func<NodeId, Record?> findReport, Instant now)
+    SwarmView view, Func<ReplicaKey, ReplicaAuditHistory> getHistory, Func<NodeId, Record?> findReport, Instant now)
 {
     // A pass within the last two periods belongs to a round that started less than three periods ago.
     private const int EpochsBack = 3;
@@ -49,11 +49,13 @@ public sealed class AuditFreshnessEvaluator(
     private readonly Lazy<Record[]?> _allReports = new(() =>
         view.Nodes.Count > MaxNodesToScan ? null : [.. view.Nodes.Keys.Select(findReport).OfType<Record>()]);
 
+    private PlannerNodeTable Nodes => field ??= new PlannerNodeTable(view, now);
+
     /// <summary>Returns a replica's audit status.</summary>
     public ReplicaAuditStatus GetAuditStatus(ReplicaKey copy)
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? ReplicaAuditStatus.Away : ReplicaAuditStatus.Own;
-        if (!tracker.Get(copy).HasCredit) return ReplicaAuditStatus.Failed;
+        if (!getHistory(copy).HasCredit) return ReplicaAuditStatus.Failed;
         var oldestMs = now.UnixMs - AuditReportCodec.GetFreshMs(view.Policy.Timings);
         var (passedMs, auditors, _) = FindLastPass(copy, oldestMs);
         return passedMs > oldestMs ? ReplicaAuditStatus.Audited
@@ -66,7 +68,7 @@ public sealed class AuditFreshnessEvaluator(
     public bool IsVerified(ReplicaKey copy) =>
         MayHavePassed(copy) && GetAuditStatus(copy) <= ReplicaAuditStatus.Audited;
 
-    private bool MayHavePassed(ReplicaKey copy) => copy.Holder == view.Self || tracker.Get(copy).PassedMs > 0
+    private bool MayHavePassed(ReplicaKey copy) => copy.Holder == view.Self || getHistory(copy).PassedMs > 0
         || _allReports.Value?.Any(each => AuditReportCodec.GetPassedMs(each, copy, view.Policy.Timings) > 0) != false;
 
     /// <summary>
@@ -81,27 +83,23 @@ public sealed class AuditFreshnessEvaluator(
     }
 
     /// <summary>
-    /// Returns, for each model, the fewest verified replicas that any of its slices has. Ignores replicas that do not
-    /// count towards the target.
+    /// Returns the fewest verified replicas that any of a model's slices has. Ignores replicas that do not count
+    /// towards the target.
     /// </summary>
-    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
+    public int CountMinVerified(ModelView model)
     {
-        var nodes = new PlannerNodeTable(view, now);
-        return models.ToImmutableSortedDictionary(
-            m => m.Entry.ModelId, m => CountMinVerified(new ModelReplicaCounter(nodes, m)));
-    }
-
-    private int CountMinVerified(ModelReplicaCounter counter)
-    {
+        var counter = new ModelReplicaCounter(Nodes, model);
         var min = int.MaxValue;
-        for (var slice = 0; slice < counter.Model.Entry.Slices && min > 0; slice++)
+        for (var slice = 0; slice < model.Entry.Slices && min > 0; slice++)
         {
             counter.Count(slice, withOwnClaim: true);
             var verified = 0;
             for (var i = 0; i < counter.Statuses.Length; i++)
-                if (counter.Statuses[i] == ReplicaCountingDecision.Counted &&
-                    IsVerified(new ReplicaKey(counter.Model.Holders[i].Node, counter.Model.Entry.ModelId, slice)))
-                    verified++;
+            {
+                if (counter.Statuses[i] != ReplicaCountingDecision.Counted) continue;
+                var copy = new ReplicaKey(model.Holders[i].Node, model.Entry.ModelId, slice);
+                if (copy.Holder == view.Self ? !counter.IsAway(i, slice) : IsVerified(copy)) verified++;
+            }
             min = Math.Min(min, verified);
         }
         return min == int.MaxValue ? 0 : min;
@@ -116,7 +114,7 @@ public sealed class AuditFreshnessEvaluator(
     {
         var timings = view.Policy.Timings;
         var newest = now.UnixMs + timings.ClockSkewMs;
-        var own = tracker.Get(copy).PassedMs;
+        var own = getHistory(copy).PassedMs;
         // The wall clock was set back, so the age of the pass is unknown.
         var passed = own > newest ? 1 : own;
         var (auditors, mayBeOmitted) = (0, false);

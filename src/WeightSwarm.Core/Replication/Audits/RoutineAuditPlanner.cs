@@ -127,7 +127,7 @@ internal sealed class RoutineAuditPlanner(
         SwarmView view, SortedDictionary<NodeId, PeerAuditSchedule> plans, Func<AuditSchedule> getSchedule, Instant now)
     {
         if (plans.Count == 0) return;
-        var freshness = new AuditFreshnessEvaluator(view, tracker, findReport, now);
+        var freshness = new AuditFreshnessEvaluator(view, tracker.Get, findReport, now);
         var batches = new SortedDictionary<NodeId, List<List<RoutineAudit>>>();
         foreach (var model in view.Watched)
             foreach (var holder in model.Holders)

@@ -203,11 +203,11 @@ public sealed class NetworkDiagnostics(
     /// <summary>Lists the nodes that donate space or hold copies, and are neither draining nor long absent.</summary>
     internal static List<NodeView> ListStoringNodes(SwarmView view, Instant now)
     {
-        var holders = view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)
-            .ToHashSet();
+        var holders = new Lazy<HashSet<NodeId>>(() =>
+            [.. view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)]);
         return [.. view.Nodes.Values.Where(node => !node.Draining && node.IsCounted
             && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs
-            && (node.DonatedBytes > 0 || holders.Contains(node.Id)))];
+            && (node.DonatedBytes > 0 || holders.Value.Contains(node.Id)))];
     }
 
     /// <summary>Counts the independent copies that these nodes could hold: at most one per failure domain.</summary>

@@ -1,6 +1,7 @@
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Runtime;
 
@@ -8,8 +9,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports local slices that are overdue for a scrub.</summary>
 internal sealed class ScrubDiagnostics(
-    IStoredModelSource storedModels, ScrubProgressTracker scrub, SwarmHandle swarm, Clock clock)
-    : IDiagnosticSource
+    IStoredModelSource storedModels, IReadOnlyReplicaTable table, ScrubProgressTracker scrub, SwarmHandle swarm,
+    Clock clock) : IDiagnosticSource
 {
     private const int DayMs = 86_400_000;
 
@@ -24,12 +25,11 @@ internal sealed class ScrubDiagnostics(
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         var timings = swarm.Timings;
-        var (stored, now) = (storedModels.List(), clock.Now);
-        var slices = stored.Sum(model => model.Held.Count);
+        var (slices, now) = (table.All.Sum(replica => replica.Held.Count), clock.Now);
         // Read times only advance, so there is no need to load one per slice while the oldest is not overdue.
         if (_last is { } last && last.Slices == slices && last.OldestMs >= GetCutoffMs(timings.ScrubMs, now.UnixMs)
             && now.Since(last.At) < timings.ScrubMs / ReadsPerScrubPeriod) return [];
-        var models = stored.ToDictionary(model => model.Key);
+        var models = storedModels.List().ToDictionary(model => model.Key);
         var reads = scrub.GetReadTimes()
             .Where(read => models.TryGetValue(read.Key, out var model) && model.Held.Contains(read.Slice)).ToList();
         _last = new CachedScrubSummary(

@@ -58,13 +58,13 @@ public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : I
     private static IEnumerable<AffectedModel> Find(PeerReachability reach)
     {
         var placement = new UnplaceableSliceFinder(reach.View, reach.Now, reach.Connectivity);
-        foreach (var health in ModelHealthReport.Compute(reach).Models)
+        foreach (var (model, health) in reach.View.Watched.Zip(ModelHealthReport.Enumerate(reach)))
         {
             var isUnrestorable = health.Unreachable.Slices > 0;
             var holders = health.Unreachable.Holders
                 .Where(holder => holder.Reason == UnreachableReason.NoPath && (isUnrestorable || health.LacksPath))
                 .Select(holder => holder.Node).ToList();
-            var isStalled = placement.Find(reach.View.Find(health.Entry.ModelId)!) is { LacksPath: true };
+            var isStalled = placement.Find(model) is { LacksPath: true };
             if (holders.Count > 0 || isStalled)
                 yield return new AffectedModel(health.Entry.Model, holders, isUnrestorable, isStalled);
         }

@@ -81,7 +81,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// </summary>
     public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(bool acceptsSingleCopy = false)
     {
-        var scarce = ModelHealthReport.Compute(reach).Models
+        var scarce = ModelHealthReport.Enumerate(reach)
             .Where(health => health.Risk != ModelLossRisk.Checking)
             .Where(health => health.Entry.Slices > 0 && health.Expected < health.Needed).ToList();
         if (scarce.Count == 0) return [];

@@ -39,7 +39,7 @@ public sealed record ModelHealth(
     public bool LacksPath { get; init; }
 
     /// <summary>The holders that this node cannot read from.</summary>
-    public UnreachableModelReplicas Unreachable { get; init; } = new([], 0);
+    public UnreachableModelReplicas Unreachable { get; init; } = UnreachableModelReplicas.None;
 }
 
 /// <summary>
@@ -56,10 +56,13 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         Compute(PeerReachability.FromView(view, now));
 
     /// <summary>Builds the report by counting every model slice's replicas, without formatting explanations.</summary>
-    public static ModelHealthReport Compute(PeerReachability reach)
+    public static ModelHealthReport Compute(PeerReachability reach) => new([.. Enumerate(reach)]);
+
+    /// <summary>Rates the models one at a time, for a caller that need not keep all the results.</summary>
+    public static IEnumerable<ModelHealth> Enumerate(PeerReachability reach)
     {
         var nodes = new PlannerNodeTable(reach.View, reach.Now);
-        return new ModelHealthReport([.. reach.View.Watched.Select(model => ComputeModelHealth(reach, nodes, model))]);
+        return reach.View.Watched.Select(model => ComputeModelHealth(reach, nodes, model));
     }
 
     /// <summary>
@@ -106,7 +109,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         else if (risk < ModelLossRisk.Critical && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {
-            Whole = Math.Min(counted, CountWhole(nodes, model)),
+            Whole = Math.Min(counted, CountWhole(nodes, counter)),
             Leaving = counted - staying,
             Expected = expected,
             LacksPath = lacksPath,
@@ -118,11 +121,13 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     /// Counts the complete copies of a model, at most one per failure domain. Partial copies are left out first, so
     /// that none takes the failure domain of a complete one.
     /// </summary>
-    private static int CountWhole(PlannerNodeTable nodes, ModelView model)
+    private static int CountWhole(PlannerNodeTable nodes, ModelReplicaCounter counter)
     {
+        var model = counter.Model;
         var complete = model.Holders.RemoveAll(holder => holder.Verified.Count < model.Entry.Slices);
         if (complete.IsEmpty) return 0;
-        var counter = new ModelReplicaCounter(nodes, model with { Holders = complete, Claims = [] });
+        if (complete.Length < model.Holders.Length || !model.Claims.IsEmpty)
+            counter = new ModelReplicaCounter(nodes, model with { Holders = complete, Claims = [] });
         var isExcluded = new bool[complete.Length];
         foreach (var run in ColocatedSliceRange.Split(counter.Model, nodes.View))
         {
@@ -130,6 +135,6 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             for (var holder = 0; holder < complete.Length; holder++)
                 isExcluded[holder] |= counter.Statuses[holder] != ReplicaCountingDecision.Counted;
         }
-        return isExcluded.Count(excluded => !excluded);
+        return isExcluded.AsSpan().Count(false);
     }
 }

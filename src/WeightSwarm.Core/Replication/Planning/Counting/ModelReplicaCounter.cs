@@ -58,6 +58,8 @@ internal readonly record struct SliceReplicaTally(
 /// </summary>
 internal sealed class ModelReplicaCounter
 {
+    private const int HolderBits = 24;
+
     private readonly PlannerNodeTable _nodes;
     private readonly int _target;
     private readonly UntrustedNodeReplicaLimit _limit;
@@ -65,15 +67,13 @@ internal sealed class ModelReplicaCounter
     private readonly ReplicaCountingDecision[] _statuses;
     private readonly int[] _order;
     private readonly List<(FetchClaim Claim, int Node)> _valid = [];
-    private readonly Predicate<(FetchClaim Claim, int Node)> _doesNotFit, _isOnProbation;
+    private Predicate<(FetchClaim Claim, int Node)>? _doesNotFit, _isOnProbation;
     private int _physical, _holders, _sources, _located, _unlocated, _justUnmounted;
     private long _shortestAbsence;
 
     public ModelReplicaCounter(PlannerNodeTable nodes, ModelView model)
     {
         _nodes = nodes;
-        _doesNotFit = DoesNotFit;
-        _isOnProbation = claim => _nodes.OnProbation[claim.Node];
         Model = model;
         _target = model.GetTarget(nodes.View.Policy);
         _limit = new UntrustedNodeReplicaLimit(nodes, model, _target);
@@ -83,10 +83,11 @@ internal sealed class ModelReplicaCounter
         for (var i = 0; i < _nodeIndexes.Length; i++)
         {
             _nodeIndexes[i] = nodes.Find(model.Holders[i].Node);
-            _order[i] = i;
+            _order[i] = GetPrecedence(i) << HolderBits | i;
         }
         // Holders are ordered by node id, so the index breaks ties.
-        Array.Sort(_order, (a, b) => GetSortKey(a).CompareTo(GetSortKey(b)));
+        Array.Sort(_order);
+        for (var i = 0; i < _order.Length; i++) _order[i] &= (1 << HolderBits) - 1;
     }
 
     public ModelView Model { get; }
@@ -172,12 +173,13 @@ internal sealed class ModelReplicaCounter
             ? FetchClaimStatus.Overdue
         : FetchClaimStatus.Counted;
 
-    private (bool, bool, bool, NodeOnlineStatus, bool, int) GetSortKey(int holder)
+    /// <summary>Returns a seven-bit sort key. Holders with a lower one are counted first.</summary>
+    private int GetPrecedence(int holder)
     {
         var node = _nodeIndexes[holder];
-        return node < 0 ? (true, false, false, default, false, holder)
-            : (false, _nodes.OnProbation[node], CountsLast(holder), _nodes.Presences[node],
-                _nodes.Nodes[node].IsUnlocated, holder);
+        if (node < 0) return 1 << 6;
+        return (_nodes.OnProbation[node] ? 1 << 5 : 0) | (CountsLast(holder) ? 1 << 4 : 0)
+            | (int)_nodes.Presences[node] << 1 | (_nodes.Nodes[node].IsUnlocated ? 1 : 0);
     }
 
     private (ReplicaCounts Counted, ReplicaCounts WithUnlocated) CountHolders(int slice)
@@ -338,6 +340,7 @@ internal sealed class ModelReplicaCounter
     private void CountClaims(int slice, RepairUrgency urgency, bool withOwnClaim)
     {
         _valid.Clear();
+        if (Model.Claims.IsEmpty) return;
         foreach (var claim in GetClaims(slice))
         {
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
@@ -350,8 +353,8 @@ internal sealed class ModelReplicaCounter
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
         // Compute the limit before the claims of established nodes mark them as occupied.
-        if (_valid.Exists(_isOnProbation)) _limit.GetMax();
-        _valid.RemoveAll(_doesNotFit);
+        if (_valid.Exists(_isOnProbation ??= claim => _nodes.OnProbation[claim.Node])) _limit.GetMax();
+        _valid.RemoveAll(_doesNotFit ??= DoesNotFit);
     }
 
     /// <summary>

@@ -21,7 +21,10 @@ public enum UnreachableReason
 
 /// <summary>The unreachable nodes that store a model, and the number of slices that only they have.</summary>
 public sealed record UnreachableModelReplicas(
-    IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices);
+    IReadOnlyList<(NodeId Node, UnreachableReason Reason)> Holders, int Slices)
+{
+    internal static UnreachableModelReplicas None { get; } = new([], 0);
+}
 
 /// <summary>
 /// Determines which peers are online and which of them this node can download from, at one time. Every report to the
@@ -56,7 +59,8 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
 
     /// <inheritdoc cref="NodeConnectivity.ForModel"/>
     internal PeerReachability ForModel(CatalogueEntry model) =>
-        new(view, connectivity.ForModel(model), now) { AwakeMs = AwakeMs };
+        connectivity.ForModel(model) is var own && own == connectivity ? this
+        : new(view, own, now) { AwakeMs = AwakeMs };
 
     /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
     public PeerReachability WithReturned(Func<NodeView, bool> isBack)
@@ -86,10 +90,13 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     public UnreachableModelReplicas Check(ModelView model)
     {
         List<(NodeId Node, UnreachableReason Reason)> holders = [];
-        foreach (var holder in model.Holders.Where(holder => !holder.Verified.IsEmpty))
+        foreach (var holder in model.Holders)
+        {
+            if (holder.Verified.IsEmpty) continue;
             if (Check(holder.Node) is { } reason) holders.Add((holder.Node, reason));
             else if (!holder.Unavailable.IsEmpty) holders.Add((holder.Node, UnreachableReason.DiskMissing));
-        if (holders.Count == 0) return new UnreachableModelReplicas([], 0);
+        }
+        if (holders.Count == 0) return UnreachableModelReplicas.None;
         var reachable = model.Holders.Where(holder => Check(holder.Node) is null).ToList();
         return new UnreachableModelReplicas(holders, ColocatedSliceRange.Split(model, view)
             .Where(run => model.Holders.Any(holder => IsIntact(holder, run.First)) && !reachable.Exists(holder =>
@@ -103,11 +110,13 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     /// <summary>
     /// Lists the online nodes that store model data but cannot be reached from this node, directly or through a relay.
     /// </summary>
-    public IReadOnlyList<NodeId> ListHoldersWithoutPath() =>
-    [
-        .. view.Watched.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty)
-            .Select(holder => holder.Node).Distinct().Where(node => Check(node) == UnreachableReason.NoPath).Order(),
-    ];
+    public IReadOnlyList<NodeId> ListHoldersWithoutPath()
+    {
+        var nodes = view.Nodes.Keys.Where(node => Check(node) == UnreachableReason.NoPath).ToList();
+        if (nodes.Count == 0) return [];
+        var holders = view.Watched.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty);
+        return [.. nodes.Intersect(holders.Select(holder => holder.Node))];
+    }
 
     /// <summary>
     /// Classifies the counted replicas of the slice that <paramref name="counter"/> counted last. <c>Expected</c> ones

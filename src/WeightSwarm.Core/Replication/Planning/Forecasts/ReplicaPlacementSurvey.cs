@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
@@ -11,6 +12,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConnectivity connectivity)
 {
     private readonly PlannerNodeTable _nodes = new(view, now);
+    private readonly SortedSet<string> _taken = new(StringComparer.Ordinal);
 
     // The nodes that may keep a copy, in the order in which they take their failure domains.
     private readonly (NodeView Node, ImmutableArray<string> Domains)[] _keepers =
@@ -45,12 +47,11 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
             if (!holder.Verified.IsEmpty)
                 paths |= connectivity.GetPaths(holder.Node);
         // A fetch has reserved its space.
-        var claimed = model.Claims.Where(c => c.Slice < model.Entry.Slices && !model.IsStoredOn(c.Node, c.Slice))
-            .ToLookup(claim => claim.Node, claim => model.Entry.GetSliceBytes(claim.Slice));
+        var claimed = model.Claims.IsEmpty ? null : ListClaimedBytes(model);
         long bytes = 0;
-        var taken = new SortedSet<string>(StringComparer.Ordinal);
+        _taken.Clear();
         foreach (var (node, domains) in _keepers)
-            if (GetRoom(node) is > 0 and var room && FailureDomains.TryOccupy(taken, domains)
+            if (GetRoom(node) is > 0 and var room && FailureDomains.TryOccupy(_taken, domains)
                 && (bytes += room) / size >= max)
                 return max;
         return (int)(bytes / size);
@@ -61,7 +62,11 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
                 ? ModelFetchProgress.GetBytes(model.Entry, holder.Verified.Slices) : 0;
             return node.AcceptsNothingNew || node.Declines.FindMatchingRule(model.Entry) is not null
                 || held == 0 && !connectivity.CanConnect(node.Id, paths)
-                ? held : Math.Min(size, held + claimed[node.Id].Sum() + Math.Min(size, node.FreeBytes));
+                ? held : Math.Min(size, held + (claimed?[node.Id].Sum() ?? 0) + Math.Min(size, node.FreeBytes));
         }
     }
+
+    private static ILookup<NodeId, long> ListClaimedBytes(ModelView model) =>
+        model.Claims.Where(c => c.Slice < model.Entry.Slices && !model.IsStoredOn(c.Node, c.Slice))
+            .ToLookup(claim => claim.Node, claim => model.Entry.GetSliceBytes(claim.Slice));
 }

@@ -33,6 +33,12 @@ public interface IReadOnlyReplica
     /// <summary>The verified, advertised slices.</summary>
     SliceSet Held { get; }
 
+    /// <summary>The slices that may be corrupt, and are not advertised until verified again.</summary>
+    SliceSet Suspect { get; }
+
+    /// <summary>The corrupt slices whose bad pieces are being fetched.</summary>
+    SliceSet Repairing { get; }
+
     /// <summary>The slices that are being downloaded.</summary>
     SliceSet Fetching { get; }
 

@@ -126,15 +126,15 @@ internal sealed class ReplicaTable : IReadOnlyReplicaTable
     public (int Held, long HeldBytes, int Trash, long TrashBytes) CountSlices(Guid donation)
     {
         var (held, heldBytes, trash, trashBytes) = (0, 0L, 0, 0L);
-        foreach (var (replica, folder) in ListFolders(donation))
-        {
-            var (heldHere, trashHere) =
-                (replica.GetSlicesIn(folder, replica.Held), replica.GetSlicesIn(folder, replica.Trash));
-            held += heldHere.Count;
-            heldBytes += heldHere.Slices.Sum(replica.Entry.GetSliceBytes);
-            trash += trashHere.Count;
-            trashBytes += trashHere.Slices.Sum(replica.Entry.GetSliceBytes);
-        }
+        foreach (var (_, replica) in Models)
+            foreach (var folder in replica.Folders)
+            {
+                if (folder.Donation != donation) continue;
+                foreach (var slice in replica.GetSlicesIn(folder, replica.Held).Slices)
+                    (held, heldBytes) = (held + 1, heldBytes + replica.Entry.GetSliceBytes(slice));
+                foreach (var slice in replica.GetSlicesIn(folder, replica.Trash).Slices)
+                    (trash, trashBytes) = (trash + 1, trashBytes + replica.Entry.GetSliceBytes(slice));
+            }
         return (held, heldBytes, trash, trashBytes);
     }
 

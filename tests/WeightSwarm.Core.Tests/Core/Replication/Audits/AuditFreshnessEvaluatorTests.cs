@@ -51,7 +51,7 @@ public sealed class AuditFreshnessEvaluatorTests
 
     /// <summary>Returns the evidence for a copy, and asserts that only Own and Audited count as verified.</summary>
     private ReplicaAuditStatus GetEvidence(SwarmView view, ReplicaKey copy) =>
-        GetEvidence(new AuditFreshnessEvaluator(view, _tracker, _ => null, SwarmFixture.Now), copy);
+        GetEvidence(new AuditFreshnessEvaluator(view, _tracker.Get, _ => null, SwarmFixture.Now), copy);
 
     private static ReplicaAuditStatus GetEvidence(AuditFreshnessEvaluator freshness, ReplicaKey copy)
     {
@@ -71,7 +71,7 @@ public sealed class AuditFreshnessEvaluatorTests
         foreach (var node in view.Nodes.Keys)
         {
             var fresh = new AuditFreshnessEvaluator(
-                view, new AuditTracker(), id => id == node ? report : null, SwarmFixture.Now);
+                view, new AuditTracker().Get, id => id == node ? report : null, SwarmFixture.Now);
             Assert.Equal(
                 drawn.Contains(node) ? ReplicaAuditStatus.Audited : ReplicaAuditStatus.None,
                 fresh.GetAuditStatus(copy));
@@ -94,7 +94,7 @@ public sealed class AuditFreshnessEvaluatorTests
         {
             var auditor = schedule.GetAuditors(copy, RoutineAuditPlanner.GetEpoch(copy, passedMs, _timings))[2];
             var freshness = new AuditFreshnessEvaluator(
-                view, new AuditTracker(), id => id == auditor ? report : null, later);
+                view, new AuditTracker().Get, id => id == auditor ? report : null, later);
             Assert.Equal(ReplicaAuditStatus.Audited, freshness.GetAuditStatus(copy));
         }
     }
@@ -106,7 +106,7 @@ public sealed class AuditFreshnessEvaluatorTests
     {
         for (var holder = 0; holder < passes; holder++) Pass(Copy(100 + holder, 0), 0);
         var report = CreateReport();
-        var freshness = new AuditFreshnessEvaluator(TwelveNodeView(), _tracker, _ => report, SwarmFixture.Now);
+        var freshness = new AuditFreshnessEvaluator(TwelveNodeView(), _tracker.Get, _ => report, SwarmFixture.Now);
         Assert.Equal(isOverdue, freshness.IsOverdue(Copy(2, 0)));
     }
 
@@ -116,7 +116,7 @@ public sealed class AuditFreshnessEvaluatorTests
         var (view, copy) = (TwelveNodeView(), Copy(2, 0));
         Pass(copy, 2 * _timings.AuditMs);
         var report = CreateReport(agoMs: 2 * _timings.AuditMs);
-        var freshness = new AuditFreshnessEvaluator(view, new AuditTracker(), _ => report, SwarmFixture.Now);
+        var freshness = new AuditFreshnessEvaluator(view, new AuditTracker().Get, _ => report, SwarmFixture.Now);
         Assert.Equal(ReplicaAuditStatus.Stale, GetEvidence(freshness, copy));
         Assert.Equal(ReplicaAuditStatus.None, GetEvidence(freshness, Copy(2, 1)));
     }
@@ -223,6 +223,6 @@ public sealed class AuditFreshnessEvaluatorTests
     }
 
     private int CountVerified(SwarmView view) =>
-        new AuditFreshnessEvaluator(view, _tracker, _ => null, SwarmFixture.Now)
-            .CountMinVerified(view.Models)[_model.ModelId];
+        new AuditFreshnessEvaluator(view, _tracker.Get, _ => null, SwarmFixture.Now)
+            .CountMinVerified(view.Find(_model.ModelId)!);
 }

@@ -89,7 +89,7 @@ internal sealed class AuditedNetwork
     public int CountUnaudited()
     {
         var freshness = new AuditFreshnessEvaluator(
-            _members[1].View, new AuditTracker(), auditor => AuditReportCodec.Find(_reports, auditor), Now);
+            _members[1].View, new AuditTracker().Get, auditor => AuditReportCodec.Find(_reports, auditor), Now);
         return Copies.Where((_, n) => n % 37 == 0).Count(copy => !freshness.IsVerified(copy));
     }
 
