@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
