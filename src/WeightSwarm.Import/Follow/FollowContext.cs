@@ -28,8 +28,9 @@ public sealed class FollowContext(
         StringComparer.OrdinalIgnoreCase);
 
     private readonly ILookup<string, long> _addedMs = models
-        .SelectMany(model => new[] { model.Entry.Revision, $"{model.Entry.ModelId}" }, (model, key) => (model, key))
-        .ToLookup(one => one.key, one => one.model.AddedMs);
+        .SelectMany(model => model.Entry.Attachments.Select(commit => (Key: commit.Revision, commit.AddedMs))
+            .Concat([(Key: model.Entry.Revision, model.AddedMs), (Key: $"{model.Entry.ModelId}", model.AddedMs)]))
+        .ToLookup(one => one.Key, one => one.AddedMs);
 
     /// <summary>Unix milliseconds.</summary>
     internal long NowMs => nowMs;

@@ -88,7 +88,7 @@ internal sealed class FollowLoop(
             StartWorker((rules.Key, job, repository.Key), () => code == FollowCode.Unchecked
                 ? reader.InspectAsync(follower, repository, context, stopping)
                 : reader.LookUpAsync(
-                    follower, repository, plan => downloads.StartAsync(follower, repository, plan, stopping),
+                    follower, repository, context, plan => downloads.StartAsync(follower, repository, plan, stopping),
                     stopping));
     }
 

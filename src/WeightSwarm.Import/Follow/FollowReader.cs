@@ -32,15 +32,23 @@ public sealed partial class FollowReader(
 
     /// <summary>Passes a repository's download to <paramref name="start"/>. Records any failure.</summary>
     internal Task LookUpAsync(
-        Follower follower, FollowedRepository repository, Func<DownloadPlan, Task> start,
+        Follower follower, FollowedRepository repository, FollowContext context, Func<DownloadPlan, Task> start,
         CancellationToken cancellation) =>
         AttemptAsync(follower, repository, async () =>
         {
             var download = follower.Rule.Site is not null ? await site.PlanAsync(follower, repository, cancellation)
                 : await hub.PlanAsync(follower, repository, () => CheckAsync(follower, cancellation), cancellation);
             if (download is not null) await start(download);
-            else follower.Update(repository, now => now with { Verdict = new(FollowCode.Unchanged) });
+            else follower.Update(repository, now => RecordCatalogued(now, context));
         });
+
+    // An attached commit has no download job, whose start would charge the budget.
+    private static FollowedRepository RecordCatalogued(FollowedRepository repository, FollowContext context)
+    {
+        if (repository.Head is { IsSmall: true })
+            repository = FollowBudget.Charge(repository, repository.Bytes, context);
+        return repository with { Verdict = new(FollowCode.Unchanged) };
+    }
 
     private async Task AttemptAsync(Follower follower, FollowedRepository repository, Func<Task> work)
     {

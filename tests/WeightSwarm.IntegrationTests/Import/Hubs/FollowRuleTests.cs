@@ -76,7 +76,7 @@ public sealed class FollowRuleTests
         hub.Add(Create(swarm, "c", 4));
         await swarm[0].RestartAsync();
         await ExpectAsync(swarm, 0, "a= b=withdrawn c=");
-        Assert.Equal(["lab/a", "lab/a", "lab/c"], await ListAsync(swarm[0]));
+        Assert.Equal(["lab/a", "lab/c"], await ListAsync(swarm[0]));
 
         await swarm[0].AskAsync("network", "leave", "--yes");
         await swarm[0].AskAsync("network", "create", "unrelated");

@@ -41,7 +41,8 @@ public sealed class ModelAliasTests
         hub.Add(reverted);
         ServeBranch(hub, Model, reverted);
         await AddAsync(Model);
-        Assert.Equal(first.Commit, await FindAsync(Model));
+        Assert.Equal(reverted.Commit, await FindAsync(Model));
+        Assert.Equal(2, (await swarm[0].AskAsync("ls")).GetProperty("models").GetArrayLength());
     }
 
     [Fact]
