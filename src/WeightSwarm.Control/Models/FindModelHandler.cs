@@ -99,7 +99,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
             Model = ModelReplyMapper.MapCatalogued(snapshot, entry),
             Copies = (uint)(health?.Counted ?? 0),
             Online = (uint)(health?.Online ?? 0),
-            Superseded = !CommitEntryRanking.SelectBest(sameRevision).Contains(entry),
+            Superseded = entry.Attachment is null && !CommitEntryRanking.SelectBest(sameRevision).Contains(entry),
             Watched = health is not null,
             Files = { files.Select(ModelReplyMapper.Map) },
         };

@@ -35,21 +35,39 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
             foreach (var entry in catalogue)
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (_filters.TryGetValue(entry.ManifestHash, out var filter) && !MayContain(filter, query.Key))
-                    continue;
-                if (Read(entry.ManifestHash) is not { } files) absent.Add(entry);
-                else if (files.Any(query.Matches)) matches.Add((entry, [.. files.Where(query.Matches)]));
+                var files = Search(entry.ManifestHash, query);
+                if (files is [_, ..]) matches.Add((entry, files.Value));
+                else if (SearchAttached(entry, query) is { } attached) matches.Add(attached);
+                else if (files is null) absent.Add(entry);
             }
         }
         return (matches, absent);
     }
 
+    /// <summary>Returns the latest attached commit that has matching files, or null.</summary>
+    private (CatalogueEntry, ImmutableArray<ManifestFile>)? SearchAttached(
+        CatalogueEntry entry, ManifestFileQuery query)
+    {
+        for (var at = entry.Attachments.Length - 1; at >= 0; at--)
+            if (Search(entry.Attachments[at].ManifestHash, query) is [_, ..] files)
+                return (entry.Describe(entry.Attachments[at]), files);
+        return null;
+    }
+
+    /// <summary>Returns a manifest's matching files; null if it is not stored.</summary>
+    private ImmutableArray<ManifestFile>? Search(Hash256 manifest, ManifestFileQuery query)
+    {
+        if (_filters.TryGetValue(manifest, out var filter) && !MayContain(filter, query.Key)) return [];
+        return Read(manifest) is { } files ? [.. files.Where(query.Matches)] : null;
+    }
+
     private void DropUnlisted(IReadOnlyCollection<CatalogueEntry> catalogue)
     {
         var kept = new Dictionary<Hash256, BitArray>(_filters.Count);
-        foreach (var entry in catalogue)
-            if (_filters.TryGetValue(entry.ManifestHash, out var filter))
-                kept[entry.ManifestHash] = filter;
+        var attached = catalogue.SelectMany(entry => entry.Attachments).Select(commit => commit.ManifestHash);
+        foreach (var manifest in catalogue.Select(entry => entry.ManifestHash).Concat(attached))
+            if (_filters.TryGetValue(manifest, out var filter))
+                kept[manifest] = filter;
         (_filters, Bytes) = (kept, kept.Values.Sum(filter => filter.Length / 8));
     }
 

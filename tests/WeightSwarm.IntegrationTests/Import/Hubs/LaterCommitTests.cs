@@ -46,6 +46,20 @@ public sealed class LaterCommitTests
     }
 
     [Fact]
+    public async Task Find_NamesTheCommitThatHasAnAttachedFile()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        await lab.ReleaseAsync((Weights, 50_000));
+        var second = await lab.ReleaseAsync((LabUnderTest.Template, 200));
+        await lab.ReleaseAsync((LabUnderTest.Template, 300));
+
+        var reply = await lab.Swarm[0].AskAsync("find", Path.Combine(second.Folder, LabUnderTest.Template));
+
+        var found = Assert.Single(reply.GetProperty("found").EnumerateArray());
+        Assert.Contains(second.Commit, found.GetRawText(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task UnavailableNewestRevision_NamesTheOneThatIsAvailable()
     {
         await using var lab = await LabUnderTest.StartAsync(nodes: 2, DaemonStart.ShortTimeouts);
