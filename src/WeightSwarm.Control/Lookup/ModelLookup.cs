@@ -5,6 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -129,8 +130,8 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         if (commits.Contains(entry) || ModelReference.Parse(name).Revision is "" or GitRef.Main) return entry;
         throw CommandException.Usage(
             ErrorCode.Ambiguous,
-            $"'{name}' is one of {entry.Attachments.Length + 1} commits with the same weights; to withdraw them all, " +
-            $"run `weightswarm withdraw {ShellQuoting.Quote($"{entry.ModelId}"[..12])}`");
+            $"'{name}' is one of {entry.Attachments.Length + 1} commits of a model, and cannot be withdrawn alone. " +
+            RiskyRemedy.Withdraw($"{entry.ModelId}"));
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
