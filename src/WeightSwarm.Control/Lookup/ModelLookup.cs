@@ -9,7 +9,6 @@ using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Lookup;
