@@ -30,7 +30,8 @@ internal sealed class VerifyHandler(
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
         var unreadable = table.UnavailableFolders
-            .Where(folder => folder.UnreadablePath is not null && (only is null || folder.Key.Model == only)).ToList();
+            .Where(folder => folder.UnreadablePath is not null || folder.Missing is not null)
+            .Where(folder => only is null || folder.Key.Model == only).ToList();
         if (only is not null && models.Count + unreadable.Count == 0)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NotHeld,
@@ -70,20 +71,20 @@ internal sealed class VerifyHandler(
     }
 
     private async Task<VerifiedModel> MapUnreadableAsync(
-        CatalogueEntry entry, UnavailableFolder folder, CancellationToken cancellation) => new()
+        CatalogueEntry entry, UnavailableFolder folder, CancellationToken cancellation)
+    {
+        var (path, fault, problem) = folder.Missing is { } missing
+            ? (missing.FirstPath, PieceFault.Missing, "is missing from its pool")
+            : (folder.UnreadablePath!, PieceFault.AccessDenied, "cannot be read: permission denied");
+        var bad = new BadPieceInfo
         {
-            Model = await lookup.DescribeAsync(entry, cancellation),
-            Folder = folder.Key.Folder,
-            Bad =
-            {
-                new BadPieceInfo
-                {
-                    Path = Path.GetRelativePath(folder.Key.Folder, folder.UnreadablePath!).Split('/', 2)[^1],
-                    Fault = FormatFault(PieceFault.AccessDenied),
-                    Detail = $"{folder.UnreadablePath} cannot be read: permission denied",
-                },
-            },
+            Path = Path.GetRelativePath(folder.Key.Folder, path).Split('/', 2)[^1],
+            Fault = FormatFault(fault),
+            Detail = $"{path} {problem}",
         };
+        var model = await lookup.DescribeAsync(entry, cancellation);
+        return new VerifiedModel { Model = model, Folder = folder.Key.Folder, Bad = { bad } };
+    }
 
     private static string FormatFault(PieceFault fault) => fault switch
     {

@@ -64,7 +64,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
         // Without hole punching, sent pieces stay on disk, and the gaps between them may be allocated too.
         var needed = sender.Missing.Select(content.Metainfo.GetFileIndex).Distinct()
             .Sum(index => content.Metainfo.Files[index].Bytes);
-        if (needed <= free / FreeSpaceDivisor || CanPunchHoles()) return;
+        if (needed <= free / FreeSpaceDivisor || SparseFiles.CanPunchIn(_folder)) return;
         Dispose();
         throw new CommandException(
             CommandExitCode.NoSpace, ErrorCode.NoSpace,
@@ -114,13 +114,6 @@ internal sealed class DownloadedPieceBuffer : IDisposable
     {
         Staging.Dispose();
         if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
-    }
-
-    private bool CanPunchHoles()
-    {
-        var probe = Path.Combine(_folder, "probe");
-        File.WriteAllBytes(probe, [1]);
-        return Posix.PunchHole(probe, 0, 1);
     }
 
     private static async Task<bool> TryFlushAsync(ITorrentEngine engine, string key, CancellationToken cancellation)

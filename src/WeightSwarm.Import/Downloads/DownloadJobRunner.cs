@@ -113,6 +113,8 @@ public sealed class DownloadJobRunner(
             || attempt.Reservations.Any(reservation => space.IsUnwritable(reservation.Donation)))
         {
             job.Progress.SetWaiting(e.Message);
+            if (e is NoSpaceForFileException { Path.Length: > 0 } full)
+                await space.MoveOffFullDiskAsync(job.Stored, full.Path, cancellation);
             return null;
         }
     }

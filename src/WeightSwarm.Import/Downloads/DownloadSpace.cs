@@ -115,8 +115,8 @@ public sealed class DownloadSpace(
     {
         if (layout.Fits(room)) return layout;
         // Spanning needs symbolic links and holes.
-        if (job is TorrentJob || ledger.UsesSliceFiles(job.Donation)) return null;
-        return layout.Spread(room.Where(d => !ledger.UsesSliceFiles(d.Key))
+        if (job is TorrentJob || ledger.SplitsDownloads(job.Donation)) return null;
+        return layout.Spread(room.Where(d => !ledger.SplitsDownloads(d.Key))
             .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
     }
 
@@ -170,11 +170,20 @@ public sealed class DownloadSpace(
     /// null.
     /// </summary>
     internal string? FindMovedFolder(Guid donation, string torrent) =>
-        ModelName.IsCommit(torrent) && !ledger.UsesSliceFiles(donation)
+        ModelName.IsCommit(torrent) && !ledger.SplitsDownloads(donation)
             ? store.Models.List()
                 .Where(local => local.Donation == donation && store.Models.ListFolders(local.Key.Model).Count == 1)
                 .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(DiskFiles.FolderExists)
             : null;
+
+    /// <summary>If a download's file is on a pool, lets it continue on another of the pool's disks.</summary>
+    internal async Task MoveOffFullDiskAsync(StoredDownloadJob job, string file, CancellationToken cancellation)
+    {
+        var path = Disk.Of(file).RunOr(null, () => DiskFiles.ReadLink(file)) ?? file;
+        if (ledger.GetStatus().FirstOrDefault(d => Paths.IsWithin(path, d.Donation.Path)) is not { } status) return;
+        var scratch = job.GetDownloadFolder(status.Donation.Path).Scratch;
+        await PoolFileMover.TryMoveAsync(status, path, scratch, cancellation);
+    }
 
     internal Disk? FindDisk(Guid donation) => ledger.GetStatus(donation)?.Donation.Disk;
 

@@ -33,6 +33,9 @@ public sealed record ModelDownloadFolder(string Path)
     /// <summary>Scratch folder for git.</summary>
     internal string Git => System.IO.Path.Combine(Path, "git");
 
+    /// <summary>Temporary path of a file that is being copied.</summary>
+    internal string Scratch => System.IO.Path.Combine(Path, "scratch");
+
     private string ListPath => System.IO.Path.Combine(Path, "list.json");
 
     private string ProofPath => System.IO.Path.Combine(Path, "proof");

@@ -139,9 +139,11 @@ internal sealed class TorrentDownloader(
             return true;
         }
 
-        protected override Exception CreateError(TorrentFileError error) => new IOException(
-            error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
-                : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
-            error.NoSpace ? Errno.NoSpace : 0);
+        protected override Exception CreateError(TorrentFileError error)
+        {
+            var message = error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
+                : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent";
+            return error.NoSpace ? new NoSpaceForFileException(error.File, message) : new IOException(message, 0);
+        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Platform.Disks;
 
@@ -76,9 +77,10 @@ public sealed class DiskFileWriter(string path) : IAsyncDisposable
                 operation(_file);
             });
         }
-        catch
+        catch (Exception e)
         {
             _hasFailed = true;
+            if (e.HResult == Errno.NoSpace) throw new NoSpaceForFileException(path, e.Message);
             throw;
         }
     }

@@ -133,6 +133,14 @@ public static class DiskFiles
     public static bool SupportsSparseFiles(string path) =>
         Disk.Access(path, DiskAccess.Write, () => SparseFiles.AreSupportedIn(path));
 
+    /// <inheritdoc cref="SparseFiles.CanPunchIn"/>
+    public static bool CanPunchHoles(string path) =>
+        Disk.Access(path, DiskAccess.Write, () => SparseFiles.CanPunchIn(path));
+
+    /// <inheritdoc cref="FileRewriter.Rewrite"/>
+    public static void Rewrite(string path, string scratch, CancellationToken cancellation) => Disk.Access(
+        path, DiskAccess.Write, Disk.ToFunction(() => FileRewriter.Rewrite(path, scratch, cancellation)), Disk.NoLimit);
+
     /// <inheritdoc cref="FileFlusher.FlushFile"/>
     public static void FlushFile(string path) => Disk.Access(path, DiskAccess.Write, () => FileFlusher.FlushFile(path));
 

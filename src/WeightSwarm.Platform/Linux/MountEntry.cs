@@ -11,6 +11,9 @@ public sealed partial record MountEntry(string Root, string Point, string Type)
     /// <summary>Whether the mount is read-only although its file system is writable.</summary>
     public bool IsReadOnlyView { get; init; }
 
+    /// <summary>Whether it merges the folders of several disks, and keeps each file on one of them.</summary>
+    public bool IsPool => Type is "fuse.mergerfs" or "fuse.shfs" or "fuse.mhddfs";
+
     /// <summary>
     /// Returns the mount that contains a path, without accessing its disk. The path must be absolute and free of
     /// symbolic links, but need not exist. Returns null if no mount is listed for it, as can happen in a chroot.

@@ -66,4 +66,20 @@ public static class SparseFiles
             File.Delete(path);
         }
     }
+
+    /// <summary>Tests whether holes can be punched, using a temporary file.</summary>
+    /// <inheritdoc cref="AreSupportedIn"/>
+    public static bool CanPunchIn(string folder)
+    {
+        var path = Path.Combine(folder, $".{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}");
+        try
+        {
+            File.WriteAllBytes(path, [1]);
+            return Posix.PunchHole(path, 0, 1);
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
 }

@@ -44,14 +44,23 @@ public sealed class ModelDiskLayout
         perSlice ? CreatePerSlice(content.Metainfo, content.Entry) : CreateWhole(content.Metainfo);
 
     /// <summary>
-    /// Reads a save folder's layout. The slice size in <see cref="SliceSizeFileName"/>, if any, overrides the catalogue
-    /// entry's.
+    /// Reads a save folder's layout from its files; <paramref name="perSlice"/> applies until one of them shows it. The
+    /// slice size in <see cref="SliceSizeFileName"/>, if any, overrides the catalogue entry's.
     /// </summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
-    public static ModelDiskLayout Open(ModelContent content, bool perSlice, string saveFolder) =>
-        perSlice && ReadSliceSize(saveFolder) is { } pieces
-            ? CreatePerSlice(content.Metainfo, content.Entry with { PiecesPerSlice = pieces })
-            : Create(content, perSlice);
+    public static ModelDiskLayout Open(ModelContent content, bool perSlice, string saveFolder)
+    {
+        var (metainfo, entry) = (content.Metainfo, content.Entry);
+        if (ReadSliceSize(saveFolder) is { } pieces) entry = entry with { PiecesPerSlice = pieces };
+        foreach (var file in metainfo.Files.Where(file => SpansSlices(file, entry)))
+        {
+            var path = Path.Combine(saveFolder, metainfo.Name, file.Path);
+            if (DiskFiles.FileExists(path)) return CreateWhole(metainfo);
+            if (DiskFiles.FolderExists(path) && DiskFiles.ListFiles(path, "slice-*").Length > 0)
+                return CreatePerSlice(metainfo, entry);
+        }
+        return perSlice ? CreatePerSlice(metainfo, entry) : CreateWhole(metainfo);
+    }
 
     /// <summary>Durably writes a slice size to <see cref="SliceSizeFileName"/>, unless one is recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
@@ -70,8 +79,8 @@ public sealed class ModelDiskLayout
         new([.. metainfo.Files.Select(CreateWhole)], metainfo.PieceLength, slicePieces: 0);
 
     /// <summary>Creates the layout with files split at the boundaries between model slices.</summary>
-    internal static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) => CreateSplit(
-        metainfo, entry.PiecesPerSlice, file => entry.GetSlices(file.FirstPiece, file.Pieces).Count() > 1);
+    internal static ModelDiskLayout CreatePerSlice(Metainfo metainfo, CatalogueEntry entry) =>
+        CreateSplit(metainfo, entry.PiecesPerSlice, file => SpansSlices(file, entry));
 
     /// <summary>Creates the layout with the chosen files split every <paramref name="slicePieces"/> pieces.</summary>
     internal static ModelDiskLayout CreateSplit(
@@ -102,10 +111,13 @@ public sealed class ModelDiskLayout
     public IEnumerable<StoredModelFile> GetFiles(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 
+    private static bool SpansSlices(MetainfoFileEntry file, CatalogueEntry entry) =>
+        entry.GetSlices(file.FirstPiece, file.Pieces).Count() > 1;
+
     private static int? ReadSliceSize(string saveFolder)
     {
         var path = Path.Combine(saveFolder, SliceSizeFileName);
-        return DiskFiles.ReadMetadata(path) is { Kind: FileKind.File, Bytes: < 16 }
+        return DiskFiles.FileExists(path) && DiskFiles.ReadMetadata(path) is { Kind: FileKind.File, Bytes: < 16 }
             && int.TryParse(DiskFiles.ReadAllBytes(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
             ? pieces : null;
     }

@@ -41,7 +41,11 @@ internal sealed class DonatedSpaceTracker(
         try
         {
             if (!account.Counted) account.Recount(donation.Path, CancellationToken.None);
-            account.Layout ??= donation.Disk.Run(() => DetectLayout(donation.Path, isWritable));
+            if (account.Layout is null)
+            {
+                account.IsPool = volumes.IsPool(donation.Path);
+                account.Layout = donation.Disk.Run(() => DetectLayout(donation.Path, isWritable, account.IsPool));
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -67,25 +71,27 @@ internal sealed class DonatedSpaceTracker(
             UnfreedBytes = onVolume.Sum(a => unfreed.GetBytes(a.Donation)),
             Volume = volume.Device,
             IsWritable = isWritable,
+            IsPool = account.IsPool,
             Generation = generation,
             NeedsRecount = account.NeedsRecount,
         };
     }
 
     /// <exception cref="InvalidDataException">The folder's marker file cannot be read.</exception>
-    private DonationLayout DetectLayout(string path, bool isWritable)
+    private DonationLayout DetectLayout(string path, bool isWritable, bool isPool)
     {
         if (DonationMarkerFile.Read(path) is { CutFiles: true }) return DonationLayout.SliceFiles;
-        // The other two layouts are read in the same way.
-        if (!isWritable) return DonationLayout.Sparse;
+        var usual = isPool ? DonationLayout.Pool : DonationLayout.Sparse;
+        if (!isWritable) return usual;
         try
         {
-            return volumes.SupportsSparseFiles(path) ? DonationLayout.Sparse : DonationLayout.FullyAllocated;
+            if (!volumes.SupportsSparseFiles(path)) return DonationLayout.FullyAllocated;
+            return volumes.CanPunchHoles(path) ? usual : DonationLayout.SliceFiles;
         }
         catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
             // The volume is full, so nothing can be stored whatever the layout.
-            return DonationLayout.Sparse;
+            return usual;
         }
     }
 

@@ -232,8 +232,14 @@ public sealed class DonationLedger
             .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
             .FirstOrDefault()?.Donation;
 
-    /// <summary>Whether a donated folder stores one file per slice, as on FAT.</summary>
+    /// <summary>Whether a donated folder stores newly fetched models as one file per slice.</summary>
     public bool UsesSliceFiles(Guid donation)
+    {
+        lock (_lock) return _space.Find(donation)?.Layout is DonationLayout.SliceFiles or DonationLayout.Pool;
+    }
+
+    /// <summary>Whether a donated folder also splits finished downloads into one file per slice, as on FAT.</summary>
+    public bool SplitsDownloads(Guid donation)
     {
         lock (_lock) return _space.Find(donation)?.Layout == DonationLayout.SliceFiles;
     }

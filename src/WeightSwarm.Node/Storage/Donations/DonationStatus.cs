@@ -61,6 +61,9 @@ public sealed record DonationStatus(
     /// <summary>Whether the folder is available and this process may write to it.</summary>
     public bool IsWritable { get; init; }
 
+    /// <summary>Whether the folder is available, and on a pool of disks such as mergerfs.</summary>
+    internal bool IsPool { get; init; }
+
     /// <summary>The marker file's counter for <see cref="BackupRollbackDetector"/>; 0 while unavailable.</summary>
     internal long Generation { get; init; }
 

@@ -7,8 +7,13 @@ internal enum DonationLayout
 {
     /// <summary>Full-length sparse files, with holes for absent slices.</summary>
     Sparse,
-    /// <summary>One file per slice, on a volume without sparse files.</summary>
+    /// <summary>One file per slice, on a volume without sparse files or where holes cannot be punched.</summary>
     SliceFiles,
+    /// <summary>
+    /// One file per slice for fetched models, so that no file outgrows its disk of a pool. A finished download does not
+    /// grow, and stays whole: splitting it would write all of it again.
+    /// </summary>
+    Pool,
     /// <summary>
     /// The files have their full length, but the volume does not support sparse files. Storing one slice of a model may
     /// therefore allocate disk space for an entire file.
@@ -40,6 +45,12 @@ public static class DonationStructure
     /// </summary>
     public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
         saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>
+    /// Returns the temporary path in a model's folder for a file being moved into place. A file left there by a crash
+    /// is deleted with the model.
+    /// </summary>
+    internal static string GetScratchPath(string saveFolder) => Path.Combine(saveFolder, ".scratch");
 
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 

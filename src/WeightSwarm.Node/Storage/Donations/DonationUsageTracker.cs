@@ -24,6 +24,9 @@ internal sealed class DonationUsageTracker(Guid donation, DonationUsageCounter c
     /// <summary>How model files are laid out in this donated folder; null until detected.</summary>
     internal DonationLayout? Layout { get; set; }
 
+    /// <summary>Whether the folder is on a pool of disks; detected with <see cref="Layout"/>.</summary>
+    internal bool IsPool { get; set; }
+
     /// <summary>Bytes of recovery metadata that have not been written for lack of space.</summary>
     internal long MetadataBacklogBytes { get; set; }
 

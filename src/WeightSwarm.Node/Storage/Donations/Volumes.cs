@@ -34,6 +34,13 @@ public interface IVolumeInspector
     /// <exception cref="IOException">The test file cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">This process has no write permission.</exception>
     bool SupportsSparseFiles(string folder);
+
+    /// <summary>Tests whether part of a file can be freed, by writing a small file to a folder.</summary>
+    /// <inheritdoc cref="SupportsSparseFiles"/>
+    bool CanPunchHoles(string folder);
+
+    /// <summary>Whether a folder, given by its real path, is on a pool such as mergerfs.</summary>
+    bool IsPool(string folder);
 }
 
 /// <summary>Asks the kernel about real volumes.</summary>
@@ -62,4 +69,10 @@ public sealed class LinuxVolumeInspector : IVolumeInspector
 
     /// <inheritdoc/>
     public bool SupportsSparseFiles(string folder) => DiskFiles.SupportsSparseFiles(folder);
+
+    /// <inheritdoc/>
+    public bool CanPunchHoles(string folder) => DiskFiles.CanPunchHoles(folder);
+
+    /// <inheritdoc/>
+    public bool IsPool(string folder) => MountEntry.Find(folder) is { IsPool: true };
 }

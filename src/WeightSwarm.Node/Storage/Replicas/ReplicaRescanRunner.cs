@@ -1,6 +1,7 @@
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas;
@@ -11,7 +12,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// </summary>
 internal sealed class ReplicaRescanRunner(
     ReplicaWorkQueue queue, DonationLedger ledger, ReplicaStatePoller poller, UnrecordedReplicaFinder finder,
-    InPlaceModelSeeder inPlace, ReplicaTable table, Clock clock)
+    InPlaceModelSeeder inPlace, ReplicaTable table, LostDiskReporter lostDisks, Clock clock)
 {
     // Each poll visits every model.
     private TimeSpan PollInterval => TimeSpan.FromMilliseconds(50 + table.Count / 2);
@@ -43,6 +44,7 @@ internal sealed class ReplicaRescanRunner(
     private async Task<bool> StartAsync(Hash256? only, CancellationToken stopping)
     {
         await poller.ReconcileAsync(stopping);
+        await lostDisks.GiveUpPoolFilesAsync(only, stopping);
         await inPlace.RecheckAsync(only, stopping);
         poller.RequestScans(only);
         return true;

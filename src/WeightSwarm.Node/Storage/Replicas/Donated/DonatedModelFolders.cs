@@ -56,7 +56,7 @@ internal sealed class DonatedModelFolders(
         var donations = ledger.GetStatus().Select(status => status.Donation).ToList();
         var download = await donation.Disk.RunAsync(
             () => new SpanningDownload(content, source, donations), Disk.SlowSeconds);
-        var layout = ModelDiskLayout.Create(content, ledger.UsesSliceFiles(donation.Id));
+        var layout = ModelDiskLayout.Create(content, ledger.SplitsDownloads(donation.Id));
         // All at first, because placing the download may move its files.
         foreach (var each in download.Donations)
         {
@@ -98,17 +98,22 @@ internal sealed class DonatedModelFolders(
     /// <exception cref="IOException">The disk failed.</exception>
     public ReplicaFolder OpenFolder(ModelContent content, LocalModelKey key, DonationStatus status)
     {
-        var (flags, areCut) = (store.Models.Flags, ledger.UsesSliceFiles(status.Donation.Id));
-        var cut = areCut ? (int?)flags.GetNumber(key, ModelFolderStateKey.Cut) : null;
-        if (cut is not null && status.IsWritable) ModelDiskLayout.SaveSliceSize(key.Folder, cut.Value);
+        var flags = store.Models.Flags;
+        var cut = (int?)flags.GetNumber(key, ModelFolderStateKey.Cut);
         var original =
             content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
-        return new ReplicaFolder(
-            key, status.Donation.Id, key.Folder, ModelDiskLayout.Open(original, areCut, key.Folder))
+        var files = ModelDiskLayout.Open(original, ledger.UsesSliceFiles(status.Donation.Id), key.Folder);
+        var missing = status.IsPool ? MissingPoolFiles.Find(content, files, key.Folder, GetRecordedSlices(key)) : null;
+        var isWritable = status.IsWritable && missing is null;
+        if (cut is not null && files.SlicePieces > 0 && isWritable)
+            ModelDiskLayout.SaveSliceSize(key.Folder, cut.Value);
+        return new ReplicaFolder(key, status.Donation.Id, key.Folder, files)
         {
             Disk = status.Donation.Disk,
             Volume = status.Volume,
-            IsWritable = status.IsWritable,
+            IsWritable = isWritable,
+            IsOnPool = status.IsPool,
+            Missing = missing,
             Partial = flags.GetPartial(key),
             Scan = { IsFlagged = flags.Has(key, ModelFolderStateKey.Scan) },
         };
@@ -118,6 +123,9 @@ internal sealed class DonatedModelFolders(
     {
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
     }
+
+    private SliceSet GetRecordedSlices(LocalModelKey key) => (store.Models.Find(key)?.Verified ?? SliceSet.Empty)
+        .Union(store.Trash.GetRestorable(key)).Union(SliceSet.Create(store.Scrubs.ListSuspect(key)));
 
     private static LocalModelKey GetKey(ModelContent content, Donation donation) =>
         new(content.Entry.ModelId, DonationStructure.GetModelFolder(donation.Path, content.Entry.ModelId));

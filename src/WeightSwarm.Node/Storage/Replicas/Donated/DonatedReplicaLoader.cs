@@ -63,11 +63,15 @@ internal sealed partial class DonatedReplicaLoader(
         }
     }
 
-    /// <summary>Reloads a model if a file in one of its donated folders is no longer readable.</summary>
-    public async Task<bool> ReloadIfUnreadableAsync(LocalReplica replica, CancellationToken stopping)
+    /// <summary>
+    /// Reloads a model if a pool no longer shows one of its files, or (if <paramref name="mayBeDenied"/>) a file in one
+    /// of its donated folders is no longer readable.
+    /// </summary>
+    public async Task<bool> ReloadIfUnavailableAsync(LocalReplica replica, bool mayBeDenied, CancellationToken stopping)
     {
         foreach (var folder in replica.Folders.Where(folder => folder.Donation is not null))
-            if (await DonatedReplicaOpener.FindUnreadableAsync(replica.Content, folder) is not null)
+            if (await MissingPoolFiles.HasNewAsync(replica, folder)
+                || mayBeDenied && await DonatedReplicaOpener.FindUnreadableAsync(replica.Content, folder) is not null)
             {
                 await ReloadAsync(replica.Entry.ModelId, stopping);
                 return true;

@@ -5,6 +5,7 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas.Donated;
 
@@ -32,8 +33,11 @@ internal sealed partial class DonatedReplicaOpener(
         if (!ForgetUnavailable(model) && recorded.Count == 0) return null;
         var (opened, away) = (new List<LoadedReplicaFolder>(), SliceSet.Empty);
         foreach (var local in recorded)
-            if (await TryOpenAsync(content, local) is { } folder) opened.Add(folder);
-            else away = away.Union(local.Verified);
+        {
+            var folder = await TryOpenAsync(content, local);
+            if (folder is not null) opened.Add(folder);
+            away = away.Union(local.Verified.Except(folder?.Verified ?? SliceSet.Empty));
+        }
         return (opened.Count == 0 ? null : CreateReplica(content, opened), away);
     }
 
@@ -68,9 +72,7 @@ internal sealed partial class DonatedReplicaOpener(
             AddUnavailable(new UnavailableFolder(key, donation, UnreadablePath: null));
             return null;
         }
-        if (await FindUnreadableAsync(content, folder) is not { } path)
-            return new LoadedReplicaFolder(
-                folder, local.Verified, store.Trash.GetRestorable(key), SliceSet.Create(store.Scrubs.ListSuspect(key)));
+        if (await FindUnreadableAsync(content, folder) is not { } path) return LoadSlices(local, folder, status);
         AddUnavailable(new UnavailableFolder(key, donation, path));
         LogDenied(content.Entry.Model, path);
         warnings.Set(new Diagnostic(
@@ -79,6 +81,26 @@ internal sealed partial class DonatedReplicaOpener(
             $"To serve it again, {DonationStructure.SuggestAccess(key.Folder, path)}"),
             key.Model);
         return null;
+    }
+
+    /// <summary>Reads the slices that a folder can serve; null if a pool lacks the files of all of them.</summary>
+    private LoadedReplicaFolder? LoadSlices(LocalModelFolder local, ReplicaFolder folder, DonationStatus status)
+    {
+        var (key, missing) = (local.Key, folder.Missing?.Slices ?? SliceSet.Empty);
+        var loaded = new LoadedReplicaFolder(
+            folder, local.Verified.Except(missing), store.Trash.GetRestorable(key).Except(missing),
+            SliceSet.Create(store.Scrubs.ListSuspect(key)).Except(missing));
+        if (folder.Missing is null) return loaded;
+        var (id, path) = (status.Donation.Id, status.Donation.Path);
+        AddUnavailable(new UnavailableFolder(key, id, UnreadablePath: null, folder.Missing));
+        warnings.Set(new Diagnostic(
+            DiagnosticKinds.FilesMissing, path,
+            $"Files are missing from the pool at {path}, so their parts count as offline",
+            "Mount all of the pool's disks, for example with `sudo mount -a`" + ContainerEnvironment.OnHost +
+            ". If a disk is gone for good, `weightswarm verify` fetches its parts again, and lists the models that " +
+            "no other node can repair"),
+            isResolved: () => !table.UnavailableFolders.Any(each => each.Donation == id && each.Missing is not null));
+        return loaded.Verified.IsEmpty && loaded.Trash.IsEmpty && loaded.Suspect.IsEmpty ? null : loaded;
     }
 
     private ReplicaFolder? TryOpen(ModelContent content, LocalModelKey key, DonationStatus status) =>

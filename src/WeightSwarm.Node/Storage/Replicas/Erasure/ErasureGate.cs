@@ -115,7 +115,7 @@ internal sealed partial class ErasureGate(
     {
         var facts = new ErasureFacts { HasLocalDuplicate = ErasureEvidence.IsUnchanged(pair) };
         if (!Permits(ErasureReason.LocalDuplicate, facts)) return false;
-        var (spare, link) = (pair.Redundant, SliceEraser.GetScratchPath(pair.Redundant.Folder.SaveFolder));
+        var (spare, link) = (pair.Redundant, DonationStructure.GetScratchPath(pair.Redundant.Folder.SaveFolder));
         spare.Folder.Disk.Run(() =>
         {
             DiskFiles.DeleteFile(link);

@@ -15,12 +15,6 @@ namespace WeightSwarm.Node.Storage.Replicas.Erasure;
 internal static class SliceEraser
 {
     /// <summary>
-    /// Returns the temporary path in a model's folder for a file being moved into place. A file left there by a crash
-    /// is deleted with the model.
-    /// </summary>
-    public static string GetScratchPath(string saveFolder) => Path.Combine(saveFolder, ".scratch");
-
-    /// <summary>
     /// Deletes the data of <paramref name="slices"/> without touching <paramref name="kept"/>. The torrent must not be
     /// in the engine.
     /// </summary>
@@ -58,7 +52,7 @@ internal static class SliceEraser
         DiskFiles.DeleteFile(Path.Combine(saveFolder, ModelDiskLayout.SliceSizeFileName));
         var recovery = DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (DiskFiles.FolderExists(recovery)) DiskFiles.DeleteTree(recovery);
-        DiskFiles.DeleteFile(GetScratchPath(saveFolder));
+        DiskFiles.DeleteFile(DonationStructure.GetScratchPath(saveFolder));
         // The engine's part files, which hold incomplete pieces.
         foreach (var parts in DiskFiles.ListFiles(saveFolder, ".*.parts")) DiskFiles.DeleteFile(parts);
         foreach (var folder in DiskFiles.FolderExists(root)

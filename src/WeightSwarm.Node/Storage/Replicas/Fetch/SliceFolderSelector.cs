@@ -60,7 +60,8 @@ internal sealed class SliceFolderSelector(
     /// <summary>Returns a model's subfolder in a donated folder, creating it if necessary; null on failure.</summary>
     public async Task<ReplicaFolder?> OpenFolderAsync(LocalReplica replica, Guid donation, CancellationToken stopping)
     {
-        if (replica.Folders.FirstOrDefault(folder => folder.Donation == donation) is { } known) return known;
+        if (replica.Folders.FirstOrDefault(folder => folder.Donation == donation) is { } known)
+            return await CanWriteAsync(replica, known) ? known : null;
         if (await folders.CreateFolderAsync(replica.Content, donation, stopping) is not { } created) return null;
         replica.AddFolder(created);
         return created;
@@ -93,7 +94,7 @@ internal sealed class SliceFolderSelector(
     {
         var (current, bytes) = (replica.GetFolder(slice), replica.Entry.GetSliceBytes(slice));
         if (ledger.GetStatus(current.Donation!.Value) is { AcceptsSlices: true } status
-            && status.AvailableBytes >= bytes)
+            && status.AvailableBytes >= bytes && await CanWriteAsync(replica, current))
             return current;
         if (await ChooseDonationAsync(replica.Content, bytes, stopping) is not { } donation || !replica.IsLoaded
             || await OpenFolderAsync(replica, donation, stopping) is not { } folder) return null;
@@ -104,4 +105,8 @@ internal sealed class SliceFolderSelector(
             replica.SetFolder(other, folder);
         return folder;
     }
+
+    // A slice with a file of its own cannot hide another.
+    private static async Task<bool> CanWriteAsync(LocalReplica replica, ReplicaFolder folder) =>
+        folder.IsWritable && (folder.Files.SlicePieces > 0 || !await MissingPoolFiles.HasNewAsync(replica, folder));
 }

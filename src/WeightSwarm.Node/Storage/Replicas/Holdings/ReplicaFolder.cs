@@ -45,6 +45,11 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
     /// </summary>
     public bool IsWritable { get; init; }
 
+    public bool IsOnPool { get; init; }
+
+    /// <summary>What a pool lacked when the folder was opened. If anything, the folder is not writable.</summary>
+    public MissingPoolFiles? Missing { get; init; }
+
     /// <summary>
     /// Slices that are incomplete after a failed repair or a change of slice size. Their pieces may be the last copy,
     /// so they are not deleted to free space.
@@ -81,7 +86,7 @@ internal sealed class ReplicaFolder(LocalModelKey key, Guid? donation, string sa
 
     /// <summary>Whether the donated folder is available, with its path, volume and writability unchanged.</summary>
     public bool Matches(DonationStatus? status) => status is { State: not DonationState.Away }
-        && (status.Volume, status.IsWritable) == (Volume, IsWritable)
+        && (status.Volume, status.IsWritable && Missing is null) == (Volume, IsWritable)
         && IsIn(status.Donation.Path);
 
     private bool IsIn(string donationPath)

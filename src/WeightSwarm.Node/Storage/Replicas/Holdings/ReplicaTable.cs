@@ -8,9 +8,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
 /// A model folder that failed to load; its database rows are kept for a retry. <c>UnreadablePath</c> is a file that
-/// this process may not read, or null if the whole donated folder was unavailable.
+/// this process may not read. With <c>Missing</c>, the folder's other files are loaded. If both are null, the whole
+/// donated folder was unavailable.
 /// </summary>
-public sealed record UnavailableFolder(LocalModelKey Key, Guid Donation, string? UnreadablePath);
+public sealed record UnavailableFolder(
+    LocalModelKey Key, Guid Donation, string? UnreadablePath, MissingPoolFiles? Missing = null);
 
 /// <summary>
 /// The loaded models, by id. Only <see cref="LocalReplicaEventLoop"/> modifies the table. Any thread may read it, to

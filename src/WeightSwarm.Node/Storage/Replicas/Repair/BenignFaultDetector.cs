@@ -17,6 +17,6 @@ internal sealed class BenignFaultDetector(
     {
         if (replica.InPlace) return await inPlace.IsCausedByOwnerAsync(replica, file, stopping);
         await volumes.UpdateAsync(stopping);
-        return !replica.IsLoaded || mayBeDenied && await loader.ReloadIfUnreadableAsync(replica, stopping);
+        return !replica.IsLoaded || await loader.ReloadIfUnavailableAsync(replica, mayBeDenied, stopping);
     }
 }

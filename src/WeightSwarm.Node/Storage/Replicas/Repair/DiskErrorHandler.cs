@@ -1,4 +1,7 @@
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Inventory;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
@@ -12,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// </summary>
 internal sealed partial class DiskErrorHandler(
     StoredSliceTracker tracker, ReplicaWarnings warnings, BenignFaultDetector benignFaults, DiskFaultRecorder faults,
-    Clock clock, ILogger<DiskErrorHandler> log)
+    ModelTorrentManager torrents, DonationLedger ledger, Clock clock, ILogger<DiskErrorHandler> log)
 {
     private const long FirstRestartMs = 5_000, MaxRestartMs = 300_000;
 
@@ -33,12 +36,31 @@ internal sealed partial class DiskErrorHandler(
                 tracker.MarkSuspect(replica, slice, error.Message);
         if (isTemporary) warnings.SetTooManyOpenFiles($"{error.File}: {error.Message}");
         else faults.RecordFileError(replica, error, slices, isWrite);
+        var stuck = slices.FindAll(
+            slice => error.NoSpace && replica[slice] == SliceState.Fetching && replica.GetFolder(slice).IsOnPool);
         foreach (var slice in replica.Slices) slice.IsRepairing = false;
         foreach (var slice in replica.Wanted) replica.CancelFetch(slice);
         // On a full volume the engine goes on serving, and the next fetch restarts it.
         replica.RestartAtMs = error.NoSpace ? long.MaxValue
             : clock.Now.MonotonicMs + Backoff.Compute(FirstRestartMs, replica.FileErrors++, MaxRestartMs);
         replica.NeedsRestart = replica.Held.Count < before.Count;
+        // A move between donated folders writes without the engine.
+        if (stuck.Count == 0 || !replica.Moving.IsEmpty) return;
+        replica.NeedsRestart = true;
+        await torrents.ReloadAsync(replica, () => MoveOffFullDiskAsync(replica, stuck, stopping), stopping);
+    }
+
+    private async Task MoveOffFullDiskAsync(LocalReplica replica, List<int> slices, CancellationToken stopping)
+    {
+        foreach (var group in slices.GroupBy(replica.GetFolder))
+        {
+            var (folder, model) = (group.Key, replica.GetSnapshot(group.Key));
+            var ranges = group.SelectMany(slice => ModelFolderInspector.ListRanges(model, slice));
+            var scratch = DonationStructure.GetScratchPath(folder.SaveFolder);
+            foreach (var path in ranges.Select(range => range.Path).Distinct())
+                if (ledger.GetStatus(folder.Donation!.Value) is { } status)
+                    await PoolFileMover.TryMoveAsync(status, path, scratch, stopping);
+        }
     }
 
     /// <summary>Handles a failure to flush a slice whose pieces are all verified.</summary>

@@ -34,7 +34,8 @@ internal sealed class DiskFaultRecorder(
                 warnings.Set(new Diagnostic(
                     DiagnosticKinds.DiskFull, folder.Disk.Folder,
                     $"{replica.Entry.Model}: no space left for {file}; downloads are paused until space is freed",
-                    "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`"),
+                    "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`" +
+                    (folder.IsOnPool ? ". Let the pool create files on any disk with a few GB free" : "")),
                     isResolved: () => ledger.GetStatus(full)?.Donation.Path != folder.Disk.Folder);
             else
                 warnings.SetFileError(

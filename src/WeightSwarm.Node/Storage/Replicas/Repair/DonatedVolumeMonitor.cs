@@ -48,7 +48,8 @@ internal sealed partial class DonatedVolumeMonitor(
         var key = folder.Key;
         if (status is null || key.Folder != DonationStructure.GetModelFolder(status.Donation.Path, key.Model))
             return true;
-        if (status.State == DonationState.Away) return folder.UnreadablePath is not null;
+        if (status.State == DonationState.Away) return folder.UnreadablePath is not null || folder.Missing is not null;
+        if (folder.Missing is { } missing) return status.Donation.Disk.RunOr(false, missing.HasReturned);
         return folder.UnreadablePath is null && status.IsWritable || status.Donation.Disk.RunOr(
             false, () => folder.UnreadablePath is { } path
                 ? !DiskFiles.IsReadDenied(path) : DiskFiles.FolderExists(key.Folder));

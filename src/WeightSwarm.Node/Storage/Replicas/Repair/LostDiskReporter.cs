@@ -4,6 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Donated;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 
@@ -15,7 +16,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// if they return.
 /// </summary>
 internal sealed class LostDiskReporter(
-    NodeStore store, SwarmHandle swarm, ReplicaTable table, ReplicaReporter reporter, Clock clock)
+    NodeStore store, SwarmHandle swarm, ReplicaTable table, ReplicaReporter reporter, DonatedReplicaLoader loader,
+    Clock clock)
 {
     /// <summary>
     /// Marks overdue slices as lost, but only those that a peer can supply and that fit on other disks.
@@ -24,18 +26,31 @@ internal sealed class LostDiskReporter(
         ImmutableArray<DonationStatus> donations, TimingProfile timings, CancellationToken stopping)
     {
         var freeBytes = donations.Sum(status => status.AvailableBytes);
-        foreach (var key in table.Unavailable.Values.SelectMany(folders => folders).Select(folder => folder.Key))
+        foreach (var folder in table.UnavailableFolders.ToList())
         {
-            if (freeBytes <= 0 || reporter.GetUnavailable(key.Model).IsEmpty || store.Models.Find(key) is not { } local
-                || store.Entries.Get(key.Model) is not { } entry) continue;
+            var key = folder.Key;
+            if (freeBytes <= 0 && folder.Missing is null || reporter.GetUnavailable(key.Model).IsEmpty
+                || store.Models.Find(key) is not { } local || store.Entries.Get(key.Model) is not { } entry) continue;
             var snapshot = await swarm.GetSnapshotAsync(stopping);
             var sinceMs = snapshot?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == snapshot.Self)
                 ?.UnavailableSinceMs ?? 0;
             if (sinceMs == 0 || clock.Now.UnixMs - sinceMs < timings.GraceMs) continue;
+            if (folder.Missing is not null)
+            {
+                await GiveUpAsync(folder, stopping);
+                continue;
+            }
             var unobtainable = ModelSourceFinder.GetSlicesNotHeldByPeers(snapshot, entry);
             ReportLost(key, ListAway(local).Except(unobtainable.Slices)
                 .TakeWhile(slice => (freeBytes -= entry.GetSliceBytes(slice)) >= 0));
         }
+    }
+
+    /// <summary>Ends the grace period of the files that are missing from pools, for one model (null: all).</summary>
+    public async Task GiveUpPoolFilesAsync(Hash256? only, CancellationToken stopping)
+    {
+        foreach (var folder in table.UnavailableFolders.Where(each => only is null || each.Key.Model == only).ToList())
+            await GiveUpAsync(folder, stopping);
     }
 
     /// <summary>Marks the slices of deleted folders as lost.</summary>
@@ -44,6 +59,20 @@ internal sealed class LostDiskReporter(
         foreach (var status in donations.Where(status => status.Fault is { IsDeleted: true }))
             foreach (var local in store.ListFolders(status.Donation.Id))
                 ReportLost(local.Key, ListAway(local));
+    }
+
+    /// <summary>
+    /// Makes a pool's model folder writable again. Its new files may hide the missing ones, so peers must have every
+    /// slice in those.
+    /// </summary>
+    private async Task GiveUpAsync(UnavailableFolder folder, CancellationToken stopping)
+    {
+        var key = folder.Key;
+        if (folder.Missing is not { Slices: var missing } || store.Entries.Get(key.Model) is not { } entry) return;
+        var held = table.Models.GetValueOrDefault(key.Model)?.Held ?? SliceSet.Empty;
+        var unobtainable = await swarm.GetSlicesNotHeldByPeersAsync(entry, stopping);
+        if (missing.Except(held).Slices.Any(unobtainable.Contains)) return;
+        await loader.ReloadAsync([key.Model], whileUnloaded: () => ReportLost(key, missing.Slices), stopping);
     }
 
     private IEnumerable<int> ListAway(LocalModelFolder local) =>

@@ -73,10 +73,15 @@ internal sealed partial class ModelTorrentManager(
     /// Re-adds a model to the torrent engine with its current folders and intact pieces. A restart after a file error
     /// forgets the pieces of unfinished slices.
     /// </summary>
-    public async Task ReloadAsync(LocalReplica replica, CancellationToken stopping)
+    public Task ReloadAsync(LocalReplica replica, CancellationToken stopping) =>
+        ReloadAsync(replica, whileClosed: () => Task.CompletedTask, stopping);
+
+    /// <summary>Re-adds a model to the torrent engine, and lets its files be replaced in between.</summary>
+    public async Task ReloadAsync(LocalReplica replica, Func<Task> whileClosed, CancellationToken stopping)
     {
         var isRestart = replica.NeedsRestart;
         await CloseAsync(replica, stopping);
+        await whileClosed();
         if (isRestart)
         {
             // Pieces that arrived before a write failed may never have reached the files.

@@ -27,6 +27,10 @@ internal sealed class FakeVolumes : IVolumeInspector
 
     public bool SupportsSparseFiles(string folder) => true;
 
+    public bool CanPunchHoles(string folder) => true;
+
+    public bool IsPool(string folder) => false;
+
     private static bool IsWithin(string folder, string mount) =>
         mount == "/" || folder == mount || folder.StartsWith(mount + "/", StringComparison.Ordinal);
 }
