@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Control.Server;
@@ -21,6 +22,16 @@ public static class CallingUnixUserResolver
         var socket = context.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket;
         return socket is not null && Read(socket, PeerCredentials, 3) is [_, var user, var group]
             ? new UnixUser(user, [group, .. Read(socket, PeerGroups, MaxGroups)]) : null;
+    }
+
+    /// <summary>Whether the caller is root, the daemon's own user, or a member of one of these groups.</summary>
+    internal static bool IsAdministrator(HttpContext context, IReadOnlyList<uint> groups)
+    {
+        var socket = context.Features.Get<IConnectionSocketFeature>()?.Socket;
+        if (socket is null || Read(socket, PeerCredentials, 3) is not [_, var user, var group]) return false;
+        if (user == 0 || user == FileOwner.CurrentUserId || groups.Contains(group)) return true;
+        return Read(socket, PeerGroups, MaxGroups).Any(groups.Contains)
+            || UnixUser.Find(user) is { Name.Length: > 0 } account && account.Groups.Any(groups.Contains);
     }
 
     private static uint[] Read(Socket socket, int option, int maxCount)

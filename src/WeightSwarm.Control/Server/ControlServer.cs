@@ -1,19 +1,26 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Server;
 
-/// <summary>Serves the control socket in the state folder. Mode 0660 gives access to the owner and group.</summary>
+/// <summary>
+/// Serves the control socket in the state folder to root and the daemon's user and group. Each caller is checked,
+/// because a NAS may forbid or undo the socket's mode.
+/// </summary>
 internal sealed class ControlServer(StateFolder state, ControlService service) : KestrelHostedService("control")
 {
     // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;
     private const UnixFileMode Mode0660 =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
+
+    private uint[] _groups = SecretFiles.TrustsGroup ? [FileOwner.CurrentGroupId] : [];
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
@@ -30,7 +37,27 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
 
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
 
-    protected override void OnStarted() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
+    protected override void PrepareRouting(WebApplication app) => app.Use((context, next) =>
+        CallingUnixUserResolver.IsAdministrator(context, _groups) ? next(context) : RejectAsync(context.Response));
+
+    protected override void OnStarted()
+    {
+        SecretFiles.TrySetMode(state.ControlSocketPath, Mode0660);
+        // A set-group-ID folder names another group. On a container's volume, the NAS chose it instead of the owner.
+        if (!ContainerEnvironment.IsCurrent && Posix.Statx(state.ControlSocketPath) is { } socket)
+            _groups = [.. _groups, socket.Group];
+    }
+
+    private static Task RejectAsync(HttpResponse response)
+    {
+        response.ContentType = "application/grpc";
+        response.Headers["grpc-status"] = $"{(int)Grpc.Core.StatusCode.PermissionDenied}";
+        response.Headers["grpc-message"] =
+            $"this user may not control the daemon: run the command as root or as user {FileOwner.CurrentUserId}";
+        response.Headers["weightswarm-exit"] = $"{(int)CommandExitCode.Refused}";
+        response.Headers["weightswarm-code"] = ErrorCode.NotPermitted.ToName();
+        return Task.CompletedTask;
+    }
 }
 
 /// <summary>

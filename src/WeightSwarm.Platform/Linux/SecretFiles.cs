@@ -6,6 +6,11 @@ namespace WeightSwarm.Platform.Linux;
 public static class SecretFiles
 {
     private const UnixFileMode OtherReadWrite = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+    private const UnixFileMode GroupRights = (UnixFileMode)0b000_111_000, OtherRights = (UnixFileMode)0b000_000_111;
+
+    /// <summary>Whether the daemon's group administers it. A container's PGID often has all users of a NAS.</summary>
+    public static bool TrustsGroup { get; } =
+        !ContainerEnvironment.IsCurrent || string.IsNullOrEmpty(Environment.GetEnvironmentVariable("PGID"));
 
     /// <summary>Creates an empty file with mode 0640, unless it exists. Errors are left to whoever opens it.</summary>
     public static void Create(string path)
@@ -15,7 +20,7 @@ public static class SecretFiles
     }
 
     /// <summary>Removes other users' access to a path that this user owns, if possible. Skips links.</summary>
-    public static void Close(string path)
+    public static void Close(string path, bool ownerOnly = false)
     {
         if (Posix.Statx(path) is not { Kind: not FileKind.Link } stat || stat.User != FileOwner.CurrentUserId) return;
         var mode = (UnixFileMode)(stat.Mode & 0xFFF);
@@ -23,15 +28,26 @@ public static class SecretFiles
         if (mode.HasFlag(UnixFileMode.StickyBit)) return;
         // In another group's folder, this process's group reaches the control socket with the rights of other users.
         var removed = OtherReadWrite | (stat.Group == Libc.EffectiveGroup() ? UnixFileMode.OtherExecute : 0);
+        if (ownerOnly || !TrustsGroup) removed = GroupRights | OtherRights;
+        if ((mode & removed) != 0) TrySetMode(path, mode & ~removed);
+    }
+
+    /// <summary>Sets a mode, unless the volume is read-only, has no modes or forbids chmod.</summary>
+    public static void TrySetMode(string path, UnixFileMode mode)
+    {
         try
         {
-            if ((mode & removed) != 0) File.SetUnixFileMode(path, mode & ~removed);
+            File.SetUnixFileMode(path, mode);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The volume is read-only or has no modes; `doctor` reports what stays readable.
+            // `doctor` reports what stays readable.
         }
     }
+
+    /// <summary>Whether a path exists, and its mode lets anyone but its owner read or write it.</summary>
+    public static bool IsShared(string path) =>
+        IsOpen(path, OtherReadWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite);
 
     /// <summary>Whether a path exists and its mode gives every user a right. Follows links.</summary>
     public static bool IsOpen(string path, UnixFileMode right = UnixFileMode.OtherRead) =>

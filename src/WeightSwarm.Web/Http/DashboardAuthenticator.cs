@@ -113,14 +113,23 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
     // Lazy<T> would keep the error of a full disk until the next start.
     private byte[] GetSecret()
     {
-        lock (_secretLock) return _secret ??= ReadOrCreateSecret(Path.Combine(state.FolderPath, "web.key"));
+        lock (_secretLock)
+        {
+            // Other users could forge a cookie, as after a NAS has reset the folder's permissions.
+            if (SecretFiles.IsShared(state.WebKeyPath)) _secret = null;
+            return _secret ??= ReadOrCreateSecret(state.WebKeyPath);
+        }
     }
 
     private static byte[] ReadOrCreateSecret(string path)
     {
-        if (FileMetadata.Read(path) is { Bytes: SecretBytes }) return File.ReadAllBytes(path);
+        if (FileMetadata.Read(path) is { Bytes: SecretBytes } && !SecretFiles.IsShared(path))
+            return File.ReadAllBytes(path);
         var secret = RandomNumberGenerator.GetBytes(SecretBytes);
         AtomicFile.Write(path, secret, UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
-        return secret;
+        if (!SecretFiles.IsShared(path)) return secret;
+        // This volume keeps nothing private, so sessions last only until the daemon stops.
+        File.Delete(path);
+        return RandomNumberGenerator.GetBytes(SecretBytes);
     }
 }

@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Checks a state folder on disk without changing it. Works whether or not a daemon is running.</summary>
 public static class StateFolderCheck
 {
-    private const UnixFileMode GroupOrOtherAccess =
-        UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+    private const string AclAdvice =
+        ". If the volume forbids that, remove the other users from the folder's permissions on the NAS";
 
     /// <summary>Returns all problems with an existing folder, given by absolute path, and with its volume.</summary>
     /// <exception cref="UnauthorizedAccessException">The current user may not read the folder.</exception>
@@ -27,11 +27,11 @@ public static class StateFolderCheck
         if ((ContainerEnvironment.IsCurrent ? CheckAccess(folder) : CheckOwners(folder)) is { } wrongOwner)
             yield return wrongOwner;
         foreach (var key in Directory.EnumerateFiles(folder, "*.key"))
-            if ((File.GetUnixFileMode(key) & GroupOrOtherAccess) != 0)
+            if (SecretFiles.IsShared(key))
                 yield return new Diagnostic(
                     DiagnosticKinds.KeyReadable, key,
                     $"Other users of this machine can read the key {key} and use it to impersonate this node",
-                    $"Restrict access: `{ContainerEnvironment.Sudo}chmod 600 {ShellQuoting.Quote(key)}`");
+                    $"Restrict access: `{ContainerEnvironment.Sudo}chmod 600 {ShellQuoting.Quote(key)}`{AclAdvice}");
         var open = StateFolder.ListDatabaseFiles(folder)
             .Where(file => SecretFiles.IsOpen(file) && SecretFiles.IsOpen(folder, UnixFileMode.OtherExecute))
             .Concat(StateFolder.ListRevealingKeys(folder).Any() ? [folder] : []).ToList();
@@ -40,7 +40,7 @@ public static class StateFolderCheck
                 DiagnosticKinds.SecretsReadable, folder,
                 $"Every user of this machine can read the network's id or the webhooks' addresses in {folder}",
                 $"Restrict access: `{ContainerEnvironment.Sudo}chmod o-r " +
-                $"{string.Join(' ', open.Select(ShellQuoting.Quote))}`");
+                $"{string.Join(' ', open.Select(ShellQuoting.Quote))}`{AclAdvice}");
     }
 
     internal static Diagnostic Describe(string folder, StateDiskFault fault)

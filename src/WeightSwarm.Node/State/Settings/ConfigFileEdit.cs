@@ -132,7 +132,7 @@ public sealed class ConfigFileEdit : IDisposable
                 if (LinuxFileSyscalls.ChangeOwner(file, user, group) != 0
                     || acl.Count > 0 && !PosixAcl.TryWriteEntries(LinuxFileSyscalls.GetProcPath(file), closed))
                     throw CommandException.NotWritable($"the owner of {_path} cannot be kept: use sudo");
-                File.SetUnixFileMode(file, changeMode(mode));
+                SecretFiles.TrySetMode(LinuxFileSyscalls.GetProcPath(file), changeMode(mode));
             });
         }
         catch (IOException e)

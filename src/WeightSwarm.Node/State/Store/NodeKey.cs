@@ -12,7 +12,6 @@ public sealed class NodeKey : ISigner, IDisposable
 {
     private const string P256 = "1.2.840.10045.3.1.7";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode GroupAndOther = (UnixFileMode)0b000_111_111;
 
     private readonly ECDsa _key;
     private readonly Lock _lock = new();
@@ -44,11 +43,9 @@ public sealed class NodeKey : ISigner, IDisposable
     }
 
     /// <summary>Reads the key at <paramref name="path"/>.</summary>
-    /// <exception cref="DaemonSetupException">The key is missing, unreadable, accessible to other users, or not a P-256
-    /// key.</exception>
+    /// <exception cref="DaemonSetupException">The key is missing, unreadable, or not a P-256 key.</exception>
     internal static NodeKey Load(string path)
     {
-        EnsureOwnerOnly(path);
         var key = ECDsa.Create();
         try
         {
@@ -123,22 +120,4 @@ public sealed class NodeKey : ISigner, IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _key.Dispose();
-
-    private static void EnsureOwnerOnly(string path)
-    {
-        UnixFileMode mode;
-        try
-        {
-            mode = File.GetUnixFileMode(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new DaemonSetupException($"the key {path} cannot be read: {e.Message}", e);
-        }
-        if ((mode & GroupAndOther) == 0) return;
-        var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
-        throw new DaemonSetupException(
-            $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellQuoting.Quote(path)} " +
-            "(and if others may have read it, start with a new key)");
-    }
 }

@@ -29,6 +29,9 @@ public sealed class StateFolder : IDisposable
     public string FolderPath { get; }
     /// <summary>Path of the node's private key.</summary>
     public string NodeKeyPath => Path.Combine(FolderPath, NodeKeyName);
+    /// <summary>Path of the secret that signs the local dashboard's cookies.</summary>
+    public string WebKeyPath => Path.Combine(FolderPath, "web.key");
+
     /// <summary>Path of the socket that the CLI connects to.</summary>
     public string ControlSocketPath => Path.Combine(FolderPath, "control.sock");
 
@@ -133,6 +136,11 @@ public sealed class StateFolder : IDisposable
         {
             SecretFiles.Close(Posix.RealPath(FolderPath));
             foreach (var file in ListDatabaseFiles(FolderPath)) SecretFiles.Close(file);
+            // Whoever has read this key could sign in, and a new one costs nothing.
+            if (SecretFiles.IsShared(WebKeyPath)) File.Delete(WebKeyPath);
+            foreach (var file in Directory.GetFiles(FolderPath))
+                if (Path.GetExtension(file) is ".key" or ".hash")
+                    SecretFiles.Close(file, ownerOnly: true);
             foreach (var (key, network) in ListRevealingKeys(FolderPath)) File.Move(key, GetHashedKeyPath(network));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
