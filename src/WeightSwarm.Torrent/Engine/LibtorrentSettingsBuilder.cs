@@ -7,7 +7,7 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>Converts options to libtorrent settings, one name=value per line.</summary>
 internal static class LibtorrentSettingsBuilder
 {
-    private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
+    private const int MinDiskThreads = 2, DhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
 
     // libtorrent spreads this interval over the loaded torrents. It converts it to milliseconds in an int, so anything
     // over 24 days overflows, and it then announces every millisecond.
@@ -66,7 +66,9 @@ internal static class LibtorrentSettingsBuilder
     // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.
     private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
     {
-        var threads = options.DiskThreads > 0 ? options.DiskThreads : DiskThreadsPerCore * Environment.ProcessorCount;
+        // libtorrent wakes all threads for each job, and they wait for each other to write to a file.
+        var threads = options.DiskThreads > 0
+            ? options.DiskThreads : Math.Max(MinDiskThreads, Environment.ProcessorCount);
         // A thread keeps its file open even after the pool has evicted it. One file is left for the hashing thread.
         Add(text, "aio_threads", Math.Min(threads, options.MaxOpenFiles - 1));
         Add(text, "hashing_threads", 1);
