@@ -56,7 +56,7 @@ install_with_apt() {
   # Asks for sudo's password before the output is hidden.
   (as_root true) 2>/dev/null || fail "cannot become root to install packages: $remedy"
   for package; do
-    [[ $package == nginx || $package == prometheus ]] || continue
+    [[ $package == nginx || $package == prometheus || $package == miniupnpd ]] || continue
     say "Masking $package.service, which would open a port; to undo this: sudo systemctl unmask $package"
     as_root mkdir -p /etc/systemd/system
     as_root ln -sfn /dev/null "/etc/systemd/system/$package.service"

@@ -142,6 +142,12 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <see cref="MapPortAsync"/>); null if there is none.
     /// </summary>
     int? GetExternalPort(int localPort);
+
+    /// <summary>
+    /// The external IPv4 address that the router reported with its latest mapping; null if there is none. Only the
+    /// bundled libtorrent passes it on.
+    /// </summary>
+    IPAddress? RouterAddress { get; }
 }
 
 /// <summary>The addresses of one family from <c>First</c> to <c>Last</c>, inclusive.</summary>
@@ -204,7 +210,7 @@ public sealed record TorrentEngineOptions
     public Action? OnUploading { get; init; }
     /// <summary>The version used in the user agent and the peer id prefix.</summary>
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
-    /// <summary>Number of disk I/O threads for each volume; 0 means four per processor.</summary>
+    /// <summary>Number of disk I/O threads for each volume; 0 means one per processor, and at least two.</summary>
     public int DiskThreads { get; init; }
     /// <summary>Maximum number of open files, over all torrents; at least 2.</summary>
     public int MaxOpenFiles { get; init; } = DefaultOpenFiles;

@@ -272,6 +272,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         localPort == ListenPort ? _externalPort ?? _alerts.Ports.GetExternalPort(isOther: false)
         : localPort == _alerts.Ports.OtherPort ? _alerts.Ports.GetExternalPort(isOther: true) : null;
 
+    /// <inheritdoc/>
+    public IPAddress? RouterAddress => _alerts.Ports.RouterAddress;
+
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
     {

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace WeightSwarm.Torrent.Engine;
 internal sealed class RouterPortMappingTracker
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<PortMappingKey, (int Port, long Order)> _mapped = [];
+    private readonly Dictionary<PortMappingKey, (int Port, IPAddress? Router, long Order)> _mapped = [];
     private int _otherPort;
     private HashSet<int> _others = [], _own = [];
     private long _order;
@@ -48,9 +50,19 @@ internal sealed class RouterPortMappingTracker
         }
     }
 
-    public void OnMapped(PortMappingKey mapping, int port)
+    /// <summary>The external address of the latest mapping that came with one.</summary>
+    public IPAddress? RouterAddress
     {
-        lock (_lock) _mapped[mapping] = (port, ++_order);
+        get
+        {
+            lock (_lock)
+                return _mapped.Values.OrderBy(m => m.Order).LastOrDefault(m => m.Router is not null).Router;
+        }
+    }
+
+    public void OnMapped(PortMappingKey mapping, int port, IPAddress? router = null)
+    {
+        lock (_lock) _mapped[mapping] = (port, router, ++_order);
     }
 
     /// <summary>Records that a mapping failed or was lost.</summary>

@@ -68,7 +68,8 @@ internal sealed class SessionAlertHandler(Action? onUploading)
                 AddPeers(alert.DhtKey, alert.ReadDhtPeers());
                 break;
             case NativeAlertType.PortMapped:
-                Ports.OnMapped(ToMapping(alert), (int)alert.B);
+                Ports.OnMapped(
+                    ToMapping(alert), (int)alert.B, IPAddress.TryParse(alert.Data.Text, out var ip) ? ip : null);
                 break;
             case NativeAlertType.PortNotMapped:
                 Ports.OnMappingFailed(ToMapping(alert));

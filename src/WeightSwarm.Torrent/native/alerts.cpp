@@ -120,8 +120,14 @@ private:
     void port_mapped(lt::portmap_alert const& alert)
     {
         // Over IPv6, a router only opens ports and does not translate them.
-        if (alert.map_protocol == lt::portmap_protocol::tcp && alert.local_address.is_v4())
-            port(WS_ALERT_PORT_MAPPED, alert).b = alert.external_port;
+        if (alert.map_protocol != lt::portmap_protocol::tcp || !alert.local_address.is_v4())
+            return;
+        auto& out = port(WS_ALERT_PORT_MAPPED, alert);
+        out.b = alert.external_port;
+#ifdef LIBTORRENT_WEIGHTSWARM_PATCH
+        if (alert.external_address.is_v4() && !alert.external_address.is_unspecified())
+            out.data = keep(alert.external_address.to_string());
+#endif
     }
 
     void resume_data(lt::save_resume_data_alert const& alert)

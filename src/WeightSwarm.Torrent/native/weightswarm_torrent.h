@@ -67,7 +67,8 @@ enum ws_alert_type {
     WS_ALERT_RESUME_DATA_FAILED = 11,/* tag, code, message */
     WS_ALERT_DHT_PEERS = 12,         /* data = the 20-byte key, then an array of ws_endpoint */
     WS_ALERT_PORT_MAPPED = 13,       /* TCP over IPv4 only; tag = 0 NAT-PMP, 1 UPnP; text = local address,
-                                        a = mapping index for that protocol and address, b = external port */
+                                        a = mapping index for that protocol and address, b = external port,
+                                        data = external address as text, if known */
     WS_ALERT_PORT_NOT_MAPPED = 14,   /* tag, text, a as above; code, message */
     WS_ALERT_COUNTERS = 15,          /* data = int64_t per counter, in the order of ws_counter_names */
     WS_ALERT_LISTENING = 16,         /* a = port, b = 0 TCP, 1 UDP */

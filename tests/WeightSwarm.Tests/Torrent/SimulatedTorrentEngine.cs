@@ -147,6 +147,8 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public int? GetExternalPort(int localPort) => null;
 
+    public IPAddress? RouterAddress => null;
+
     public ValueTask DisposeAsync()
     {
         _swarm.Leave(this);

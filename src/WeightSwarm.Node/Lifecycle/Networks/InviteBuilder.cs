@@ -58,8 +58,9 @@ public sealed class InviteBuilder(
             .SelectMany(node => PeerAddressReader.GetGossipAddresses(snapshot, node).Take(1)).ToList();
         // Leave out an address at which peers have failed to connect, unless there is no other.
         var working = interfaces.Where(a => !snapshot.IsBehindNat || !a.Address.Equals(snapshot.PublicIPv4));
-        var selected = Combine([.. announced, .. PeerAddressReader.GetGossipAddresses(snapshot, snapshot.Self)
-            .Where(a => announced.Count == 0 && IsPublic(a)), .. working], members);
+        var discovered = PeerAddressReader.GetGossipAddresses(snapshot, snapshot.Self).Where(IsPublic)
+            .Concat(endpoints.GetMappedGossipAddresses());
+        var selected = Combine([.. announced.Count > 0 ? announced : discovered, .. working], members);
         return selected.IsEmpty ? Combine(interfaces, []) : selected;
     }
 
@@ -85,9 +86,9 @@ public sealed class InviteBuilder(
             ? "This invite contains no address, because this machine has no network connection that the daemon may use."
             : $"This invite contains only private addresses ({string.Join(", ", invite.Addresses)}), which work only " +
                 "on the same LAN or VPN.";
-        if (ContainerEnvironment.IsCurrent && options.AnnouncedHost.Length == 0)
-            problem += " Other machines cannot reach an address on a container's own network: set " +
-                "WEIGHTSWARM_ANNOUNCE_HOST to the name or address of the host.";
+        if (ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost && options.AnnouncedHost.Length == 0)
+            problem += " Other machines cannot reach an address on a container's own network: use host " +
+                "networking, or set WEIGHTSWARM_ANNOUNCE_HOST to the name or address of the host.";
         var host = observed is not null && IpAddressPrefix.IsPublic(observed) ? $"{observed}" : "YOUR-PUBLIC-ADDRESS";
         return $"{problem} To be reachable from elsewhere, this machine needs {DescribeForwarding(endpoints)} " +
             "forwarded by its router, unless UPnP does that. Others then find it through the DHT, or by adding " +

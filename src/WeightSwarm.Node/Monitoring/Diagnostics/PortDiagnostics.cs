@@ -4,17 +4,30 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports when other nodes cannot connect to this one.</summary>
-internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints) : IDiagnosticSource
+/// <summary>Reports when other nodes cannot connect to this one, or only through a proxy.</summary>
+internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints, ReachabilityTracker reachability)
+    : IDiagnosticSource
 {
-    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => [.. CheckProxy(), .. CheckPorts(snapshot)];
+
+    private IEnumerable<Diagnostic> CheckProxy()
+    {
+        if (reachability.Current.Proxy is { } proxy)
+            yield return new Diagnostic(
+                DiagnosticKinds.BehindProxy, "",
+                $"Other nodes arrive from {proxy}, because docker-proxy hides their addresses. Their copies may not " +
+                "count, and the dashboard cannot tell your LAN from the internet",
+                "Create the container again with network_mode: host in place of ports, or with --network host");
+    }
+
+    private IEnumerable<Diagnostic> CheckPorts(DiagnosticSnapshot? snapshot)
     {
         if (snapshot is not { IsBehindNat: true }) return [];
         var isRelayed = snapshot.Reach?.IsRelayAvailable == true;
         var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);
         var found = isRelayed ? CreateRelayed(outside.Gossip, outside.Torrent)
             : CreatePortsClosed(outside.Gossip, outside.Torrent, local);
-        return [ContainerEnvironment.IsCurrent
+        return [ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost
             ? found with { Remedy = SuggestPublishing(isRelayed, outside, local) } : found];
     }
 
@@ -40,5 +53,6 @@ internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints) : IDiagnost
         "cannot reach other nodes whose ports are closed too",
         $"Open them in this machine's firewall, for example with `sudo ufw allow {local.Gossip}/tcp && sudo ufw " +
         $"allow {local.Torrent}`, and forward them on the router (by UPnP or manually). They are tested again with " +
-        "each new connection, and immediately after `sudo systemctl restart weightswarm`");
+        "each new connection, and immediately after " +
+        (ContainerEnvironment.IsCurrent ? "a restart of the container" : "`sudo systemctl restart weightswarm`"));
 }

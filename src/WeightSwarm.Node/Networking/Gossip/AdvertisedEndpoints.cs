@@ -88,6 +88,11 @@ public sealed class AdvertisedEndpoints(
     internal IEnumerable<IPEndPoint> GetAnnouncedGossipAddresses() =>
         _announced.Select(address => new IPEndPoint(address, WithOutsidePorts(address, isOnly: false).GossipPort));
 
+    /// <summary>Returns the gossip endpoint on the router; none if that is itself behind another NAT.</summary>
+    internal IEnumerable<IPEndPoint> GetMappedGossipAddresses() =>
+        reachability.Current is { RouterAddress: { } address, ExternalPort: not null }
+        && IpAddressPrefix.IsPublic(address) ? [new IPEndPoint(address, OutsidePorts.Gossip)] : [];
+
     /// <summary>Returns the gossip endpoints on this machine's interfaces, the most useful first.</summary>
     internal IEnumerable<IPEndPoint> GetInterfaceGossipAddresses() => GetInterfaceAddresses().Select(address =>
         new IPEndPoint(

@@ -29,7 +29,7 @@ public interface ITunnelListener
 /// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
 public sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, GossipStreamTable streams, GossipAdmissionControl admission,
-    ITunnelListener tunnels, Clock clock)
+    ITunnelListener tunnels, ReachabilityTracker reachability, Clock clock)
     : KestrelHostedService("gossip")
 {
     // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.
@@ -89,13 +89,14 @@ public sealed class GossipServer(
     protected override void AddServices(IServiceCollection services) => services
         .AddSingleton<IConnectionListenerFactory>(
             new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
-        .AddGrpcService(V1.Gossip.BindService(new GossipService(streams, admission)))
+        .AddGrpcService(V1.Gossip.BindService(new GossipService(streams, admission, reachability)))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 
     /// <inheritdoc/>
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
 
-    private sealed class GossipService(GossipStreamTable streams, GossipAdmissionControl admission)
+    private sealed class GossipService(
+        GossipStreamTable streams, GossipAdmissionControl admission, ReachabilityTracker reachability)
         : V1.Gossip.GossipBase
     {
         public override async Task Session(
@@ -107,6 +108,7 @@ public sealed class GossipServer(
                 throw new RpcException(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
             var remote = new IPEndPoint(UnmapIPv4(connection.RemoteIpAddress), connection.RemotePort);
+            reachability.OnCaller(remote.Address);
             await context.WriteResponseHeadersAsync(new Metadata { { OutboundGossipCall.ProofHeader, "1" } });
             if (!admission.IsBanned(peer)) await streams.AcceptAsync(peer, remote, requestStream, responseStream);
             if (admission.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();

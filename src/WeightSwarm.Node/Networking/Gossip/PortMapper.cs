@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed partial class PortMapper(
     DaemonOptions options, TorrentEngineHost host, AdvertisedEndpoints endpoints, SwarmHandle swarm, Clock clock,
-    ILogger<PortMapper> log)
+    ReachabilityTracker reachability, ILogger<PortMapper> log)
     : PeriodicLoop(clock)
 {
     private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;
@@ -40,6 +40,7 @@ internal sealed partial class PortMapper(
             await host.Engine.MapPortAsync(endpoints.LocalPorts.Gossip, stopping);
             (_requestedMs, _address) = (now, publicAddress);
         }
+        reachability.SetRouterAddress(host.Engine.RouterAddress);
         // A mapping disappears briefly while it is renewed, so wait for two equal readings.
         if (ports == _seen && ports != _announced)
         {

@@ -1,3 +1,5 @@
+using WeightSwarm.Platform.Linux;
+
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>A snapshot of this node's DHT discovery and port mappings.</summary>
@@ -12,6 +14,12 @@ public sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalP
 
     /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>
     public long AnnounceIntervalMs { get; init; }
+
+    /// <summary>The router's own external IPv4 address, if it forwards the gossip port and has reported it.</summary>
+    internal IPAddress? RouterAddress { get; init; }
+
+    /// <summary>The address of the container's proxy, if a node has connected through it since the start.</summary>
+    internal IPAddress? Proxy { get; init; }
 }
 
 /// <summary>Holds the results of DHT discovery and port mapping. Thread-safe.</summary>
@@ -37,5 +45,17 @@ public sealed class ReachabilityTracker
     internal void SetExternalPorts(int? gossip, int? torrent)
     {
         lock (_lock) _state = _state with { ExternalPort = gossip, ExternalTorrentPort = torrent };
+    }
+
+    internal void SetRouterAddress(IPAddress? address)
+    {
+        lock (_lock) _state = _state with { RouterAddress = address };
+    }
+
+    /// <summary>Records the address from which a node has connected.</summary>
+    internal void OnCaller(IPAddress address)
+    {
+        if (_state.Proxy is not null || !ContainerNetwork.IsProxy(address)) return;
+        lock (_lock) _state = _state with { Proxy = address };
     }
 }

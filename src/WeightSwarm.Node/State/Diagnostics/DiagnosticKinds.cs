@@ -18,6 +18,7 @@ public static class DiagnosticKinds
         DiskUnsuited = new("disk-unsuited", Attention, "a donated disk is unusable"),
         WrongOwner = new("wrong-owner", Attention, "the daemon is denied access to a folder"),
         FilesRefused = new("files-refused", Attention, "the daemon cannot access some files") { IsWarning = true },
+        BehindProxy = new("behind-proxy", Attention, "a proxy hides other nodes' addresses"),
         FilesMissing = new("files-missing", Attention, "a donated folder is missing files") { IsWarning = true },
         TooManyOpenFiles = new("too-many-open-files", Attention, "the daemon has too many open files")
         { IsWarning = true },

@@ -54,6 +54,33 @@ public sealed class ContainerRemedyTests
         ModelFolder.AssertSame(rig.Original, restored);
     }
 
+    [RemedyFact("behind-proxy")]
+    public async Task BehindProxy_UseTheHostsNetwork()
+    {
+        await using var sites = new NatSites();
+        // The home's router stands in for the container's host, and lends its own address to callers.
+        var (bridged, host) = (await sites.Internet.AddHomeAsync(0), NatInternet.GetRouter(0));
+        await sites.Internet.ForwardAsync(0, outside: 6890, inside: 6890);
+        await sites.Internet.RunAsync(host, "nft add rule ip home out masquerade");
+        var container = await sites.StartAsync(InContainer(bridged));
+        var friend = await sites.StartAsync(await sites.Internet.AddHomeAsync(1));
+        var invite = await NatSites.CreateNetworkAsync(container);
+        await NatSites.JoinAsync(friend, invite, "--at", NatInternet.GetPublicAddress(0));
+        await sites.UntilAsync(IsReportedAsync, "behind-proxy");
+
+        await container.KillAsync();
+        await container.RestartAsync(InContainer(await sites.Internet.AddServerAsync(2)));
+        await NatSites.JoinAsync(friend, invite, "--at", NatInternet.GetPublicAddress(2));
+        await sites.WaitForPeersAsync(container, 1);
+        Assert.False(await IsReportedAsync());
+
+        static DaemonStart InContainer(DaemonStart start) =>
+            start with { Wrapper = [.. start.Wrapper, "env", "WEIGHTSWARM_CONTAINER=1"] };
+
+        async Task<bool> IsReportedAsync() =>
+            ReportedProblem.ReadAll(await container.AskAsync("status")).Any(found => found.Name == "behind-proxy");
+    }
+
     [RemedyFact("invite-not-used")]
     [Trait("takes", "long")]
     public async Task InviteNotUsed_OtherNetwork_Join()

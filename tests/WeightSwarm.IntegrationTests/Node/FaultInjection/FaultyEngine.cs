@@ -162,6 +162,8 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public int? GetExternalPort(int localPort) => engine.GetExternalPort(localPort);
 
+    public IPAddress? RouterAddress => engine.RouterAddress;
+
     public ValueTask DisposeAsync() => engine.DisposeAsync();
 
     private static int? FindMissingPiece(ReadOnlyMemory<byte> priorities, IReadOnlyList<bool> present)

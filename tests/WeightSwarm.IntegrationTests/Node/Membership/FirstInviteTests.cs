@@ -1,5 +1,6 @@
 using WeightSwarm.IntegrationTests.Cli.Remedies;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 using static WeightSwarm.IntegrationTests.Support.NatSites;
 
 namespace WeightSwarm.IntegrationTests.Node.Membership;
@@ -24,6 +25,12 @@ public sealed class FirstInviteTests
         Assert.False(invite.TryGetProperty("warning", out _));
         Assert.True((await JoinAsync(home, invite)).GetProperty("reached").GetBoolean());
     }
+
+    [NamespaceFact]
+    public Task FirstInvite_BehindUpnpRouter_HasItsAddress() => JoinThroughMiniupnpdAsync(usesUpnp: true);
+
+    [NamespaceFact]
+    public Task FirstInvite_BehindNatPmpRouter_HasItsAddress() => JoinThroughMiniupnpdAsync(usesUpnp: false);
 
     [NamespaceFact]
     public async Task Invite_FromBehindNat_NamesPortsToForward_AndJoinWorksOnceForwarded()
@@ -155,5 +162,23 @@ public sealed class FirstInviteTests
             async () => (await sites.Internet.RunAsync(NatInternet.GetHost(site), "ss -Htn state established"))
                 .Contains($"{address}:6890", StringComparison.Ordinal),
             $"a connection to {address}");
+    }
+
+    private static async Task JoinThroughMiniupnpdAsync(bool usesUpnp)
+    {
+        Prerequisites.RequirePatchedEngine();
+        await using var sites = new NatSites();
+        var home = await sites.Internet.AddHomeAsync(0);
+        await using var router = await Miniupnpd.StartAsync(sites, site: 0, usesUpnp);
+        var founder = await sites.StartAsync(home);
+        var friend = await sites.StartAsync(await sites.Internet.AddHomeAsync(1));
+        await founder.WaitForLogAsync("forwards port 6890 for gossip");
+
+        var invite = await CreateNetworkAsync(founder);
+
+        Assert.Equal($"{NatInternet.GetPublicAddress(0)}:6890", GetStrings(invite, "addresses")[0]);
+        Assert.False(invite.TryGetProperty("warning", out _));
+        await JoinAsync(friend, invite);
+        await sites.WaitForPeersAsync(friend, 1);
     }
 }
