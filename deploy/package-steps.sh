@@ -158,7 +158,7 @@ make_image() {
   umask 022
   say "Downloading Debian's libraries for the image"
   extract_debian "${release:-bookworm}" "$base" "$architecture" \
-    libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils
+    libssl3 libstdc++6 zlib1g ca-certificates tzdata git dash coreutils util-linux
   # Stand in for the packages' maintainer scripts, which did not run.
   cat "$base"/usr/share/ca-certificates/mozilla/*.crt >"$base/etc/ssl/certs/ca-certificates.crt"
   printf '%s\n' root:x:0:0::/:/bin/sh weightswarm:x:1000:1000::/state:/bin/sh >"$base/etc/passwd"
@@ -171,6 +171,7 @@ make_image() {
   # A new named volume inherits this mode, so the container can run with any user id.
   install --directory --mode=0777 "$base"/{state,data}
   install_program "$added"
+  install --mode=0755 "$root/deploy/entrypoint" "$added/usr/bin/weightswarm"
 
   result=$out/weightswarm-$version-$architecture.image.tar
   "${podman[@]}" build --quiet --file "$root/deploy/Containerfile" --arch "$architecture" --format docker --pull-never \

@@ -164,6 +164,7 @@ public static class NodeServices
             .AddHosted<WithdrawnModelDeleter>(StartupOrder.Jobs)
             .AddHosted<StartupNetworkJoiner>(StartupOrder.Commands)
             .AddHosted<SettingsReloadLoop>(StartupOrder.Settings)
+        .AddHosted<LateVolumeLoop>(StartupOrder.Monitoring)
             .AddHosted<DatabaseBackupLoop>(StartupOrder.Ready)
             .AddHosted<RecentModelsLoop>(StartupOrder.Ready)
             .AddHosted<ClockAgreementMonitor>(StartupOrder.Ready)

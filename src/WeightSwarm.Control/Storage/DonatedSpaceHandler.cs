@@ -71,7 +71,7 @@ public sealed class DonatedSpaceHandler(
     /// <summary>
     /// Converts the requested percentage of the volume's free space to bytes, rounded down to whole megabytes.
     /// </summary>
-    private long ComputeShareBytes(DonateRequest request)
+    internal long ComputeShareBytes(DonateRequest request)
     {
         if (request.Share > FullShare)
             throw CommandException.Usage(

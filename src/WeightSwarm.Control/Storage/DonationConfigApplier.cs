@@ -90,9 +90,33 @@ internal sealed partial class DonationConfigApplier(
     public static SettingValue GetSize(IEnumerable<SettingValue> section) =>
         section.First(value => value.Setting == SettingTable.DonationSize);
 
+    /// <summary>Returns a section's size in bytes; null for a percentage that has not been measured yet.</summary>
+    public long? GetBytes(IReadOnlyList<SettingValue> section)
+    {
+        if (GetSize(section).Values[0] is not uint share) return (long)GetSize(section).Values[0];
+        var measured = store.Values.ConfiguredShare(GetPath(section)).Get();
+        return measured?.Share == share ? measured.Bytes : null;
+    }
+
     private long? GetEnvironmentSize(string path) => settings.Latest.GetItems(SettingTable.DonationSize.Section)
-        .Where(section => GetPath(section) == path).Select(GetSize)
-        .FirstOrDefault(size => size.Place.Source == SettingSource.Environment)?.Values[0] as long?;
+        .Where(section => GetPath(section) == path && GetSize(section).Place.Source == SettingSource.Environment)
+        .Select(section => GetBytes(section)).FirstOrDefault();
+
+    /// <summary>
+    /// Returns a section's size in bytes. A percentage is converted once, as by <c>donate</c>, so that a restart never
+    /// shrinks a donation.
+    /// </summary>
+    private long Measure(IReadOnlyList<SettingValue> section)
+    {
+        if (GetSize(section).Values[0] is not uint share) return (long)GetSize(section).Values[0];
+        var path = GetPath(section);
+        if (GetBytes(section) is { } known && store.Values.ConfiguredQuota(path).Get() is not null) return known;
+        if (ledger.Find(path) is { } donated && ledger.GetStatus(donated.Id) is { State: DonationState.Away } away)
+            throw CommandException.NotWritable(away.Reason);
+        var bytes = donations.ComputeShareBytes(new DonateRequest { Share = share, Path = path });
+        store.Values.ConfiguredShare(path).Save(new MeasuredShare(share, bytes));
+        return bytes;
+    }
 
     /// <summary>
     /// Whether a missing folder may be created, which is safe only directly under a container volume's mount point. Any
@@ -106,10 +130,10 @@ internal sealed partial class DonationConfigApplier(
     private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
     {
         var path = GetPath(section);
-        var bytes = (long)GetSize(section).Values[0];
         var isFromEnvironment = GetSize(section).Place.Source == SettingSource.Environment;
         try
         {
+            var bytes = Measure(section);
             if (isFromEnvironment && store.Values.EnvironmentQuota(path).Get()?.Bytes != bytes)
                 store.Values.EnvironmentQuota(path).Save(
                     new QuotaFromEnvironment(bytes, GetCommandedSize(path)));

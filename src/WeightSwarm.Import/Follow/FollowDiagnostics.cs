@@ -17,7 +17,8 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
         foreach (var (path, error) in store.Unreadable)
             yield return new(
                 DiagnosticKinds.FollowFailing, path, $"The follow rule in '{path}' cannot be read: {error}",
-                $"Follow its organisation again, or delete it with `sudo rm {ShellQuoting.Quote(path)}`");
+                $"Follow its organisation again, or delete it with " +
+            $"`{ContainerEnvironment.Sudo}rm {ShellQuoting.Quote(path)}`");
         if (loop.SaveError.Length > 0)
             yield return new(
                 DiagnosticKinds.FollowFailing, "",

@@ -28,6 +28,15 @@ public static partial class ContainerEnvironment
     /// <summary>The folder in the container image in which replicas are stored by default; a mount point.</summary>
     public const string DataFolder = "/data";
 
+    /// <summary>What precedes a command on the host, to run it in the container of the manual.</summary>
+    public const string Exec = "docker exec -it weightswarm";
+
+    /// <summary>The command for the host that backs up the node into the folder <c>backup</c>.</summary>
+    public const string BackupCommand = $"{Run} {BackupVolume} {Image} keys backup /backup";
+
+    private const string Run = "docker run --rm --volumes-from weightswarm", Image = "localhost/weightswarm";
+    private const string BackupVolume = "-v \"$PWD/backup:/backup\"";
+
     /// <summary>Whether this process runs in the WeightSwarm container image.</summary>
     public static bool IsCurrent { get; } = IsSet(Environment.GetEnvironmentVariable);
 
@@ -61,6 +70,21 @@ public static partial class ContainerEnvironment
             $"{path} is on an anonymous volume, which is not reattached when the container is replaced",
         _ => null,
     };
+
+    /// <summary>Advises how to restore the backup at a real path while the daemon's container is stopped.</summary>
+    public static string SuggestRestore(string path)
+    {
+        var isOnVolume = ExplainNotPersistent(path) is null;
+        var file = ShellQuoting.Quote(isOnVolume ? path : $"/backup/{Path.GetFileName(path)}");
+        return $"on the host, {(isOnVolume ? "" : "put the file in a folder named backup, and ")}run " +
+            $"`docker stop weightswarm && {Run} {(isOnVolume ? "" : $"{BackupVolume} ")}{Image} keys restore {file} " +
+            "--replace; docker start weightswarm`";
+    }
+
+    /// <summary>Rewrites the quoted commands in a text that is read outside the container.</summary>
+    public static string ToHostCommands(string text) => !IsCurrent ? text : text
+        .Replace("`weightswarm ", $"`{Exec} weightswarm ", StringComparison.Ordinal)
+        .Replace("&& weightswarm ", $"&& {Exec} weightswarm ", StringComparison.Ordinal);
 
     /// <summary>Advises the user to mount persistent storage at an absolute path.</summary>
     public static string SuggestVolume(string path) =>

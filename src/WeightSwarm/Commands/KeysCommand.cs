@@ -50,7 +50,9 @@ internal static class KeysCommand
         if (backup.Node is { } node)
             new ConfigurationBackup(session, output.Warnings.Add).Collect(node, await FindConfigurationAsync(session));
         backup.Write(path, session.SudoUser?.Id);
-        BackedUpKeyList.Add(session.DaemonFolder, backup);
+        if (ContainerEnvironment.ExplainNotPersistent(Posix.RealPath(Path.GetDirectoryName(path)!)) is { } reason)
+            output.Warnings.Add($"{reason}. To keep a backup, run `{ContainerEnvironment.BackupCommand}` on the host");
+        else BackedUpKeyList.Add(session.DaemonFolder, backup);
         if (SecretFiles.IsOpen(path)) output.Warnings.Add($"the mode of {path} lets every user read it");
 
         output.NodeId = $"{backup.NodeId}";

@@ -39,7 +39,7 @@ internal sealed class NodeRecovery(CliSession session)
         bool keepsSettings;
         try
         {
-            using var state = AsDaemonUser(AcquireState);
+            using var state = AsDaemonUser(() => AcquireState(path));
             if (!replace) RejectOtherKey(restorer, path);
             var hasDatabase = AsDaemonUser(() => restorer.HasOwnDatabase);
             // An owner who only repairs a damaged key has to pass --replace too.
@@ -99,7 +99,7 @@ internal sealed class NodeRecovery(CliSession session)
                 $"run `weightswarm keys restore {ShellQuoting.Quote(path)} --replace`");
     }
 
-    private StateFolder AcquireState()
+    private StateFolder AcquireState(string backup)
     {
         try
         {
@@ -107,9 +107,10 @@ internal sealed class NodeRecovery(CliSession session)
         }
         catch (DaemonSetupException e)
         {
+            var remedy = ContainerEnvironment.IsCurrent
+                ? ContainerEnvironment.SuggestRestore(Posix.RealPath(backup)) : "for the system service, use sudo";
             throw new CliException(
-                ExitCode.Refused, ErrorCode.Keys,
-                $"{e.Message.TrimEnd('.')}. Stop the daemon first; for the system service, use sudo");
+                ExitCode.Refused, ErrorCode.Keys, $"{e.Message.TrimEnd('.')}. Stop the daemon first; {remedy}");
         }
     }
 
@@ -146,7 +147,7 @@ internal sealed class NodeRecovery(CliSession session)
         }
         foreach (var warning in _output.Warnings) text.Field("Note", warning);
         var how = ManagesService ? $" with {ServiceAdvice.Start(session.Machine)}" : "";
-        if (!isRunning) text.Line($"Start the daemon{how}.");
+        if (!isRunning) text.Line(ContainerEnvironment.IsCurrent ? "Start the container." : $"Start the daemon{how}.");
         if (_node is { KeptDatabase: false, Donations.Count: > 0 })
             text.Line("Copies count again once they have been read. `weightswarm status` shows the progress.");
     }

@@ -40,6 +40,8 @@ public sealed class BackedUpKeyList(StateFolder state, NetworkMembershipService 
         var sudo = state.FolderPath == StateFolder.SystemPath ? "sudo " : "";
         yield return new Diagnostic(
             DiagnosticKinds.NoBackup, "", "The founder's key, which alone can change the network, has no known backup",
-            $"Save it on a removable disk: `{sudo}weightswarm keys backup FOLDER`");
+            ContainerEnvironment.IsCurrent
+                ? $"Run `{ContainerEnvironment.BackupCommand}` on the host, and move the file to another machine"
+                : $"Save it on a removable disk: `{sudo}weightswarm keys backup FOLDER`");
     }
 }

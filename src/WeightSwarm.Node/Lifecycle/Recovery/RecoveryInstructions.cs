@@ -38,8 +38,8 @@ public static class RecoveryInstructions
             Info-hash v1: {{Convert.ToHexStringLower(entry.InfoHashV1.AsSpan())}}
 
             This may be the last copy. It may also be incomplete: missing parts read as
-            zeros, and other donated disks have them under the same info-hash. On FAT and
-            exFAT, a large file is stored as a folder of slice-NNNNN files.
+            zeros, and other donated disks have them under the same info-hash. On FAT, exFAT
+            and disk pools, a large file may be stored as a folder of slice-NNNNN files.
 
             RECOVERY WITH WEIGHTSWARM (no daemon, key or network needed)
 

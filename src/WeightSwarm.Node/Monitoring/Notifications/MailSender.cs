@@ -1,6 +1,7 @@
 using System.Net.Mail;
 using System.Net.Sockets;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -35,7 +36,9 @@ internal static class MailSender
         {
             var isAbsent = e.InnerException is SocketException or IOException { InnerException: SocketException };
             return new NotificationDeliveryResult(false, isAbsent
-                ? $"no response from {server}: install a mail server such as Postfix, or use a webhook"
+                ? $"no response from {server}: " + (ContainerEnvironment.IsCurrent
+                    ? "the container has none, so use a webhook"
+                    : "install a mail server such as Postfix, or use a webhook")
                 : $"{server} rejected the mail: {e.Message.TrimEnd('.')}; the sender was {from}, which you can " +
                     $"change with `{Setting.ConfigCommand} set notify.mail-from ADDRESS`");
         }

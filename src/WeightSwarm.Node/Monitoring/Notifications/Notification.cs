@@ -1,6 +1,7 @@
 using System.Text.Unicode;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
@@ -37,9 +38,8 @@ public sealed record Notification(string Title, string Body, AlertChanges Change
             body.Append(SanitiseLine(item)).Append("\n\n");
         var others = changes.OtherCount + Math.Max(0, raised.Count - MaxItems);
         if (others > 0)
-            body.Append(
-                SanitiseLine(
-                    $"{Plural.Format(others, "other problem")} may need your attention: `weightswarm status`."));
+            body.Append(ContainerEnvironment.ToHostCommands(
+                $"{Plural.Format(others, "other problem")} may need your attention: `weightswarm status`."));
         return new Notification(
             SanitiseLine($"WeightSwarm on {machine}: {FormatSubject(changes)}"), body.ToString().TrimEnd(), changes);
     }
@@ -83,9 +83,9 @@ public sealed record Notification(string Title, string Body, AlertChanges Change
         var isPart = alerts.Count() < diagnostic.Items.Distinct().Count();
         var added = isPart ? $" New: {SentenceFormatter.JoinFirst([.. alerts.Select(alert => alert.About)])}." : "";
         // Only the description is shortened: part of a command could do something else when pasted.
-        var remedy = PlainText.ToPrintable($" {diagnostic.Remedy}.");
+        var remedy = PlainText.ToPrintable(ContainerEnvironment.ToHostCommands($" {diagnostic.Remedy}."));
         if (Encoding.UTF8.GetByteCount(remedy) > MaxRemedyBytes)
-            remedy = " `weightswarm status --wide` shows the remedy.";
+            remedy = ContainerEnvironment.ToHostCommands(" `weightswarm status --wide` shows the remedy.");
         return SanitiseLine($"{diagnostic.Text}.{added}", MaxLineBytes - Encoding.UTF8.GetByteCount(remedy)) + remedy;
     }
 

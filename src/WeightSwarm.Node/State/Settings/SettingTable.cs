@@ -233,7 +233,7 @@ public static class SettingTable
 
     /// <summary>The amount of disk space donated to the network in <see cref="DonationPath"/>.</summary>
     public static Setting DonationSize { get; } = new(
-        "donations.size", SettingValueType.Size, "",
+        "donations.size", SettingValueType.SizeOrShare, "",
         "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' ends a donation")
     {
         Variable = "WEIGHTSWARM_DONATE",

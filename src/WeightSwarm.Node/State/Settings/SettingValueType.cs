@@ -79,6 +79,15 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
         "a size", "SIZE", "a number with a unit, such as 500GB or 1.5TB",
         text => ByteSize.TryParse(text, out var bytes) && bytes > 0 && char.IsLetter(text.Trim()[^1]) ? bytes : null);
 
+    /// <summary>The setting type for a donation's size: a long, in bytes, or a uint share in ten-thousandths.</summary>
+    public static SettingValueType SizeOrShare { get; } = new(
+        Size.Name, Size.Placeholder, DonationSize.Forms, text => DonationSize.Parse(text, out _) switch
+        {
+            { Share: > 0 and var share } => (object)share,
+            { Bytes: > 0 and <= long.MaxValue and var bytes } => (long)bytes,
+            _ => null,
+        });
+
     /// <summary>The setting type for a cap on a size: a long, in bytes; 0 means unlimited.</summary>
     public static SettingValueType SizeCap { get; } = new(
         Size.Name, Size.Placeholder, $"{Size.Remedy}, or unlimited",

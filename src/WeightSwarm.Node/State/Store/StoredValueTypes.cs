@@ -57,3 +57,6 @@ public sealed record ConfiguredFolderQuota(Guid Id, long Bytes);
 /// <c>Superseded</c> is the one that a CLI command had set before, if any.
 /// </summary>
 public sealed record QuotaFromEnvironment(long Bytes, long? Superseded);
+
+/// <summary>A configured share of the free space, in ten-thousandths, and the bytes that it came to.</summary>
+public sealed record MeasuredShare(long Share, long Bytes);

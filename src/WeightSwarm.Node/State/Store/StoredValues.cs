@@ -157,6 +157,14 @@ public sealed class StoredValues(Database database)
         [$"donation-variable:size:{path}", $"donation-variable:superseded:{path}"],
         n => n[0] is { } bytes ? new(bytes, n[1]) : null, quota => [quota.Bytes, quota.Superseded]);
 
+    /// <summary>The percentage that the configuration last gave a donated folder; null if it gave none.</summary>
+    public StoredValue<MeasuredShare?> ConfiguredShare(string path) => Numbers<MeasuredShare>(
+        [$"donation-variable:share:{path}", $"donation-variable:share-bytes:{path}"],
+        n => n[0] is { } share && n[1] is { } bytes ? new(share, bytes) : null, size => [size.Share, size.Bytes]);
+
+    /// <summary>How often in a row the container was restarted for a missing volume; null if never.</summary>
+    internal StoredValue<long?> VolumeRestarts => Number("volume-restarts");
+
     private StoredValue<long?> Number(string key) =>
         new(database, session => session.GetMeta(key), (session, value) => session.SetMeta(key, value));
 

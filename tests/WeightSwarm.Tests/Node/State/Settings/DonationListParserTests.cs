@@ -23,7 +23,7 @@ public sealed class DonationListParserTests : IDisposable
     [InlineData("=500GB", "write PATH=SIZE")]
     [InlineData("/data=500", "'500' is not a size")]
     [InlineData("/data=0", "'0' is not a size")]
-    [InlineData("/data=1,5TB", "'1' is not a size")]
+    [InlineData("/data=150%", "'150%' is not a size")]
     [InlineData("/data=1GB,/data/=2GB", "names a folder that is already listed")]
     public void InvalidVariable_IsNamedInTheError(string text, string problem)
     {
