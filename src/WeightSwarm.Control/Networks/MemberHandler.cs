@@ -33,7 +33,8 @@ public sealed class MemberHandler(
     public async Task<MembersReply> ListAsync(CancellationToken cancellation) =>
         Map(await swarm.RequireSnapshotAsync(cancellation));
 
-    internal async Task<MembersReply> BlockHereAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    /// <summary>Blocks or unblocks nodes for this node alone.</summary>
+    public async Task<MembersReply> BlockHereAsync(ChangeMembersRequest request, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var nodes = Resolve(request, isBlock: true);
@@ -43,7 +44,8 @@ public sealed class MemberHandler(
         return await ReportBlockAsync(nodes, request.Undo, cancellation);
     }
 
-    internal async Task<MembersReply> BlockAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    /// <summary>Blocks or unblocks nodes for the whole network, which only the founder may do.</summary>
+    public async Task<MembersReply> BlockAsync(ChangeMembersRequest request, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var nodes = Resolve(request, isBlock: true);
@@ -64,7 +66,8 @@ public sealed class MemberHandler(
         return await ReportBlockAsync(nodes, request.Undo, cancellation);
     }
 
-    internal async Task<MembersReply> ApproveAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    /// <summary>Gives or revokes approvals, which only the founder and curators may do.</summary>
+    public async Task<MembersReply> ApproveAsync(ChangeMembersRequest request, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var (nodes, charter) = (Resolve(request, isBlock: false), swarm.RequireCharter());

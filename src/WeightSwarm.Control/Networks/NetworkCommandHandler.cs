@@ -25,7 +25,8 @@ public sealed class NetworkCommandHandler(
         new("Invite", InviteAsync),
     ];
 
-    internal async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
+    /// <summary>Changes the network's rules, which only the founder may do.</summary>
+    public async Task<NetworkReply> SetNetworkAsync(SetNetworkRequest request, CancellationToken cancellation)
     {
         var valid = Apply(request.Copies, request.Domains, ReplicationPolicy.Default);
         var change = new RuleChange();
@@ -127,7 +128,7 @@ public sealed class NetworkCommandHandler(
         reply.Network = await GetInfoAsync(cancellation);
 
     /// <summary>Describes this node's network; null if it has none.</summary>
-    private async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
+    public async Task<NetworkInfo?> GetInfoAsync(CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
         var charter = (await swarm.GetSnapshotAsync(cancellation))?.Charter;

@@ -9,13 +9,15 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Networks;
 
 /// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
-internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDescriptionPublisher description)
+public sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDescriptionPublisher description)
     : IControlHandler
 {
     private const int MaxLabelLength = 64;
 
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("ShowLabels", ShowLabelsAsync), new("SetLabels", SetLabelsAsync)];
 
+    /// <summary>Changes the name and the labels that the request has.</summary>
     public async Task<LabelsReply> SetLabelsAsync(SetLabelsRequest request, CancellationToken cancellation)
     {
         var current = store.Values.Labels.Get();
@@ -31,6 +33,7 @@ internal sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeD
         return await ShowLabelsAsync(cancellation);
     }
 
+    /// <summary>Returns this node's name and labels, and who shares them.</summary>
     public async Task<LabelsReply> ShowLabelsAsync(CancellationToken cancellation)
     {
         var labels = store.Values.Labels.Get();

@@ -10,12 +10,13 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Settings;
 
 /// <summary>Handles <c>notify</c>, which manages the recipients of notifications.</summary>
-internal sealed class NotificationCommandHandler(
+public sealed class NotificationCommandHandler(
     NodeStore store, NotificationReceivers receivers, NotificationSender sender,
     NotificationFailureTracker failures) : IControlHandler
 {
     private const int MaxReceivers = 32;
 
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
     [
         new("ShowReceivers", Show),
@@ -25,6 +26,7 @@ internal sealed class NotificationCommandHandler(
         new("TestReceivers", TestAsync),
     ];
 
+    /// <summary>Lists the recipients, with their passwords masked.</summary>
     public ReceiversReply Show() => BuildReply(receivers.GetAll().Select(MapReceiver));
 
     /// <summary>Adds a recipient. <paramref name="user"/> is the caller's Unix user id; null if unknown.</summary>
@@ -53,6 +55,7 @@ internal sealed class NotificationCommandHandler(
         return Show();
     }
 
+    /// <summary>Removes a recipient, unless the configuration defines it.</summary>
     public ReceiversReply Remove(RemoveReceiverRequest request)
     {
         var receiver = Find(request.Address);
@@ -66,6 +69,7 @@ internal sealed class NotificationCommandHandler(
         return Show();
     }
 
+    /// <summary>Sends a test message to one recipient, or to all.</summary>
     public async Task<ReceiversReply> TestAsync(TestReceiversRequest request, CancellationToken cancellation)
     {
         var targets = request.Address.Length == 0 ? receivers.GetAll() : [Find(request.Address)];

@@ -21,15 +21,22 @@ internal sealed class DashboardActions(
         MapChange(app, "pause", (form, stop) => pauses.PauseAsync(
             new PauseRequest { Seconds = ulong.TryParse(form["seconds"], out var seconds) ? seconds : 0 }, stop));
         MapChange(app, "resume", (_, stop) => pauses.ResumeAsync(stop));
-        MapChange(app, "join", (form, stop) =>
-            joins.JoinNetworkAsync(new JoinNetworkRequest { Invite = form["invite"] }, stop));
-        MapChange(app, "create", (form, stop) =>
-            joins.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"] }, stop));
+        app.MapAction("join", JoinAsync);
+        MapChange(app, "create", (form, stop) => joins.CreateNetworkAsync(
+            new CreateNetworkRequest { Name = form["name"], Private = form.Has("private") }, stop));
         MapChange(app, "single-copy", (_, stop) => copyCount.AcknowledgeSingleCopyAsync(stop));
         MapChange(app, "few-copies", (_, stop) => copyCount.AcknowledgeFewCopiesAsync(stop));
         MapChange(app, "try-restore", (_, _) => testRestore.StartAsync());
         app.MapAction("invite", async (_, stop) =>
             DashboardActionResult.Show(InvitePage.Render(await network.InviteAsync(stop))));
+    }
+
+    private async Task<DashboardActionResult> JoinAsync(FormValues form, CancellationToken cancellation)
+    {
+        var request = new JoinNetworkRequest { Invite = form["invite"] };
+        if (form["at"].Length > 0) request.At.Add(form["at"]);
+        var reply = await joins.JoinNetworkAsync(request, cancellation);
+        return DashboardActionResult.FromNotes(form, "Joined, but not connected yet", [.. reply.Join?.Advice ?? []]);
     }
 
     /// <summary>Registers a form's POST route, which redirects to the overview page on success.</summary>

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -65,14 +67,16 @@ internal sealed record DashboardPage(string Title, Html Main)
             >WeightSwarm <bdi class="small">{NodeName}</bdi></a>
         <nav aria-label="Main"><a href="/">Overview</a><a href="/models">Catalogue</a>
         <a href="/add">Add a model</a><a href="/members">Nodes</a><a href="/proposals">Proposals</a>
-        <a href="/history">History</a></nav>
+        <a href="/history">History</a><a href="/settings">Settings</a></nav>
         {RenderAccess()}
         </header>
         <p class="silence" role="status" hidden></p>
         <main id="main" tabindex="-1" data-refresh="{(Problem is null ? RefreshSeconds : 0)}">
         {(Problem is null ? Main : RenderProblem(ShellCommandMarkup.Inline(ToSentence(Problem.Message))))}
         </main>
-        <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page is served by your own machine.</p></footer>
+        <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page is served by your own machine.{(
+            !ContainerEnvironment.IsCurrent ? Html.None : ShellCommandMarkup.Inline(
+                $" Run its commands in the container's console, or after `{ContainerEnvironment.Exec}`."))}</p></footer>
         </body>
         </html>
 
@@ -96,4 +100,19 @@ internal sealed record DashboardActionResult(string Location, DashboardPage? Pag
     public static DashboardActionResult Redirect(string path) => new(path, null);
 
     public static DashboardActionResult Show(DashboardPage page) => new("", page);
+
+    /// <summary>Shows a command's notes with a link to a path, or redirects there if it has none.</summary>
+    public static DashboardActionResult FromNotes(
+        FormValues form, string title, IReadOnlyCollection<string> notes, string path = "/")
+    {
+        // Scripts take the redirect to mean success.
+        if (notes.Count == 0 || form.IsFromLocalScript) return Redirect(path);
+        return Show(new DashboardPage(title, Html.Of($"""
+            <section class="answer care"><h1>{title}</h1>
+            {Html.Each(notes, note => Html.Of($"""
+                <p class="lead">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(note).TrimEnd('.'))}.</p>
+                """))}
+            <p><a href="{path}">{(path == "/" ? "Back to the overview" : "Continue")}</a></p></section>
+            """)));
+    }
 }

@@ -10,16 +10,18 @@ namespace WeightSwarm.Web.Dashboard;
 /// </summary>
 internal sealed partial class RemoteSignInEndpoint(
     DashboardSessions sessions, DashboardAuthenticator authenticator, SignInThrottle throttle, LanAddressClassifier lan,
-    ILogger<RemoteSignInEndpoint> log) : IRemoteSignIn, IDisposable
+    FirstPasswordEndpoint firstPassword, ILogger<RemoteSignInEndpoint> log) : IRemoteSignIn, IDisposable
 {
     // Hashing must not take more than one processor from transfers.
     private readonly SemaphoreSlim _hashing = new(1);
 
-    public Task HandleAsync(HttpContext context, PasswordHash password, RequestDelegate next)
+    public Task HandleAsync(HttpContext context, PasswordHash? password, RequestDelegate next)
     {
         var request = context.Request;
         var (isGet, isPost) = (HttpMethods.IsGet(request.Method), HttpMethods.IsPost(request.Method));
-        if (isGet && request.Path.Value?.Split('/') is ["", "assets", { Length: > 0 }]) return next(context);
+        var isAsset = isGet && request.Path.Value?.Split('/') is ["", "assets", { Length: > 0 }];
+        if (isAsset && (password is not null || firstPassword.IsOpen)) return next(context);
+        if (password is null) return firstPassword.HandleAsync(context);
         if (isPost && request.Path == SignInPage.FormPath) return SignInWithPasswordAsync(context, password);
         if (DashboardSignInEndpoint.GetLinkKey(request) is { } key) return SignInWithLinkAsync(context, password, key);
         if (!sessions.Authenticate(context))
@@ -39,7 +41,7 @@ internal sealed partial class RemoteSignInEndpoint(
             await SignInPage.SendFormAsync(context, StatusCodes.Status403Forbidden, ExplainForeignForm(context));
             return;
         }
-        var attempt = await ReadPasswordAsync(context);
+        var attempt = (await SignInPage.ReadFormAsync(context)).GetExact("password");
         if (attempt.Length == 0)
             await SignInPage.SendFormAsync(context, StatusCodes.Status400BadRequest, "Enter the password.");
         else if (throttle.TryAttempt(GetClientKey(context)) is var waitMs and > 0)
@@ -95,21 +97,8 @@ internal sealed partial class RemoteSignInEndpoint(
         }
     }
 
-    /// <summary>Returns the form's password; empty if the form is malformed.</summary>
-    private static async Task<string> ReadPasswordAsync(HttpContext context)
-    {
-        try
-        {
-            return (await context.Request.ReadFormAsync(context.RequestAborted))["password"].ToString();
-        }
-        catch (Exception e) when (e is InvalidDataException or IOException or NotSupportedException)
-        {
-            return "";
-        }
-    }
-
     // The usual cause is a reverse proxy that is not configured yet.
-    private static string ExplainForeignForm(HttpContext context)
+    internal static string ExplainForeignForm(HttpContext context)
     {
         var (sent, own) =
             (context.Request.Headers.Origin.ToString(), DashboardWriteAuthorizer.GetOrigin(context.Request));

@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Web.Dashboard.Markup;
+using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard;
 
@@ -24,8 +26,37 @@ internal static class SignInPage
                 autofocus></label>
             <button>Sign in</button>
             </form>
-            <p class="small">Forgot it? Run <code>weightswarm dashboard password</code> on the node.</p></section>
+            <p class="small">Forgot it? Run <code>{(ContainerEnvironment.IsCurrent ? $"{ContainerEnvironment.Exec} "
+                : "")}weightswarm dashboard password</code> on the node.</p></section>
             """));
+    }
+
+    /// <summary>Sends the form with which the holder of a setup key chooses the first password.</summary>
+    public static Task SendFirstPasswordFormAsync(HttpContext context, int status, string key, string error) =>
+        SendAsync(context, status, "Choose a password", Html.Of($"""
+            <section class="answer sign-in"><h1>Choose a password</h1>
+            {(error.Length == 0 ? Html.None : Html.Of($"""<p role="alert">{ShellCommandMarkup.Inline(error)}</p>"""))}
+            <form method="post" action="{$"/?{DashboardAuthenticator.KeyName}={key}"}" id="first-password">
+            <label>Password<input type="password" name="password" autocomplete="new-password" required
+                minlength="{DashboardCredentials.MinLength}" autofocus></label>
+            <label>Repeat it<input type="password" name="repeated" autocomplete="new-password" required></label>
+            <button>Set the password</button>
+            </form>
+            <p class="small">Use at least {DashboardCredentials.MinLength} characters. Anyone on your LAN who knows the
+            password controls this node.</p></section>
+            """));
+
+    /// <summary>Reads a submitted form; empty if it is malformed.</summary>
+    public static async Task<FormValues> ReadFormAsync(HttpContext context)
+    {
+        try
+        {
+            return new FormValues(await context.Request.ReadFormAsync(context.RequestAborted));
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException or NotSupportedException)
+        {
+            return FormValues.None;
+        }
     }
 
     /// <summary>Sends a page that redirects to the overview under the new session's URL prefix.</summary>

@@ -23,6 +23,14 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
     private volatile PasswordHash? _fromFile;
     private volatile NodeSettings? _loadedFor;
     private volatile string _tokenHash = Read(state, TokenName);
+    private volatile string? _setupKey =
+        ContainerEnvironment.IsCurrent ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null;
+
+    /// <summary>
+    /// The secret of the link in a container's log, with which its owner sets the first password. Null once a password
+    /// has been set or configured, and outside a container.
+    /// </summary>
+    public string? SetupKey => Password is null && PasswordFile.Length == 0 ? _setupKey : null;
 
     /// <summary>The password in force; null if there is none. Every change yields a different instance.</summary>
     public PasswordHash? Password => PasswordFile.Length > 0 ? _fromFile : _stored;
@@ -62,6 +70,22 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
         {
             Write(PasswordName, hash?.ToString());
             _stored = hash;
+            _setupKey = null;
+        }
+    }
+
+    public bool IsSetupKey(string text) => SetupKey is { } key
+        && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(text), Encoding.UTF8.GetBytes(key));
+
+    /// <summary>Sets the password and returns its hash; null unless the key is <see cref="SetupKey"/>.</summary>
+    /// <inheritdoc cref="SetPassword"/>
+    public PasswordHash? SetFirstPassword(string key, string password)
+    {
+        lock (_lock)
+        {
+            if (!IsSetupKey(key)) return null;
+            SetPassword(password);
+            return _stored;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -48,7 +49,7 @@ internal sealed class ExternalUrlFinder(
         var onlyIPv4 = bound.Equals(IPAddress.Any);
         if (!onlyIPv4 && !bound.Equals(IPAddress.IPv6Any)) return $"{bound}";
         // A container's own address is unreachable from other machines, and it cannot see its host's.
-        if (user.InContainer) return $"{IPAddress.Loopback}";
+        if (user.InContainer && !ContainerNetwork.IsHost) return $"{IPAddress.Loopback}";
         // Of several addresses, the one that the user has connected to is known to be reachable.
         return Parse(user.SshServer) is { IsIPv6LinkLocal: false } server && !IPAddress.IsLoopback(server)
             && (!onlyIPv4 || server.AddressFamily == AddressFamily.InterNetwork)

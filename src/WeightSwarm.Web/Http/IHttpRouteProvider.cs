@@ -18,5 +18,5 @@ internal interface IHttpRouteProvider
 internal interface IRemoteSignIn
 {
     /// <summary>Passes the request on if the user is signed in; otherwise handles the sign-in.</summary>
-    Task HandleAsync(HttpContext context, PasswordHash password, RequestDelegate next);
+    Task HandleAsync(HttpContext context, PasswordHash? password, RequestDelegate next);
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using IPNetwork = System.Net.IPNetwork;
 
@@ -15,7 +16,7 @@ namespace WeightSwarm.Web.Http;
 internal sealed partial class RemoteDashboardServer(
     DaemonOptions options, LiveSettings settings, HttpServerPorts ports, DashboardRoutes routes,
     DashboardCredentials credentials, IRemoteSignIn signIn, LanAddressClassifier lan, HttpServerProblems problems,
-    ILogger<RemoteDashboardServer> log)
+    ExternalUrlFinder urls, ILogger<RemoteDashboardServer> log)
     : OptionalHttpServer("remote dashboard's", SettingTable.DashboardListen, settings, problems)
 {
     private const int MaxConnections = 512, MaxClientConnections = 32, MaxRequestBytes = 64 * 1024;
@@ -70,7 +71,12 @@ internal sealed partial class RemoteDashboardServer(
     {
         ports.Dashboard = new IPEndPoint(Address!.Address, Port);
         LogListening(ports.Dashboard);
-        if (credentials.Password is null) LogNoPassword();
+        if (credentials.SetupKey is { } key)
+        {
+            var url = urls.FindDashboardUrl(new V1.UserLocation { InContainer = true });
+            LogSetupLink($"{(url.Length > 0 ? url : $"http://127.0.0.1:{Port}")}/?key={key}");
+        }
+        else if (credentials.Password is null) LogNoPassword();
     }
 
     protected override void OnStopped() => ports.Dashboard = null;
@@ -97,6 +103,12 @@ internal sealed partial class RemoteDashboardServer(
     private Task CheckPeerAsync(HttpContext context, RequestDelegate next)
     {
         var peer = LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
+        // docker-proxy hides where a caller is, but one that asks for a public address is probably outside.
+        if (!IsProxy(peer) && IPAddress.TryParse(context.Request.Host.Host, out var asked) && !lan.Contains(asked)
+            && ContainerNetwork.IsProxy(peer))
+            return DashboardRoutes.RejectAsync(
+                context, StatusCodes.Status403Forbidden,
+                "this port is only for the local network: use the host's name or its private address");
         return IsProxy(peer) || lan.Contains(peer) ? next(context) : DashboardRoutes.RejectAsync(
             context, StatusCodes.Status403Forbidden,
             $"this port is only for the local network, and {peer} is outside it: use a VPN or a TLS reverse proxy");
@@ -119,11 +131,9 @@ internal sealed partial class RemoteDashboardServer(
 
     private Task AuthenticateAsync(HttpContext context, RequestDelegate next)
     {
-        if (credentials.Password is not { } password)
-            return DashboardRoutes.RejectAsync(
-                context, StatusCodes.Status503ServiceUnavailable,
-                "this dashboard is closed until it has a password: run 'weightswarm dashboard password' on the node");
-        if (DashboardRoutes.IsMonitoring(context.Request)) return CheckTokenAsync(context, next);
+        var password = credentials.Password;
+        if (password is not null && DashboardRoutes.IsMonitoring(context.Request))
+            return CheckTokenAsync(context, next);
         DashboardAuthenticator.SplitScope(context.Request);
         return signIn.HandleAsync(context, password, next);
     }
@@ -145,4 +155,8 @@ internal sealed partial class RemoteDashboardServer(
     [LoggerMessage(2914, LogLevel.Warning,
         "The remote dashboard is closed until it has a password: run `weightswarm dashboard password`")]
     private partial void LogNoPassword();
+
+    [LoggerMessage(2941, LogLevel.Warning,
+        "To set the dashboard's password, open this one-time link, with the host's address if that differs: {Link}")]
+    private partial void LogSetupLink(string link);
 }

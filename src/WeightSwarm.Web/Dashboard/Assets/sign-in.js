@@ -7,4 +7,4 @@ const remembered = localStorage.getItem("session");
 
 if (started) localStorage.setItem("session", started);
 else if (remembered && location.pathname.startsWith(remembered)) localStorage.removeItem("session");
-else if (remembered && !document.querySelector("[role=alert]")) location.replace(remembered);
+else if (remembered && !document.querySelector("[role=alert], #first-password")) location.replace(remembered);

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -16,7 +17,7 @@ internal sealed class DonatePage(
     {
         app.MapPage("/donate", (_, controls) => ReadAsync(controls, FormValues.None));
         app.MapAction("donate", DonateAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
-        app.MapAction("take-back", (form, stop) => ChangeAsync(form, form.GetExact("path"), 0, stop));
+        app.MapAction("take-back", (form, stop) => ChangeAsync(form, form.GetExact("path"), new(0, 0), stop));
     }
 
     private async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
@@ -51,17 +52,17 @@ internal sealed class DonatePage(
         """);
 
     private Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation) =>
-        ByteSize.TryParseUnsigned(form["size"], out var bytes) && bytes > 0
-            ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), bytes, cancellation)
+        DonationSize.Parse(form["size"], out _) is { Bytes: > 0 } size
+            ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), size, cancellation)
             : throw CommandException.Usage(
-                ErrorCode.BadSize, $"'{form["size"]}' is not a valid size: use a value such as 500 GB or 1.5 TB");
+                ErrorCode.BadSize, $"'{form["size"]}' is not a valid size: use a value such as 500 GB, 1.5 TB or 50%");
 
     /// <summary>
     /// Browsers and remote users may choose only folders from <see cref="DonatableFolderFinder"/>. A local script may
     /// name any: one that can sign in has access to the control socket, and so could run <c>donate</c> itself.
     /// </summary>
     private async Task<DashboardActionResult> ChangeAsync(
-        FormValues form, string path, ulong bytes, CancellationToken cancellation)
+        FormValues form, string path, DonationSize size, CancellationToken cancellation)
     {
         var isPermitted = form.IsFromLocalScript || path.Length == 0
             || reporter.ListDonations().Any(donation => donation.Path == path)
@@ -71,16 +72,8 @@ internal sealed class DonatePage(
                 CommandExitCode.Refused, ErrorCode.NotPermitted,
                 $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
                 "`weightswarm donate SIZE FOLDER` on the node");
-        var reply = await donations.DonateAsync(new DonateRequest { Bytes = bytes, Path = path }, cancellation);
-        List<string> warnings = [.. reply.Warnings, .. reply.Advice];
-        // Scripts take the redirect to mean success.
-        return warnings.Count == 0 || form.IsFromLocalScript ? DashboardActionResult.Overview
-            : DashboardActionResult.Show(new DashboardPage("Donation changed", Html.Of($"""
-                <section class="answer care"><h1>Done, with a warning</h1>
-                {Html.Each(warnings, warning => Html.Of($"""
-                    <p class="lead">{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(warning))}.</p>
-                    """))}
-                <p><a href="/">Back to the overview</a></p></section>
-                """)));
+        var reply = await donations.DonateAsync(
+            new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = path }, cancellation);
+        return DashboardActionResult.FromNotes(form, "Done, with a warning", [.. reply.Warnings, .. reply.Advice]);
     }
 }

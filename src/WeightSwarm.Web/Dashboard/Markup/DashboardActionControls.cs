@@ -40,6 +40,10 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             spellcheck="false"></label>
         """);
 
+    public static Html Checkbox(string name, string label) => Html.Of($"""
+        <label class="choice"><input type="checkbox" name="{name}"><span>{label}</span></label>
+        """);
+
     /// <summary>Renders a link to a form for a signed-in user, or the equivalent CLI command for anyone else.</summary>
     public Html Link(string path, string label, string command) => !IsOwner ? ShellCommandMarkup.Line(command)
         : Html.Of($"""<p class="go"><a class="button" href="{path}">{label}</a></p>""");

@@ -13,11 +13,17 @@ internal static class GettingStartedSection
         <ol class="cards">
         <li class="card"><h2>1. Join a network</h2>
         <p>Ask someone in the network for an invite.</p>
-        {controls.Form(
-            "join", "Join", "weightswarm network join INVITE", DashboardActionControls.Field("invite", "Invite"))}
+        {controls.Form("join", "Join", "weightswarm network join INVITE", Html.Of($"""
+            {DashboardActionControls.Field("invite", "Invite")}
+            {DashboardActionControls.OptionalField("at", "Address, if you were given one", "", "HOST:PORT")}
+            """))}
         <details id="create"><summary>Or create your own</summary>
-        {controls.Form("create", "Create a network", "weightswarm network create NAME",
-        DashboardActionControls.Field("name", "Network name"))}
+        <p>Anyone on the internet can download a network's models, and see its nodes' addresses, unless it is private.
+        You cannot change that later.</p>
+        {controls.Form("create", "Create a network", "weightswarm network create NAME", Html.Of($"""
+            {DashboardActionControls.Field("name", "Network name")}
+            {DashboardActionControls.Checkbox("private", "Private")}
+            """))}
         </details></li>
         <li class="card"><h2>2. Donate disk space</h2>
         <p>The network stores copies in it. You can stop donating at any time.</p>

@@ -16,10 +16,14 @@ public class MembersPageTests
         var peer = new PeerInfo { NodeId = Samples.NodeA, Liveness = "away", AbsentS = 7200 };
         (peer.Site, peer.Address) = ("<i>attic", "192.0.2.7:1");
 
-        var page = MembersPage.Render(new() { Members = { member } }, new() { Peers = { peer } }, new(isOwner))
+        var transfers = new[] { new MemberTransfer("org/<b>", 1_000_000, 4_000_000) }.ToLookup(_ => member.NodeId);
+        var page = MembersPage
+            .Render(new() { Members = { member } }, new() { Peers = { peer } }, new(), transfers, new(isOwner))
             .Main.ToString();
 
         Assert.Matches($"(?s)nas.*attic.*do not count: {reason}.*away, last seen 2", page);
+        Assert.Matches("(?s)Copying <bdi>org/&lt;b&gt;.*1.* MB of 4", page);
+        Assert.Equal(isOwner, page.Contains("/do/block-node-here", StringComparison.Ordinal));
         Assert.DoesNotContain("<i>", page, StringComparison.Ordinal);
         Assert.Equal(isOwner, page.Contains(peer.Address, StringComparison.Ordinal));
     }
