@@ -80,16 +80,6 @@ public sealed class DaemonStartFailureTests : IDisposable
         Assert.Equal(daemon.Id, (await daemon.AskAsync("status")).GetProperty("node_id").GetString());
     }
 
-    [Fact]
-    public async Task Start_WithWorldReadableKey_SuggestsChmod()
-    {
-        await using (var daemon = await DaemonProcess.StartAsync(_folder.At("state")))
-            await daemon.TerminateAsync(TimeSpan.FromSeconds(30));
-        var key = _folder.At("state", "node.key");
-        File.SetUnixFileMode(key, (UnixFileMode)Convert.ToInt32("644", 8));
-        (await DaemonProcess.RunToEndAsync(_folder.At("state"))).Failed(1, "setup", key, "chmod 600");
-    }
-
     private async Task<ReportedProblem> DiagnoseAsync()
     {
         var doctor = await CommandLineUnderTest.RunAsync(["--state", _folder.At("state"), "--json", "doctor"]);

@@ -66,6 +66,19 @@ internal sealed class SimulatedContainer : IAsyncDisposable
     public Task<RunResult> ExecAsync(params string[] command) =>
         RunResult.RunAsync(Wrapper[0], [.. Wrapper[1..], Program, "--json", .. command]);
 
+    /// <summary>Runs a command with --json as another user, who is in one group.</summary>
+    public Task<RunResult> ExecAsAsync(int user, int group, params string[] command) => RunResult.RunAsync(
+        Wrapper[0],
+        [
+            .. Wrapper[1..].Select(word => word switch
+            {
+                "--reuid=4321" => $"--reuid={user}",
+                "--regid=4322" => $"--regid={group}",
+                _ => word,
+            }),
+            Program, "--json", .. command,
+        ]);
+
     /// <summary>Runs a daemon that is expected to fail at startup.</summary>
     public Task<RunResult> FailToStartAsync() => ExecAsync(
         "daemon", "--listen", "127.0.0.1", "--gossip-port", "0", "--torrent-port", "0", "--http-port", "0", "--log",

@@ -52,16 +52,15 @@ public sealed class NodeKeyTests : IDisposable
     }
 
     [Theory]
-    [InlineData(UnixFileMode.GroupRead, "0640")]
-    [InlineData(UnixFileMode.OtherRead, "0604")]
-    [InlineData(UnixFileMode.GroupWrite, "0620")]
-    public void Load_KeyAccessibleToOthers_IsRejectedWithModeAndRemedy(UnixFileMode extra, string octal)
+    [InlineData(UnixFileMode.GroupRead)]
+    [InlineData(UnixFileMode.OtherRead)]
+    [InlineData(UnixFileMode.GroupWrite)]
+    public void Load_KeyAccessibleToOthers_KeepsTheIdentity(UnixFileMode extra)
     {
-        NodeKey.LoadOrCreate(KeyPath).Dispose();
+        using var created = NodeKey.LoadOrCreate(KeyPath);
         File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead | UnixFileMode.UserWrite | extra);
-        var error = Assert.Throws<DaemonSetupException>(() => NodeKey.LoadOrCreate(KeyPath));
-        Assert.Contains($"mode {octal}", error.Message, StringComparison.Ordinal);
-        Assert.Contains($"chmod 600 {KeyPath}", error.Message, StringComparison.Ordinal);
+        using var loaded = NodeKey.LoadOrCreate(KeyPath);
+        Assert.Equal(created.Id, loaded.Id);
     }
 
     [Fact]
