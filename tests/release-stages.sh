@@ -3,7 +3,7 @@
 
 # Stages without a function here are the script tests/STAGE.
 release_stages=(simulations daemons versions clients comparison chaos defaults service packages debian readme container
-  archive arm64)
+  nas archive arm64 kernels)
 
 stage_simulations() { start_simulations 'takes=long'; }
 
