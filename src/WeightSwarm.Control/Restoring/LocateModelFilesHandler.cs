@@ -49,6 +49,7 @@ internal sealed class LocateModelFilesHandler(
             "downloads it to a folder that programs can load it from");
         if (entry.Attachment is not null) content = await fileLookup.FetchAttachedAsync(entry, cancellation);
         var getPath = LocalModelFileLocator.CreatePathResolver(models, content, store);
+        var getParts = LocalModelFileLocator.CreatePartResolver(models, entry.ModelId);
         var isDonated = table.Find(entry.ModelId) is { InPlace: false };
         var files = await fileLookup.GetFilesAsync(content, cancellation);
         // The command applies its own patterns, and needs the other files to complete what they select.
@@ -61,6 +62,7 @@ internal sealed class LocateModelFilesHandler(
                 Bytes = (ulong)file.File.Bytes,
                 Sha256 = file.File.Sha256.ToString(),
                 Place = ResolvePath(getPath(file.File)),
+                Parts = { file.Index >= 0 ? getParts(file.File) : [] },
                 Blob = file.Tag,
                 Donated = isDonated && file.Index >= 0,
             }));

@@ -126,7 +126,8 @@ internal static class ExportFileSelector
             "ones");
     }
 
-    private static bool IsLocal(LocatedFileInfo file) => file.Bytes == 0 || file.Place.Length > 0;
+    private static bool IsLocal(LocatedFileInfo file) =>
+        file.Bytes == 0 || file.Place.Length > 0 || file.Parts.Count > 0;
 
     private static LocatedFileInfo? FindProjector(IEnumerable<LocatedFileInfo> files, LocatedFileInfo weights) =>
         GgufQuantisationSelector.FindProjectorFor(files.Select(file => file.Path), weights.Path) is { } path

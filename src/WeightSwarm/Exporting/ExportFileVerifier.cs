@@ -27,6 +27,22 @@ internal sealed class ExportFileVerifier(ProgressDisplay.ProgressCallback report
         if (!Matches(file, source, copy))
             throw new CliException(
                 ExitCode.VerificationFailed, ErrorCode.Corrupt,
-                $"'{file.Place}' is damaged and was not exported: its SHA-256 is not {file.Sha256}");
+                $"'{(file.Place.Length > 0 ? file.Place : file.Path)}' is damaged and was not exported: " +
+                $"its SHA-256 is not {file.Sha256}");
+    }
+
+    /// <summary>Copies one of a file's parts to an offset in the target, and returns the offset of the next.</summary>
+    public long Append(LocatedFileInfo file, SafeFileHandle part, SafeFileHandle target, long offset)
+    {
+        var buffer = new byte[1 << 20];
+        var start = offset;
+        while ((ulong)offset < file.Bytes && RandomAccess.Read(part, buffer, offset - start) is > 0 and var count)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            RandomAccess.Write(target, buffer.AsSpan(0, count), offset);
+            offset += count;
+            report($"copying {Path.GetFileName(file.Path)}", (ulong)offset, file.Bytes);
+        }
+        return offset;
     }
 }

@@ -33,11 +33,12 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     /// <exception cref="CliException">It is damaged, cannot be linked, or does not fit.</exception>
     public bool Export(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
     {
-        using var source = OpenSource(file);
+        using var source = file.Place.Length > 0 ? OpenSource(file.Place) : null;
         var temporary = $".{Guid.NewGuid():N}.tmp";
         try
         {
-            var isCopy = Write(file, source, folder, temporary);
+            if (source is null) Join(file, folder, temporary);
+            var isCopy = source is null || Write(file, source, folder, temporary);
             folder.Rename(temporary, name);
             return isCopy;
         }
@@ -61,6 +62,23 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         verifier.Verify(file, existing);
         if (!IsSmall(file) && MayProtect(file, existing)) Protect(existing, folder);
         return true;
+    }
+
+    /// <summary>Copies a file that is stored as one file per slice, and so cannot be linked.</summary>
+    private void Join(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
+    {
+        RequireSpace(file, folder);
+        using var target = folder.Run(name, path => File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite));
+        var offset = 0L;
+        foreach (var path in file.Parts)
+        {
+            using var part = OpenSource(path);
+            offset = verifier.Append(file, part, target, offset);
+        }
+        RandomAccess.SetLength(target, (long)file.Bytes);
+        verifier.Verify(file, target);
+        RandomAccess.FlushToDisk(target);
+        tree.TransferOwnership(folder, name);
     }
 
     private bool Write(LocatedFileInfo file, SafeFileHandle source, SymlinkSafeFolder folder, string name)
@@ -119,6 +137,12 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
 
     private void Copy(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle target, SymlinkSafeFolder folder)
     {
+        RequireSpace(file, folder);
+        verifier.Verify(file, source, target);
+    }
+
+    private void RequireSpace(LocatedFileInfo file, SymlinkSafeFolder folder)
+    {
         var volume = new DriveInfo(folder.GetEntryPath("."));
         // A large implicit copy must not fill the disk.
         var reserve = alwaysCopy || IsSmall(file) ? 0 : Math.Min(volume.TotalSize / 20, MaxReserveBytes);
@@ -128,18 +152,18 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                 ExitCode.NoSpace, ErrorCode.NoSpace,
                 $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
                 $"{ByteSize.FormatCompact(free)} available"
-                    + (reserve == 0 ? "" : "; to link your own file instead of copying it, make it read-only: " +
+                    + (reserve == 0 || file.Donated ? ""
+                        : "; to link your own file instead of copying it, make it read-only: " +
                         $"`chmod a-w {ShellQuoting.Quote(file.Place)}`"));
-        verifier.Verify(file, source, target);
     }
 
-    private static SafeFileHandle OpenSource(LocatedFileInfo file)
+    private static SafeFileHandle OpenSource(string path)
     {
         try
         {
-            return FileChangeStamp.Read(file.Place) is null or { Kind: FileKind.File }
-                ? File.OpenHandle(file.Place, share: FileShare.ReadWrite | FileShare.Delete)
-                : throw new IOException($"'{file.Place}' is not a regular file");
+            return FileChangeStamp.Read(path) is null or { Kind: FileKind.File }
+                ? File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete)
+                : throw new IOException($"'{path}' is not a regular file");
         }
         catch (UnauthorizedAccessException)
         {
@@ -148,7 +172,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
                 ? $". If you have just joined the group {StateFolder.SystemUser}, you can read it after your next login"
                 : "";
             throw new CliException(
-                ExitCode.Failure, ErrorCode.Io, $"you may not read '{file.Place}': {UseSudo}{login}");
+                ExitCode.Failure, ErrorCode.Io, $"you may not read '{path}': {UseSudo}{login}");
         }
     }
 

@@ -80,6 +80,10 @@ public sealed class DonationOnPoolTests
         Assert.NotEmpty(Find(pool.Second, expected));
         await swarm[1].KillAsync();
         await AssertRestoresAsync(swarm);
+        await swarm[0].AskAsync("export", Model, swarm.At("cache"), "--to", "hf-cache", "--copy");
+        Assert.Equal(
+            ModelFolder.ComputeSha256(swarm.At("model", Weights)),
+            ModelFolder.ComputeSha256(Directory.GetFiles(swarm.At("cache"), Weights, SearchOption.AllDirectories)[0]));
     }
 
     private static async Task<Swarm> StartAsync(MergerfsPool pool, int nodes, string slice = "1MiB")
