@@ -38,7 +38,11 @@ internal sealed partial class DonatedVolumeMonitor(
             .Concat(table.Unavailable.Values.SelectMany(folders => folders)
                 .Where(folder => HasChanged(folder, donations.GetValueOrDefault(folder.Donation)))
                 .Select(folder => folder.Key.Model)).ToList();
+        var pools = changed.SelectMany(model => table.Unavailable.GetValueOrDefault(model, []))
+            .Where(folder => folder.Missing is not null).Select(folder => folder.Donation).ToHashSet();
         if (changed.Count > 0) await loader.ReloadAsync(changed, whileUnloaded: () => { }, stopping);
+        // The files of a disk that has returned count towards the quota again.
+        foreach (var pool in pools) await ledger.RecountAllAsync(pool, stopping);
         foreach (var status in donations.Values) ledger.Rollbacks.Update(status);
         return donations.Values;
     }
