@@ -27,7 +27,7 @@ internal sealed class DashboardWriteAuthorizer(
     {
         if (context.GetEndpoint() is not RouteEndpoint) return next(context);
         context.Items[_ownerKey] = authenticator.IsOwner(context.Request);
-        context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : null;
+        context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : store.Values.Name.Get();
         context.Items[_storeKey] = store.Writability;
         if (HttpMethods.IsPost(context.Request.Method)) clock.ReportActivity();
         if (IsFileSelection(context.Request))

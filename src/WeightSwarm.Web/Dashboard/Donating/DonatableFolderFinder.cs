@@ -45,7 +45,9 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         ];
         return
         [
-            .. paths.Select(one => new DonatableFolder(one, ledger.GetMaxQuota(one), quotas.GetValueOrDefault(one))),
+            // In a container, the default folder is a mount point too.
+            .. paths.Distinct()
+                .Select(one => new DonatableFolder(one, ledger.GetMaxQuota(one), quotas.GetValueOrDefault(one))),
         ];
     }
 

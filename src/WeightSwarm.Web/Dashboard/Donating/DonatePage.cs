@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Storage;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
