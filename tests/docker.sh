@@ -65,7 +65,7 @@ start_docker_host() {
 
 # on HOST COMMAND: runs a shell command in that host's /srv.
 on() {
-  env -i PATH=/usr/sbin:/usr/bin HOME=/tmp DOCKER_HOST=unix:///run/test.sock COMPOSE_PROGRESS=quiet \
+  env -i PATH=/usr/sbin:/usr/bin HOME=/tmp DOCKER_HOST=unix:///run/test.sock \
     nsenter --target "$(pgrep --parent "${docker_hosts[$1]}")" --mount --pid --uts --ipc --cgroup --net --root \
     sh -ec "cd /srv; $2"
 }

@@ -68,7 +68,7 @@ def set_up(link: str, name: str) -> Browser:
     browser.press("Settings")
     browser.fill("name", name)
     browser.press("Set the name")
-    browser.use(f"//header[contains(., '{name}')]", "GET", "text")
+    browser.use(f"//input[@value='{name}']", "GET", "text")
     browser.press("Overview")
     return browser
 
