@@ -48,6 +48,8 @@ public sealed class DonatedSpaceHandler(
                 .WaitAsync(cancellation);
         if (result.Accepted)
         {
+            if (request.TakeOver && result.Outcome != DonateOutcome.Created && ledger.Find(request.Path) is { } own)
+                await operations.GiveUpPoolFilesAsync(own.Id).WaitAsync(cancellation);
             var reply = await reporter.GetDonationsAsync(cancellation);
             if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
             reply.Warnings.AddRange(warnings);

@@ -24,6 +24,8 @@ public enum ModelFolderStateKey
 
     /// <summary>The preview of the last deadline did not name the model, so no deadline takes its last copy.</summary>
     OutsidePreview,
+    /// <summary>The folder is on a pool and has one file per slice, even while the pool shows none of them.</summary>
+    Split,
 }
 
 /// <summary>How the owner ordered the deletion of a whole model. The numbers are persisted.</summary>

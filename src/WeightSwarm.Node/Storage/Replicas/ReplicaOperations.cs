@@ -39,6 +39,9 @@ public interface IReplicaOperations
 
     /// <inheritdoc cref="ReplicaRescanRunner.InspectAsync"/>
     Task InspectAsync(Hash256? only, CancellationToken cancellation);
+
+    /// <inheritdoc cref="ReplicaRescanRunner.GiveUpPoolFilesAsync"/>
+    Task GiveUpPoolFilesAsync(Guid donation);
 }
 
 internal sealed class ReplicaOperations(
@@ -87,4 +90,6 @@ internal sealed class ReplicaOperations(
     public ILookup<string, string> GetHeldFiles(Guid donation) => identical.GetHeldFiles(donation);
 
     public Task InspectAsync(Hash256? only, CancellationToken cancellation) => rescans.InspectAsync(only, cancellation);
+
+    public Task GiveUpPoolFilesAsync(Guid donation) => rescans.GiveUpPoolFilesAsync(donation);
 }

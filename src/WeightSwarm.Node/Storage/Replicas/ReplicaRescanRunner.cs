@@ -26,6 +26,15 @@ internal sealed class ReplicaRescanRunner(
         await WaitForScansAsync(only, cancellation);
     }
 
+    /// <summary>Stops waiting for the files that a pool still lacks, where other nodes can replace them.</summary>
+    public Task GiveUpPoolFilesAsync(Guid donation) => queue.InvokeAsync(async stopping =>
+    {
+        await poller.ReconcileAsync(stopping);
+        foreach (var folder in table.UnavailableFolders.Where(each => each.Donation == donation).ToList())
+            await lostDisks.GiveUpAsync(folder, stopping);
+        return true;
+    });
+
     /// <summary>Looks for model folders that the database lacks, and waits for all pending scans.</summary>
     public async Task FindUnrecordedAsync(CancellationToken cancellation)
     {
@@ -44,7 +53,6 @@ internal sealed class ReplicaRescanRunner(
     private async Task<bool> StartAsync(Hash256? only, CancellationToken stopping)
     {
         await poller.ReconcileAsync(stopping);
-        await lostDisks.GiveUpPoolFilesAsync(only, stopping);
         await inPlace.RecheckAsync(only, stopping);
         poller.RequestScans(only);
         return true;

@@ -30,7 +30,7 @@ public sealed class DonationOnPoolTests
     }
 
     [NamespaceFact]
-    public async Task LateDisk_WithTheOnlyWholeCopy_IsNotHidden_EvenAfterVerify()
+    public async Task LateDisk_WithTheOnlyWholeCopy_IsNotHidden_EvenAfterATakeOver()
     {
         await using var pool = new MergerfsPool(20 * MiB);
         await using var swarm = await StartAsync(pool, nodes: 2);
@@ -40,6 +40,7 @@ public sealed class DonationOnPoolTests
 
         await RestartWithoutAsync(swarm, pool, Weights);
         await swarm.UntilAsync(async () => await LacksFilesAsync(swarm), "files-missing");
+        await TakeOverAsync(swarm, pool);
         Assert.Equal(6, (await swarm[0].RunAsync("verify")).ExitCode);
 
         Assert.True(await LacksFilesAsync(swarm));
@@ -52,7 +53,7 @@ public sealed class DonationOnPoolTests
     }
 
     [NamespaceFact]
-    public async Task DeadDisk_IsReplacedAfterVerify_IfAnotherNodeHasItsSlices()
+    public async Task DeadDisk_IsReplacedAfterATakeOver_IfAnotherNodeHasItsSlices()
     {
         await using var pool = new MergerfsPool(20 * MiB);
         await using var swarm = await StartAsync(pool, nodes: 2);
@@ -60,7 +61,7 @@ public sealed class DonationOnPoolTests
         var slices = Find(pool.First, "slice-*").Length;
 
         await RestartWithoutAsync(swarm, pool, "slice-00003");
-        await swarm.UntilAsync(async () => (await swarm[0].RunAsync("verify")).ExitCode == 0, "verify to give it up");
+        await TakeOverAsync(swarm, pool);
 
         await swarm.UntilAsync(
             async () => Find(pool.First, "slice-*").Length == slices && !await LacksFilesAsync(swarm), "the repair");
@@ -123,6 +124,9 @@ public sealed class DonationOnPoolTests
         await swarm[0].RestartAsync();
         await swarm.WaitForPeersAsync(swarm[0], 1);
     }
+
+    private static async Task TakeOverAsync(Swarm swarm, MergerfsPool pool) =>
+        await swarm[0].AskAsync("donate", "15MB", Path.Combine(pool.Folder, "donation"), "--take-over");
 
     private static async Task<bool> LacksFilesAsync(Swarm swarm) =>
         ReportedProblem.ReadAll(await swarm[0].AskAsync("status")).Any(problem => problem.Name == "files-missing");

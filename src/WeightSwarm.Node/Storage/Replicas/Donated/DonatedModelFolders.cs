@@ -102,7 +102,7 @@ internal sealed class DonatedModelFolders(
         var cut = (int?)flags.GetNumber(key, ModelFolderStateKey.Cut);
         var original =
             content with { Entry = content.Entry with { PiecesPerSlice = cut ?? content.Entry.PiecesPerSlice } };
-        var files = ModelDiskLayout.Open(original, ledger.UsesSliceFiles(status.Donation.Id), key.Folder);
+        var files = OpenLayout(original, key, status);
         var missing = status.IsPool ? MissingPoolFiles.Find(content, files, key.Folder, GetRecordedSlices(key)) : null;
         var isWritable = status.IsWritable && missing is null;
         if (cut is not null && files.SlicePieces > 0 && isWritable)
@@ -122,6 +122,17 @@ internal sealed class DonatedModelFolders(
     public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
+    }
+
+    private ModelDiskLayout OpenLayout(ModelContent content, LocalModelKey key, DonationStatus status)
+    {
+        var perSlice = ledger.UsesSliceFiles(status.Donation.Id);
+        if (!status.IsPool) return ModelDiskLayout.Open(content, perSlice, key.Folder);
+        // A pool cannot merge a folder of slices with a whole file of the same name on a disk that returns.
+        var wasSplit = store.Models.Flags.Has(key, ModelFolderStateKey.Split);
+        var files = ModelDiskLayout.Open(content, wasSplit || perSlice && store.Models.Find(key) is null, key.Folder);
+        if (files.SlicePieces > 0 && !wasSplit) store.Models.Flags.Set(key, ModelFolderStateKey.Split);
+        return files;
     }
 
     private SliceSet GetRecordedSlices(LocalModelKey key) => (store.Models.Find(key)?.Verified ?? SliceSet.Empty)

@@ -97,8 +97,9 @@ internal sealed partial class DonatedReplicaOpener(
             DiagnosticKinds.FilesMissing, path,
             $"Files are missing from the pool at {path}, so their parts count as offline",
             "Mount all of the pool's disks, for example with `sudo mount -a`" + ContainerEnvironment.OnHost +
-            ". If a disk is gone for good, `weightswarm verify` fetches its parts again, and lists the models that " +
-            "no other node can repair"),
+            ". If a disk is gone for good, fetch again what other nodes have with " +
+            $"`{DonationFault.FormatDonate(status.Donation.QuotaBytes, path)} --take-over`; " +
+            "`weightswarm verify` then lists the models that remain"),
             isResolved: () => !table.UnavailableFolders.Any(each => each.Donation == id && each.Missing is not null));
         return loaded.Verified.IsEmpty && loaded.Trash.IsEmpty && loaded.Suspect.IsEmpty ? null : loaded;
     }

@@ -38,7 +38,5 @@ public sealed record MissingPoolFiles(string FirstPath, SliceSet Slices)
             false, () => Find(replica.Content, folder.Files, folder.SaveFolder, stored) is not null));
     }
 
-    // While all large files are missing, a whole file is taken for a folder of slices.
-    internal bool HasReturned() =>
-        DiskFiles.FileExists(FirstPath) || DiskFiles.FileExists(Path.GetDirectoryName(FirstPath)!);
+    internal bool HasReturned() => DiskFiles.FileExists(FirstPath);
 }

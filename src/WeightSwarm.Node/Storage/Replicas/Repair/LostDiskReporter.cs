@@ -46,13 +46,6 @@ internal sealed class LostDiskReporter(
         }
     }
 
-    /// <summary>Ends the grace period of the files that are missing from pools, for one model (null: all).</summary>
-    public async Task GiveUpPoolFilesAsync(Hash256? only, CancellationToken stopping)
-    {
-        foreach (var folder in table.UnavailableFolders.Where(each => only is null || each.Key.Model == only).ToList())
-            await GiveUpAsync(folder, stopping);
-    }
-
     /// <summary>Marks the slices of deleted folders as lost.</summary>
     public void ReportDeleted(ImmutableArray<DonationStatus> donations)
     {
@@ -65,7 +58,7 @@ internal sealed class LostDiskReporter(
     /// Makes a pool's model folder writable again. Its new files may hide the missing ones, so peers must have every
     /// slice in those.
     /// </summary>
-    private async Task GiveUpAsync(UnavailableFolder folder, CancellationToken stopping)
+    public async Task GiveUpAsync(UnavailableFolder folder, CancellationToken stopping)
     {
         var key = folder.Key;
         if (folder.Missing is not { Slices: var missing } || store.Entries.Get(key.Model) is not { } entry) return;
