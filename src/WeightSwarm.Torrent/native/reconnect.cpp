@@ -1,12 +1,14 @@
-// Makes a torrent dial its sources again when it wants more pieces, and not before. See docs/internals/libtorrent.md.
+// Corrects when a torrent dials its peers, and when it abandons a dial. See docs/internals/libtorrent.md.
 #include "internal.hpp"
 
 #include <chrono>
+#include <list>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <libtorrent/bdecode.hpp>
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
 #include <libtorrent/torrent_status.hpp>
@@ -200,8 +202,61 @@ private:
     bool has_forgotten_ = false;
 };
 
+// libtorrent keeps one connection to each address and port. It can prefer its own dial, which the peer's router may
+// never answer, to the connection that the peer has just made. This ends such a dial before libtorrent compares them.
+class pending_dials final : public lt::torrent_plugin, public std::enable_shared_from_this<pending_dials> {
+public:
+    std::shared_ptr<lt::peer_plugin> new_connection(lt::peer_connection_handle const& peer) override
+    {
+        if (peer.type() != lt::connection_type::bittorrent)
+            return nullptr;
+        if (peer.is_outgoing()) {
+            dials_.remove_if([](auto const& dial) { return !is_pending(dial); });
+            dials_.push_back(peer);
+            return nullptr;
+        }
+        // With uTP, a peer calls from the port on which it listens.
+        abandon(peer.remote());
+        return std::make_shared<caller>(peer.remote().address(), shared_from_this());
+    }
+
+private:
+    struct caller final : lt::peer_plugin {
+        caller(lt::address from, std::shared_ptr<pending_dials> owner)
+            : address(std::move(from)), dials(std::move(owner))
+        {
+        }
+
+        bool on_extension_handshake(lt::bdecode_node const& handshake) override
+        {
+            dials->abandon({address, static_cast<std::uint16_t>(handshake.dict_find_int_value("p"))});
+            return true;
+        }
+
+        lt::address address;
+        std::shared_ptr<pending_dials> dials;
+    };
+
+    static bool is_pending(lt::peer_connection_handle const& dial)
+    {
+        return dial.native_handle() && dial.is_connecting() && !dial.is_disconnecting();
+    }
+
+    void abandon(lt::tcp::endpoint const& endpoint)
+    {
+        for (auto& dial : dials_)
+            if (is_pending(dial) && dial.remote() == endpoint)
+                return dial.disconnect(lt::errors::duplicate_peer_id, lt::operation_t::bittorrent);
+    }
+
+    std::list<lt::peer_connection_handle> dials_;
+};
+
 void add_reconnect_plugin(lt::session_handle session)
 {
+    session.add_extension([](lt::torrent_handle const&, lt::client_data_t) {
+        return std::make_shared<pending_dials>();
+    });
     session.add_extension([session](lt::torrent_handle const& torrent, lt::client_data_t) {
         return std::make_shared<reconnecting_torrent>(session, torrent);
     });
