@@ -68,6 +68,7 @@ public static class WebServices
         .AddHosted<LoopbackHttpServer>(StartupOrder.Monitoring)
         .AddHosted<LanHttpServer>(StartupOrder.Monitoring)
         .AddHosted<GatewayHttpServer>(StartupOrder.Monitoring)
+        .AddSingleton<IStatusSource>(provider => provider.GetRequiredService<GatewayHttpServer>())
         .AddHosted<RemoteDashboardServer>(StartupOrder.Monitoring)
         .AddHosted<HttpServerRetryLoop>(StartupOrder.Monitoring)
         .AddHosted<SitePublisher>(StartupOrder.Commands);

@@ -28,8 +28,7 @@ public sealed class HuggingFaceApiEndpoint(
         {
             var error = e as ModelEndpointException
                 ?? ModelEndpointException.Unavailable($"cannot read the data right now: {e.Message}");
-            if (context.Response.HasStarted) context.Abort();
-            else await HuggingFaceResponseWriter.WriteErrorAsync(context, error);
+            await HuggingFaceResponseWriter.WriteErrorAsync(context, error);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

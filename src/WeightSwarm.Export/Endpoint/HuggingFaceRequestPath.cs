@@ -11,6 +11,7 @@ namespace WeightSwarm.Export.Endpoint;
 internal sealed record HuggingFaceRequestPath(string Operation, string Model, string Revision, string Path)
 {
     private static readonly string[] _fileOperations = ["resolve", "raw"];
+    private static readonly string[] _refKinds = ["pr", "convert", "heads", "tags"];
     private static readonly string[] _apiOperations =
         ["revision", "tree", "paths-info", "commits", "xet-read-token", "refs", "auth-check"];
 
@@ -57,6 +58,9 @@ internal sealed record HuggingFaceRequestPath(string Operation, string Model, st
             if (parts[at] == "refs") return new HuggingFaceRequestPath("refs", model, "", "");
             if (parts[at] == "auth-check")
                 return new HuggingFaceRequestPath("auth-check", model, "", string.Join('/', parts[(at + 1)..]));
+            // Some proxies decode the slashes in a revision.
+            if (parts[(at + 1)..] is ["refs", var kind, var name, .. var path] && _refKinds.Contains(kind))
+                return new HuggingFaceRequestPath(parts[at], model, $"refs/{kind}/{name}", string.Join('/', path));
             if (parts.Length > at + 1)
                 return new HuggingFaceRequestPath(parts[at], model, parts[at + 1], string.Join('/', parts[(at + 2)..]));
         }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -27,12 +28,23 @@ public static class HuggingFaceResponseWriter
             : context.Response.Body.WriteAsync(body, context.RequestAborted).AsTask();
     }
 
-    /// <summary>Replaces the response with an error in the format that Hugging Face clients expect.</summary>
+    /// <summary>
+    /// Replaces the response with an error in the format that Hugging Face clients expect, or cuts it short if it has
+    /// started. The request's handler must return afterwards.
+    /// </summary>
     public static Task WriteErrorAsync(HttpContext context, ModelEndpointException error)
     {
+        if (context.Response.HasStarted)
+        {
+            // The server closes a response that is shorter than announced. hf resumes then, but not after a reset.
+            if (context.Response.ContentLength is null) context.Abort();
+            return Task.CompletedTask;
+        }
         var headers = context.Response.Headers;
         // Discard the headers set for the file that is not being sent.
         context.Response.Clear();
+        if (error.IsTemporary && DownloadClients.FindLibtorrentRange(context.Request) is { } range)
+            return WriteTruncatedAsync(context.Response, range);
         if (error.AbsentFromCommit.Length > 0) headers["X-Repo-Commit"] = error.AbsentFromCommit;
         // Clients print only the first warning with each topic, which is the text before the first semicolon.
         if (error.Warning.Length > 0)
@@ -43,7 +55,7 @@ public static class HuggingFaceResponseWriter
         context.Response.StatusCode = isHidden ? StatusCodes.Status400BadRequest : error.Status;
         if (error.Code.Length > 0) headers["X-Error-Code"] = error.Code;
         if (error.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
-            headers.RetryAfter = "30";
+            headers.RetryAfter = FormattableString.Invariant($"{error.RetryAfter.TotalSeconds:0}");
         headers["X-Error-Message"] = ToHeaderValue(error.Message);
         return WriteJsonAsync(context, json =>
         {
@@ -56,4 +68,14 @@ public static class HuggingFaceResponseWriter
     /// <summary>Replaces the characters that an HTTP header cannot contain.</summary>
     internal static string ToHeaderValue(string text) =>
         string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
+
+    // After any error status, libtorrent never asks a web seed for that file again. A closed connection would become
+    // such a status in a proxy, so the response must start.
+    private static Task WriteTruncatedAsync(HttpResponse response, ByteRange range)
+    {
+        response.StatusCode = StatusCodes.Status206PartialContent;
+        response.Headers.ContentRange = FormattableString.Invariant($"bytes {range.First}-{range.Last}/*");
+        response.ContentLength = range.Length;
+        return response.Body.FlushAsync();
+    }
 }

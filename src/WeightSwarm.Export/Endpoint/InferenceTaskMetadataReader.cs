@@ -12,7 +12,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// Reads what <c>model_info</c> reports from a model's card (README.md) and config.json. They are hash-checked like any
 /// other file that this node serves.
 /// </summary>
-public sealed class InferenceTaskMetadataReader(IModelFileStreamer streamer, IReadOnlyReplicaTable table, Clock clock)
+public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, IReadOnlyReplicaTable table, Clock clock)
 {
     // Clients wait 10 s for metadata.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
@@ -56,6 +56,8 @@ public sealed class InferenceTaskMetadataReader(IModelFileStreamer streamer, IRe
         using var bytes = new MemoryStream();
         var download = new DefaultHttpContext { RequestAborted = linked.Token };
         download.Response.Body = bytes;
+        // It takes its turn, and counts against the limits, as the visitor who asked.
+        download.Items = context.Items;
         // The rules for requests from browsers apply to this download too.
         foreach (var (name, value) in context.Request.Headers) download.Request.Headers[name] = value;
         try

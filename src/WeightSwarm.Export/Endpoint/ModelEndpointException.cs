@@ -30,7 +30,13 @@ public sealed class ModelEndpointException(int status, string code, string messa
 
     /// <summary>Whether the data is catalogued, but this node cannot supply it now.</summary>
     internal bool IsUnavailable =>
-        status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status507InsufficientStorage;
+        IsTemporary || status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status507InsufficientStorage;
+
+    /// <summary>Whether the cause is likely to pass by itself within minutes.</summary>
+    internal bool IsTemporary => status == StatusCodes.Status429TooManyRequests;
+
+    /// <summary>The delay to suggest with status 429 or 503.</summary>
+    internal TimeSpan RetryAfter { get; set; } = TimeSpan.FromSeconds(30);
 
     internal static ModelEndpointException ModelNotFound(string name) => CreateUncatalogued(
         RepoNotFoundCode,
@@ -70,7 +76,11 @@ public sealed class ModelEndpointException(int status, string code, string messa
         };
     }
 
-    /// <summary>Creates a 503 error, after which clients retry or use their cached files.</summary>
+    /// <summary>Creates a 429 error. Unlike a 503, it makes hf wait and repeat a download's request.</summary>
+    internal static ModelEndpointException Temporary(string message) =>
+        new(StatusCodes.Status429TooManyRequests, "", message);
+
+    /// <summary>Creates a 503 error, for a cause that is not worth a client's wait.</summary>
     internal static ModelEndpointException Unavailable(string message) =>
         new(StatusCodes.Status503ServiceUnavailable, "", message);
 
@@ -80,6 +90,7 @@ public sealed class ModelEndpointException(int status, string code, string messa
         AbsentFromCommit = AbsentFromCommit,
         Warning = Warning.Length > 0 ? $"{Warning}; {remedy}" : "",
         IsUncatalogued = IsUncatalogued,
+        RetryAfter = RetryAfter,
     };
 
     private static ModelEndpointException CreateUncatalogued(string code, string message) =>

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Networking.Origins;
 namespace WeightSwarm.Export.Endpoint;
 
 /// <summary>Serves a model's files over HTTP, with ranges and the headers that Hugging Face clients rely on.</summary>
-public sealed class ModelFileRequestHandler(IModelFileStreamer streamer)
+public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
 {
     /// <summary>The type in the Content-Disposition header.</summary>
     internal string Disposition { get; init; } = "inline";
@@ -28,8 +28,8 @@ public sealed class ModelFileRequestHandler(IModelFileStreamer streamer)
         headers.XContentTypeOptions = "nosniff";
         headers.ContentDisposition =
             $"{Disposition}; filename*=UTF-8''{Uri.EscapeDataString(file.File.Path.Split('/')[^1])}";
-        headers.CacheControl = target.Revision == revision.Revision.Commit
-            ? "public, max-age=31536000, immutable" : "no-cache";
+        // Even a commit can be withdrawn, so a cache must ask each time. It gets status 304 while the file is served.
+        headers.CacheControl = "no-cache";
         if (MatchesETag(context.Request.Headers.IfNoneMatch, tag))
         {
             response.StatusCode = StatusCodes.Status304NotModified;
@@ -93,6 +93,6 @@ public sealed class ModelFileRequestHandler(IModelFileStreamer streamer)
         return range;
     }
 
-    private static bool MatchesETag(StringValues header, string tag) =>
+    internal static bool MatchesETag(StringValues header, string tag) =>
         header.ToString().Split(',').Select(one => one.Trim()).Any(one => one == tag || one == $"W/{tag}");
 }

@@ -74,8 +74,8 @@ public sealed class OnDemandFetcher(
         && (replica != table.FindShared(file.Content.Entry)
             || replica.InPlace && replica[replica.Entry.GetSliceIndex(piece)] != SliceState.Held);
 
-    /// <summary>Waits for a piece; returns false on timeout.</summary>
-    internal async Task<bool> WaitForPieceAsync(
+    /// <summary>Waits until a piece has arrived, or for the timeout.</summary>
+    internal async Task WaitForPieceAsync(
         ActiveRangeRead read, int piece, TimeSpan timeout, CancellationToken cancellation)
     {
         var entry = read.Entry;
@@ -96,9 +96,8 @@ public sealed class OnDemandFetcher(
                     await PrioritiseAsync(replica, requests, cancellation);
                 }
                 await timer.WaitForNextTickAsync(cancellation);
-                if (table.GetSliceState(entry.ModelId, slice).Held || table.HasPiece(entry.ModelId, piece)) return true;
+                if (table.GetSliceState(entry.ModelId, slice).Held || table.HasPiece(entry.ModelId, piece)) return;
             }
-            return false;
         }
         finally
         {
@@ -204,7 +203,7 @@ public sealed class OnDemandFetcher(
                 $"the owner of this node has declined {entry.Model}, so it is not fetched; `weightswarm declined` "
                     + "lists the rules");
         if (slices.Exists(sourceless.Contains) && !origins.IsUsable(entry))
-            throw ModelEndpointException.Unavailable(
+            throw ModelEndpointException.Temporary(
                 $"{file.File.Path} of {entry.Model} is incomplete on this node, and no online node has the rest; see " +
                 $"`weightswarm why {ShellQuoting.Quote(entry.Model)}`");
     }

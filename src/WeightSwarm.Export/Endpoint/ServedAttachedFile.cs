@@ -1,29 +1,31 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
-using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Export.Endpoint;
 
 /// <summary>A file of an attached commit, which is sent from the node's store instead of from pieces.</summary>
 internal sealed record ServedAttachedFile(ManifestFile File, CatalogueEntry Commit, AttachmentFetcher Fetcher)
 {
-    private const int ChunkBytes = 64 << 10;
-
-    /// <summary>Verifies the file, and passes a range of it to <paramref name="write"/> in chunks.</summary>
+    /// <summary>Verifies the file, and opens it for reading.</summary>
     /// <exception cref="ModelEndpointException">No reachable node has the file.</exception>
-    public async Task SendAsync(ByteRange range, Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellation)
+    public async Task<IVerifiedFileReader> OpenAsync(CancellationToken cancellation) => new Reader(
+        await Fetcher.OpenAsync(Commit, File, cancellation) ?? throw ModelEndpointException.Temporary(
+            $"{File.Path} of this commit is unavailable; " +
+            $"{ModelReferenceResolver.FormatShortName(Commit.GetStored())} has the same weights"));
+
+    private sealed class Reader(FileStream source) : IVerifiedFileReader
     {
-        await using var source = await Fetcher.OpenAsync(Commit, File, cancellation)
-            ?? throw ModelEndpointException.Unavailable(
-                $"{File.Path} of this commit is unavailable; " +
-                $"{ModelReferenceResolver.FormatShortName(Commit.GetStored())} has the same weights");
-        source.Position = range.First;
-        var buffer = new byte[ChunkBytes];
-        for (var left = range.Length; left > 0; left -= ChunkBytes)
+        private readonly byte[] _buffer = new byte[64 << 10];
+
+        public async Task<ReadOnlyMemory<byte>> ReadAsync(long offset, CancellationToken cancellation)
         {
-            var chunk = buffer.AsMemory(0, (int)Math.Min(left, ChunkBytes));
-            await source.ReadExactlyAsync(chunk, cancellation);
-            await write(chunk);
+            source.Position = offset;
+            return _buffer.AsMemory(0, await source.ReadAsync(_buffer, cancellation));
         }
+
+        public Task<ReadDelay> WaitAsync(long offset, CancellationToken cancellation) =>
+            throw new EndOfStreamException("the file has been truncated");
+
+        public void Dispose() => source.Dispose();
     }
 }

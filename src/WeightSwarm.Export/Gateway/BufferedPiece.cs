@@ -1,61 +1,43 @@
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Streaming;
-using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Export.Gateway;
 
 /// <summary>A piece in the <see cref="GatewayPieceBuffer"/>, whose lock guards the mutable members.</summary>
-internal sealed class BufferedPiece : IAsyncDisposable
+internal sealed class BufferedPiece((Hash256 Model, int Piece) key)
 {
-    private readonly CancellationTokenSource _stop = new();
+    public (Hash256 Model, int Piece) Key => key;
 
-    public BufferedPiece(
-        Hash256 model, int piece, long bytes, string path,
-        Func<PieceRequest, CancellationToken, Task<VerifiedPiece?>> load)
-    {
-        (Key, Bytes, Path, Request, Node) = ((model, piece), bytes, path, new PieceRequest(piece), new(this));
-        Loaded = LoadAsync(load);
-    }
+    /// <summary>Verifies the piece in this node's replica, and gives null on failure. Null for a download.</summary>
+    public Task<VerifiedPiece?>? Local { get; init; }
 
-    public (Hash256 Model, int Piece) Key { get; }
+    /// <summary>Writes the piece to <see cref="Path"/>; null if it is read from this node's replica.</summary>
+    public PieceDownload? Download { get; init; }
 
-    /// <summary>The size of the file at <see cref="Path"/>; 0 if the piece is read from this node's replica.</summary>
-    public long Bytes { get; }
+    public string Path { get; init; } = "";
 
-    public string Path { get; }
+    /// <summary>The final size of the file at <see cref="Path"/>; 0 if there is none.</summary>
+    public long Bytes { get; init; }
 
-    public PieceRequest Request { get; }
-
-    /// <summary>The piece; null if it could not be loaded.</summary>
-    public Task<VerifiedPiece?> Loaded { get; }
-
-    public bool HasFailed => Loaded is { IsCompletedSuccessfully: true, Result: null } or { IsFaulted: true };
+    public bool HasFailed => Download is { IsStopped: true }
+        || Local is { IsCompletedSuccessfully: true, Result: null } or { IsFaulted: true };
 
     /// <summary>The piece's place among those without readers.</summary>
-    public LinkedListNode<BufferedPiece> Node { get; }
+    public LinkedListNode<BufferedPiece> Node => field ??= new(this);
 
     public int Readers { get; set; }
 
     public ITimer? Expiry { get; set; }
 
-    /// <summary>Stops loading the piece. Its file is not written afterwards.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        if (Expiry is not null) await Expiry.DisposeAsync();
-        await _stop.CancelAsync();
-        await Loaded;
-        _stop.Dispose();
-    }
+    /// <summary>Keeps the download going for a visitor who was told to come back after a delay.</summary>
+    public (PieceDemand Demand, TimeSpan Delay)? Retry { get; set; }
 
-    private async Task<VerifiedPiece?> LoadAsync(Func<PieceRequest, CancellationToken, Task<VerifiedPiece?>> load)
+    /// <summary>Ends what kept the piece while it had no readers.</summary>
+    public void StopKeeping()
     {
-        try
-        {
-            return await Task.Run(() => load(Request, _stop.Token));
-        }
-        catch (Exception e) when (Disk.IsError(e) || e is OperationCanceledException)
-        {
-            return null;
-        }
+        Node.List?.Remove(Node);
+        Expiry?.Dispose();
+        Retry?.Demand.Dispose();
+        Retry = null;
     }
 }

@@ -18,6 +18,8 @@ namespace WeightSwarm.Export.Gateway;
 /// </summary>
 public sealed class GatewayEndpoint : IDisposable
 {
+    private static readonly byte[] _robots = [.. "User-agent: *\nDisallow: /\n"u8];
+
     // A listing is built in memory, and can take megabytes.
     private readonly ConcurrencyLimiter _listings = new(new() { PermitLimit = 16, QueueLimit = 64 });
     private readonly HuggingFaceFallbackProxy _noFallback;
@@ -25,19 +27,22 @@ public sealed class GatewayEndpoint : IDisposable
     private readonly WebSeedHandler _seeds;
     private readonly GatewayPolicy _policy;
     private readonly GatewayTraffic _traffic;
+    private readonly VisitorLimiter _visitors;
+    private ulong _refusedAtLimit, _refusedWithoutData;
 
     /// <summary>Builds the gateway's instance of the endpoint.</summary>
     public GatewayEndpoint(
-        GatewayPolicy policy, GatewayFileStreamer streamer, GatewayTraffic traffic, SwarmHandle swarm,
+        GatewayPolicy policy, GatewayFileSource source, GatewayTraffic traffic, SwarmHandle swarm,
         IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs, LiveSettings settings,
-        AttachmentFetcher attachments, DaemonOptions options, Clock clock)
+        AttachmentFetcher attachments, VisitorLimiter visitors, DaemonOptions options, Clock clock)
     {
-        (_policy, _traffic) = (policy, traffic);
+        (_policy, _traffic, _visitors) = (policy, traffic, visitors);
         _noFallback = new HuggingFaceFallbackProxy(settings, options, clock) { IsForbidden = true };
         var library = new ServedModelLibrary(swarm, table, contents, proofs, attachments, _noFallback)
         {
             SelectModels = policy.SelectModels,
         };
+        var streamer = new VerifiedFileStreamer(source, clock) { Limiter = new VisitorSendLimiter(traffic, policy) };
         var files = new ModelFileRequestHandler(streamer) { Disposition = "attachment" };
         var tasks = new InferenceTaskMetadataReader(streamer, table, clock);
         _api = new HuggingFaceApiEndpoint(library, files, tasks, ollama: null, _noFallback);
@@ -47,23 +52,56 @@ public sealed class GatewayEndpoint : IDisposable
     /// <summary>Answers one request. Expected failures become error responses.</summary>
     public async Task HandleAsync(HttpContext context)
     {
+        var isAdmitted = false;
         try
         {
-            _policy.CheckOpen();
             var parts = HuggingFaceRequestPath.GetSegments(context.Request);
-            if (WebSeedHandler.ParseModel(parts) is { } id) await _seeds.HandleAsync(context, id, parts[2..]);
-            else if (parts[0] == "api") await ListAsync(context, parts);
-            else await _api.RouteAsync(context, parts);
+            // Crawlers take a refusal of this file for permission.
+            if (parts is ["robots.txt"])
+            {
+                await HuggingFaceResponseWriter.WriteBytesAsync(context, "text/plain", _robots);
+                return;
+            }
+            _policy.CheckOpen();
+            using var place = _visitors.Enter(context);
+            var isListing = parts is ["api", ..] or ["seed"];
+            using var turn = isListing ? await _listings.AcquireAsync(1, context.RequestAborted) : null;
+            if (turn is { IsAcquired: false })
+                throw ModelEndpointException.Temporary("this gateway is busy; try again later");
+            isAdmitted = true;
+            await RouteAsync(context, parts);
+            // A listing's size is known only now. The wait delays those that follow.
+            if (isListing && !HttpMethods.IsHead(context.Request.Method))
+                await _traffic.WaitToSendAsync((int)(context.Response.ContentLength ?? 0), CancellationToken.None);
         }
         catch (Exception e) when (e is ModelEndpointException || Disk.IsError(e))
         {
-            if (context.Response.HasStarted) context.Abort();
-            else await HuggingFaceResponseWriter.WriteErrorAsync(context, ToPublicError(e));
+            // Any other error in a running response means that the visitor has left.
+            var (error, isOurs) = (ToPublicError(e), e is ModelEndpointException || !context.Response.HasStarted);
+            if (isOurs && error.IsUnavailable)
+                Interlocked.Increment(ref isAdmitted && _policy.IsOpen ? ref _refusedWithoutData : ref _refusedAtLimit);
+            await HuggingFaceResponseWriter.WriteErrorAsync(context, error);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
             // The visitor disconnected.
         }
+    }
+
+    /// <summary>Returns the gateway's current load, and its totals since the daemon started.</summary>
+    public V1.GatewayInfo GetStatus()
+    {
+        var (visitors, requests) = _visitors.Count();
+        return new V1.GatewayInfo
+        {
+            Visitors = (uint)visitors,
+            Requests = (uint)requests,
+            SentBytes = (ulong)_traffic.SentBytes,
+            FetchedBytes = (ulong)_traffic.ReceivedBytes,
+            RefusedAtLimit = Interlocked.Read(ref _refusedAtLimit),
+            RefusedWithoutData = Interlocked.Read(ref _refusedWithoutData),
+            ShareUsedUntilMs = (ulong)(_policy.ShareUsedUntil?.ToUnixTimeMilliseconds() ?? 0),
+        };
     }
 
     /// <inheritdoc/>
@@ -73,14 +111,11 @@ public sealed class GatewayEndpoint : IDisposable
         _noFallback.Dispose();
     }
 
-    private async Task ListAsync(HttpContext context, string[] parts)
+    private Task RouteAsync(HttpContext context, string[] parts)
     {
-        using var turn = await _listings.AcquireAsync(cancellationToken: context.RequestAborted);
-        if (!turn.IsAcquired) throw ModelEndpointException.Unavailable("this gateway is busy; try again later");
-        await _api.RouteAsync(context, parts);
-        // The size is known only now. The wait delays the listings that follow.
-        if (!HttpMethods.IsHead(context.Request.Method))
-            await _traffic.WaitToSendAsync((int)(context.Response.ContentLength ?? 0), CancellationToken.None);
+        if (parts is ["seed"]) return _seeds.ListAsync(context);
+        return WebSeedHandler.ParseModel(parts) is { } id
+            ? _seeds.HandleAsync(context, id, parts[2..]) : _api.RouteAsync(context, parts);
     }
 
     // The endpoint's advice is for members, and a disk error names local paths.
@@ -89,6 +124,6 @@ public sealed class GatewayEndpoint : IDisposable
         ModelEndpointException { IsUnknownRevision: true } unknown => GatewayPolicy.CreateNotFound(unknown.Code),
         ModelEndpointException expected => expected,
         BadHttpRequestException bad => new(bad.StatusCode, "", bad.Message),
-        _ => ModelEndpointException.Unavailable("this gateway cannot read the data now; try again later"),
+        _ => ModelEndpointException.Temporary("this gateway cannot read the data now; try again later"),
     };
 }

@@ -1,7 +1,9 @@
+using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
@@ -12,7 +14,7 @@ namespace WeightSwarm.Export.Gateway;
 /// file in the state folder, never in donated space, and is deleted half a minute after its last use. Thread-safe.
 /// </summary>
 public sealed class GatewayPieceBuffer(
-    GatewayPieceLoader loader, StateFolder state, IVolumeInspector volumes, Clock clock)
+    IReadOnlyReplicaTable table, PieceDamageReporter damage, StateFolder state, IVolumeInspector volumes, Clock clock)
 {
     private const long MaxBytes = 4L << 30, FreeSpaceDivisor = 4;
 
@@ -33,14 +35,20 @@ public sealed class GatewayPieceBuffer(
     /// <summary>Deletes what an earlier run of the daemon left behind. Call before the first request.</summary>
     public void DeleteLeftovers() => TryDelete(() => Directory.Delete(Folder, recursive: true));
 
+    /// <summary>Returns this node's replica of the model if it has the piece; otherwise null.</summary>
+    internal IReadOnlyReplica? FindReplica(ModelContent content, int piece) =>
+        table.FindShared(content.Entry) is { } replica && replica[replica.Entry.GetSliceIndex(piece)] == SliceState.Held
+            ? replica : null;
+
     /// <summary>
-    /// Starts loading a piece, and keeps it until <see cref="Release"/>. Returns null if there is no space. Read-ahead
-    /// gets only half of the space.
+    /// Returns a piece, and keeps it until <see cref="Release"/>; null if there is no space. Read-ahead gets only half
+    /// of the space.
     /// </summary>
+    /// <exception cref="IOException">The buffer's folder cannot be created.</exception>
     internal BufferedPiece? TryAcquire(ModelContent content, int piece, bool isReadAhead)
     {
         var key = (content.Entry.ModelId, piece);
-        var replica = loader.FindReplica(content, piece);
+        var replica = FindReplica(content, piece);
         var bytes = replica is null ? content.Metainfo.GetPieceBytes(piece) : 0;
         var freeBytes = replica is null ? GetFreeBytes() : 0;
         lock (_lock)
@@ -48,14 +56,11 @@ public sealed class GatewayPieceBuffer(
             if (!_pieces.TryGetValue(key, out var found) || found.HasFailed)
             {
                 if (!TryMakeSpace(bytes, freeBytes, divisor: isReadAhead ? 2 : 1)) return null;
-                var path = Path.Combine(Folder, Guid.NewGuid().ToString("N"));
+                _pieces[key] = found = replica is null ? CreateDownload(content, piece)
+                    : new BufferedPiece(key) { Local = Task.Run(() => VerifyAsync(replica, content, piece)) };
                 _bytes += bytes;
-                _pieces[key] = found = new BufferedPiece(key.ModelId, piece, bytes, path, (request, stop) =>
-                    replica is null ? DownloadAsync(content, request, path, stop)
-                    : loader.OpenAsync(replica, content, piece, stop));
             }
-            if (found.Node.List is not null) _unused.Remove(found.Node);
-            found.Expiry?.Dispose();
+            found.StopKeeping();
             found.Readers++;
             return found;
         }
@@ -71,22 +76,55 @@ public sealed class GatewayPieceBuffer(
             var isListed = _pieces.GetValueOrDefault(piece.Key) == piece;
             if (isBad && isListed) _pieces.Remove(piece.Key);
             if (--piece.Readers > 0) return;
-            var isWorthKeeping = piece.Loaded.IsCompleted ? !piece.HasFailed : piece.Request.IsUrgent;
+            var isWorthKeeping = !piece.HasFailed && piece is not { Download.HasStarted: false, Retry: null };
             if (isBad || !isListed || !isWorthKeeping)
             {
                 Drop(piece);
                 return;
             }
             _unused.AddLast(piece.Node);
-            piece.Expiry = clock.Time.CreateTimer(_ => Expire(piece), null, _keepTime, Timeout.InfiniteTimeSpan);
+            var keepTime = _keepTime + (piece.Retry?.Delay ?? TimeSpan.Zero);
+            piece.Expiry = clock.Time.CreateTimer(_ => Expire(piece), null, keepTime, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private Task<VerifiedPiece?> DownloadAsync(
-        ModelContent content, PieceRequest request, string path, CancellationToken cancellation)
+    /// <summary>Takes over the demand for an acquired piece, until it is acquired again or dropped.</summary>
+    internal void KeepForRetry(BufferedPiece piece, PieceDemand demand, TimeSpan delay)
+    {
+        lock (_lock)
+        {
+            piece.StopKeeping();
+            piece.Retry = (demand, delay);
+        }
+    }
+
+    /// <summary>Verifies a piece in place. Returns null if it is damaged, and has it repaired.</summary>
+    private async Task<VerifiedPiece?> VerifyAsync(IReadOnlyReplica replica, ModelContent content, int piece)
+    {
+        var source = replica.GetSource(replica.Entry.GetSliceIndex(piece));
+        var verified = await VerifiedPiece.OpenAsync(source, content.Metainfo, piece);
+        if (verified is null && FindReplica(content, piece) == replica)
+            await damage.ReportAsync(replica, piece, CancellationToken.None);
+        return verified;
+    }
+
+    private BufferedPiece CreateDownload(ModelContent content, int piece)
     {
         Directory.CreateDirectory(Folder);
-        return loader.DownloadAsync(content, request, path, cancellation);
+        var path = Path.Combine(Folder, Guid.NewGuid().ToString("N"));
+        return new BufferedPiece((content.Entry.ModelId, piece))
+        {
+            Download = new PieceDownload(content.Metainfo, piece, Write, clock.Time),
+            Path = path,
+            Bytes = content.Metainfo.GetPieceBytes(piece),
+        };
+
+        // The file is opened for each block, because a thousand pieces may be waiting for their turn.
+        void Write(int offset, ReadOnlySpan<byte> block)
+        {
+            using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
+            RandomAccess.Write(file, block, offset);
+        }
     }
 
     // The node deletes replicas to keep a volume's reserve free, so the buffer stays well clear of it.
@@ -113,14 +151,12 @@ public sealed class GatewayPieceBuffer(
 
     private void Drop(BufferedPiece piece)
     {
-        if (piece.Node.List is not null) _unused.Remove(piece.Node);
+        piece.StopKeeping();
         if (_pieces.GetValueOrDefault(piece.Key) == piece) _pieces.Remove(piece.Key);
         _bytes -= piece.Bytes;
-        _ = Task.Run(async () =>
-        {
-            await piece.DisposeAsync();
-            if (piece.Bytes > 0) TryDelete(() => File.Delete(piece.Path));
-        });
+        if (piece.Download is not { } download) return;
+        download.Stop();
+        _ = Task.Run(() => TryDelete(() => File.Delete(piece.Path)));
     }
 
     private static void TryDelete(Action delete)

@@ -14,8 +14,14 @@ namespace WeightSwarm.Export.Gateway;
 public sealed class GatewayPolicy(
     SwarmHandle swarm, DeclinedHashMatcher hashes, WorkPauseGate gate, MonthlyTrafficCounter monthly)
 {
+    /// <summary>When the outsiders' used-up share of the monthly cap is renewed; null if it is not used up.</summary>
+    internal DateTimeOffset? ShareUsedUntil =>
+        monthly.GetUsage() is { IsOutsiderShareUsed: true } usage ? usage.ResetsAt : null;
+
+    internal bool IsOpen => ShareUsedUntil is null && !gate.IsPaused;
+
     /// <summary>Returns the models that visitors may see. A view has no proposed or withdrawn models.</summary>
-    internal ImmutableArray<ModelView> SelectModels(SwarmSnapshot snapshot) =>
+    public ImmutableArray<ModelView> SelectModels(SwarmSnapshot snapshot) =>
         snapshot.View!.Models.RemoveAll(model => !IsServed(snapshot, model.Entry));
 
     /// <summary>Returns a model whose data visitors may have.</summary>
@@ -32,12 +38,12 @@ public sealed class GatewayPolicy(
     /// <exception cref="ModelEndpointException">The node is paused, or outsiders have had their traffic.</exception>
     internal void CheckOpen()
     {
-        if (monthly.GetUsage() is { IsOutsiderShareUsed: true } usage)
+        if (ShareUsedUntil is { } until)
             throw ModelEndpointException.Unavailable(
                 "this gateway has used its traffic for the month; use another gateway or a torrent, or try again on " +
-                usage.ResetsAt.ToString("d MMMM", CultureInfo.InvariantCulture));
+                until.ToString("d MMMM", CultureInfo.InvariantCulture));
         if (gate.IsPaused)
-            throw ModelEndpointException.Unavailable("this gateway is paused; try again later, or use a torrent");
+            throw ModelEndpointException.Temporary("this gateway is paused; try again later, or use a torrent");
     }
 
     /// <summary>Creates the one error for every model that is not served, so that the reason stays private.</summary>

@@ -1,33 +1,40 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Streaming;
 
 namespace WeightSwarm.Export.Gateway;
 
 /// <summary>
-/// The buffered pieces of one request. The window grows only when the request has to wait for a piece, so a slow
-/// visitor keeps little of the buffer. Not thread-safe.
+/// The buffered pieces of one request. The window grows only when the request has to wait although the holders have
+/// reached its end, so neither a slow visitor nor a slow holder keeps much of the buffer. Not thread-safe.
 /// </summary>
 internal sealed class ReadAheadWindow(GatewayPieceBuffer buffer, ModelContent content, int lastPiece) : IDisposable
 {
     private const long MaxBytes = 64 << 20;
 
     private readonly int _maxAhead = (int)Math.Max(2, MaxBytes / content.Metainfo.PieceLength);
-    private readonly Dictionary<int, BufferedPiece> _held = [];
-    private int _ahead = 1, _grownAt = -1;
+    private readonly SortedList<int, BufferedPiece> _held = [];
+    private int _ahead = 1;
+
+    /// <summary>The pieces that come from holders, in the order of reading.</summary>
+    public IEnumerable<PieceDownload> Downloads => _held.Values.Select(piece => piece.Download).OfType<PieceDownload>();
 
     /// <summary>Releases the earlier pieces and returns this one; null if the buffer has no space for it.</summary>
     public BufferedPiece? MoveTo(int piece)
     {
         if (_held.Remove(piece - 1, out var previous)) buffer.Release(previous);
-        // Read-ahead may have failed long ago, through a connection that has since been replaced.
-        if (_held.GetValueOrDefault(piece) is { HasFailed: true }) Discard(piece);
         if (!TryHold(piece, isReadAhead: false)) return null;
-        var current = _held[piece];
-        current.Request.IsUrgent = true;
-        if (!current.Loaded.IsCompleted && current.Bytes > 0 && piece != _grownAt)
-            (_ahead, _grownAt) = (Math.Min(2 * _ahead, _maxAhead), piece);
         for (var next = piece + 1; next <= Math.Min(piece + _ahead, lastPiece); next++)
             if (!TryHold(next, isReadAhead: true)) break;
-        return current;
+        return _held[piece];
+    }
+
+    /// <summary>Doubles the read-ahead of the next <see cref="MoveTo"/>, if the holders could use it.</summary>
+    public bool TryGrow()
+    {
+        var isUsedUp = _held.Count > _ahead && _held.Values[^1].Download is { HasStarted: true };
+        if (!isUsedUp || _ahead == _maxAhead) return false;
+        _ahead = Math.Min(2 * _ahead, _maxAhead);
+        return true;
     }
 
     /// <summary>Makes the next <see cref="MoveTo"/> load a piece again.</summary>

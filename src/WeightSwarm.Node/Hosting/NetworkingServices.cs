@@ -10,6 +10,7 @@ using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
@@ -58,6 +59,7 @@ internal static class NetworkingServices
         .AddSingleton<RelayStatistics>()
         .AddSingleton<TunnelTransport>()
         .AddSingleton<TunnelRendezvous>()
+        .AddSingleton<IBlockHashSender, BlockHashSender>()
         .AddSingleton<TunnelAcceptor>()
         .AddSingleton<TunnelDialer>()
         .AddSingleton<RelayedModelPolicy>()

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Control.Server;
 using WeightSwarm.Export.Gateway;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.Networking.Torrents;
@@ -16,11 +16,11 @@ namespace WeightSwarm.Web.Http;
 /// <summary>Serves the public gateway to anyone, if the owner has configured a port for it.</summary>
 internal sealed partial class GatewayHttpServer(
     DaemonOptions options, GatewayEndpoint endpoint, GatewayPieceBuffer buffer, BandwidthLimiter bandwidth,
-    GatewayTraffic traffic, LiveSettings settings, HttpServerProblems problems, Clock clock,
+    GatewayTraffic traffic, VisitorLimiter visitors, LiveSettings settings, HttpServerProblems problems, Clock clock,
     ILogger<GatewayHttpServer> log)
-    : OptionalHttpServer("gateway", SettingTable.GatewayPort, settings, problems)
+    : OptionalHttpServer("gateway", SettingTable.GatewayPort, settings, problems), IStatusSource
 {
-    private const int MaxConnections = 512, MaxRequestBytes = 64 << 10;
+    private const int MaxRequestBytes = 64 << 10;
 
     // TCP_NOTSENT_LOWAT. Without it, the kernel buffers megabytes for each slow visitor.
     private const int TcpLevel = 6, MaxUnsentOption = 25, MaxUnsentBytes = 128 << 10;
@@ -31,10 +31,11 @@ internal sealed partial class GatewayHttpServer(
     protected override IPEndPoint? ConfiguredAddress =>
         options.GatewayPort == 0 ? null : new IPEndPoint(options.BindAddress, options.GatewayPort);
 
-    private int Connections => Math.Min(MaxConnections, FileDescriptorBudget.Current.GetLanConnections(options));
-
-    // Half of the connections are left to be told that the gateway is busy.
-    private VisitorLimiter Visitors => field ??= new VisitorLimiter(Math.Max(1, Connections / 2));
+    public Task AddStatusAsync(V1.StatusReply reply, CancellationToken cancellation)
+    {
+        if (ConfiguredAddress is not null) reply.Gateway = endpoint.GetStatus();
+        return Task.CompletedTask;
+    }
 
     protected override void CheckDependencies(bool isWanted)
     {
@@ -44,7 +45,7 @@ internal sealed partial class GatewayHttpServer(
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
-        kestrel.Limits.MaxConcurrentConnections = Connections;
+        kestrel.Limits.MaxConcurrentConnections = visitors.MaxConnections;
         kestrel.Limits.MaxRequestBodySize = MaxRequestBytes;
         kestrel.Limits.KeepAliveTimeout = TimeSpan.FromSeconds(30);
         kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
@@ -78,7 +79,7 @@ internal sealed partial class GatewayHttpServer(
         return next(connection);
     }
 
-    private async Task HandleAsync(HttpContext context)
+    private Task HandleAsync(HttpContext context)
     {
         clock.ReportActivity();
         context.Response.OnStarting(() =>
@@ -90,19 +91,13 @@ internal sealed partial class GatewayHttpServer(
             headers["X-Robots-Tag"] = "noindex, nofollow";
             // nginx would otherwise copy up to 1 GB for each visitor to its own disk.
             headers["X-Accel-Buffering"] = "no";
+            // A listing or an error must not outlast a withdrawal or an outage either.
+            headers.CacheControl = "no-cache";
+            // A visitor who has to wait must not keep one of the port's connections.
+            if (headers.RetryAfter.Count > 0) headers.Connection = "close";
             return Task.CompletedTask;
         });
-        using var place = Visitors.TryEnter(context, out var refusal);
-        if (refusal is null) await endpoint.HandleAsync(context);
-        else
-        {
-            context.Response.OnStarting(() =>
-            {
-                context.Response.Headers.Connection = "close";
-                return Task.CompletedTask;
-            });
-            await HuggingFaceResponseWriter.WriteErrorAsync(context, refusal);
-        }
+        return endpoint.HandleAsync(context);
     }
 
     [LoggerMessage(2917, LogLevel.Information, "Serving the public gateway on port {Port}")]

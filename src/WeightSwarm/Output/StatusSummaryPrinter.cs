@@ -40,11 +40,28 @@ internal static class StatusSummaryPrinter
         if (reply.Traffic?.SinceStart is { } totals) text.Field("All traffic", FormatTotals(totals));
         if (TrafficFormatter.FormatRelay(reply.Traffic?.Relay, text.ShowsDetails) is { } relay)
             text.Field("Relay", relay);
+        if (reply.Gateway is { } gateway) WriteGateway(text, gateway);
         text.Field("Network", FormatNetwork(reply));
         if (reply.Reach is { UnreachableHolders.Count: > 0 })
             text.Field("No path to", UnreachableNodeFormatter.FormatHolders(reply));
         if (text.IsWide) DiagnosticReport.WriteNotes(text, diagnostics, text.Now);
         else WriteNotes(text, reply);
+    }
+
+    private static void WriteGateway(TextOutput text, GatewayInfo gateway)
+    {
+        text.Field("Gateway",
+            $"{Plural.Format(gateway.Visitors, "visitor")} with {Plural.Format(gateway.Requests, "request")} now; " +
+            $"{ByteSize.FormatCompact(gateway.SentBytes)} sent, {ByteSize.FormatCompact(gateway.FetchedBytes)} " +
+            "fetched since startup");
+        var refused = (long)(gateway.RefusedAtLimit + gateway.RefusedWithoutData);
+        text.Field("Refused", refused == 0 ? "no requests"
+            : $"{Plural.Format(refused, "request")}: {gateway.RefusedAtLimit} at the gateway's limits, " +
+                $"{gateway.RefusedWithoutData} for lack of data");
+        if (gateway.ShareUsedUntilMs > 0)
+            text.Field("Closed",
+                "visitors have used up their share of the monthly cap, and are refused until next month. " +
+                "To raise the cap: `weightswarm limits set --monthly SIZE`");
     }
 
     private static void WriteNotes(TextOutput text, StatusReply reply)
@@ -81,6 +98,7 @@ internal static class StatusSummaryPrinter
 
     private static string FormatDisk(StatusReply reply)
     {
+        if (reply is { Donations.Count: 0, ModelsHeld: 0, Gateway: not null }) return "a gateway needs no donation";
         if (reply.Donations.Count == 0)
             return reply.ModelsHeld == 0 ? "nothing donated yet: `weightswarm donate SIZE`"
                 : "nothing donated; only your own files are shared";

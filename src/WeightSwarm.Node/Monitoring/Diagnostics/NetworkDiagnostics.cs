@@ -6,13 +6,14 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 public sealed class NetworkDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    CopyCountAcknowledgement acknowledgement) : IDiagnosticSource
+    CopyCountAcknowledgement acknowledgement, DaemonOptions options) : IDiagnosticSource
 {
     private const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
 
@@ -23,6 +24,7 @@ public sealed class NetworkDiagnostics(
         if (snapshot.Reach is not { } reach) return [CreateNotJoined(ports.Text)];
         reach = reach.WithView(WithCurrentDonations(reach.View, ledger));
         return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text)
+            .Where(found => found.Kind != DiagnosticKinds.NoDonation || options.GatewayPort == 0)
             .Concat(SharedHomeCheck.Check(reach, snapshot.LanPeers));
     }
 

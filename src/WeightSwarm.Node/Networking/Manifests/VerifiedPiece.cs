@@ -18,6 +18,8 @@ public sealed class VerifiedPiece(Disk disk, string path, long start, byte[] lea
     /// <summary>The size of one read, a multiple of the block size.</summary>
     public const int ChunkBytes = 8 * PieceLength.LeafBytes;
 
+    internal byte[] Leaves => leaves;
+
     /// <summary>Hashes a stored piece; null if it is absent, damaged or unreadable, or its disk hangs.</summary>
     public static Task<VerifiedPiece?> OpenAsync(LocalPieceSource source, Metainfo metainfo, int piece)
     {

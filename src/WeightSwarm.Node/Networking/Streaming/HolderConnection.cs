@@ -1,91 +1,30 @@
 using System.Buffers;
-using System.Threading.Channels;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
-using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Networking.Streaming;
 
-/// <summary>
-/// Downloads pieces of one model over one connection to a holder. It keeps about a second of requests in flight, so
-/// that an urgent piece never waits long behind read-ahead. Thread-safe.
-/// </summary>
-internal sealed class HolderConnection(Metainfo metainfo, GatewayTraffic traffic, TimeProvider time)
+/// <summary>Carries the requests that a holder pulls from a model's queue, and its answers. Thread-safe.</summary>
+internal sealed class HolderConnection(
+    Metainfo metainfo, BlockQueue queue, HolderPipeline holder, GatewayTraffic traffic, TimeProvider time)
 {
-    // libtorrent's older versions drop requests beyond 500.
-    private const int MinInFlight = 16, MaxInFlight = 480;
-    private const int AveragedBlocks = 64;
-
     // A holder that is busy with members sends outsiders very little.
     private static readonly TimeSpan _stallTimeout = TimeSpan.FromSeconds(60), _setupTimeout = TimeSpan.FromSeconds(20),
-        _idleTimeout = TimeSpan.FromSeconds(10), _checkInterval = TimeSpan.FromSeconds(1);
+        _idleTimeout = TimeSpan.FromSeconds(10), _checkInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly Lock _lock = new();
-    private readonly List<Download> _downloads = [];
-    private readonly HashSet<BlockId> _inFlight = [];
-    private readonly Channel<bool> _wake =
-        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private long _progressAt = time.GetTimestamp(), _blocks;
-    private TimeSpan _blockTime = TimeSpan.FromSeconds(1) / MinInFlight;
-    private bool _hasEnded;
+    private long _progressAt;
+    private int _unanswered;
+    private volatile bool _isClosing;
 
-    /// <summary>Whether the connection ended while pieces were wanted from it.</summary>
-    public bool HasFailed { get; private set; }
+    public BlockQueue Queue => queue;
 
-    /// <summary>Whether the connection was closed because nothing was wanted from it.</summary>
-    public bool IsRetired
-    {
-        get
-        {
-            lock (_lock) return _hasEnded && !HasFailed;
-        }
-    }
+    public HolderPipeline Holder => holder;
 
-    private int MaxRequests =>
-        (int)Math.Clamp(TimeSpan.TicksPerSecond / Math.Max(1, _blockTime.Ticks), MinInFlight, MaxInFlight);
+    /// <summary>Whether the connection has ended, or is about to.</summary>
+    public bool IsClosing => _isClosing;
 
-    /// <summary>Closes the connection within a second if nothing is wanted from it; returns whether it did.</summary>
-    public bool TryRetire()
-    {
-        lock (_lock)
-        {
-            if (_hasEnded || _downloads.Count > 0) return false;
-            return _hasEnded = true;
-        }
-    }
-
-    /// <summary>Estimates when one more piece would be complete. An untried connection gets one piece first.</summary>
-    public TimeSpan EstimateWait()
-    {
-        lock (_lock)
-            return _blocks == 0 ? _stallTimeout * _downloads.Count
-                : _blockTime * (_downloads.Sum(one => one.Missing) + metainfo.PieceLength / PeerWire.BlockBytes);
-    }
-
-    /// <summary>
-    /// Returns the unverified hashes of a piece's blocks once all are written; null if the holder rejects the piece or
-    /// the connection ends. Nothing is written after the task completes. One call for each piece at a time.
-    /// </summary>
-    /// <exception cref="IOException"><paramref name="write"/> failed.</exception>
-    public async Task<byte[]?> FetchAsync(PieceRequest request, PieceBlockWriter write, CancellationToken cancellation)
-    {
-        var download = new Download(request, (int)metainfo.GetPieceBytes(request.Piece), write);
-        lock (_lock)
-        {
-            if (_hasEnded) return null;
-            if (_downloads.Count == 0) _progressAt = time.GetTimestamp();
-            _downloads.Add(download);
-        }
-        _wake.Writer.TryWrite(true);
-        try
-        {
-            return await download.Done.Task.WaitAsync(cancellation);
-        }
-        finally
-        {
-            lock (_lock) _downloads.Remove(download);
-        }
-    }
+    /// <summary>Makes <see cref="RunAsync"/> end shortly, without counting a failure.</summary>
+    public void Close() => _isClosing = true;
 
     /// <summary>Runs until the connection fails, stalls or has been idle for ten seconds. Call once.</summary>
     public async Task RunAsync(TorrentTunnel.Opener open, CancellationToken stopping)
@@ -98,60 +37,52 @@ internal sealed class HolderConnection(Metainfo metainfo, GatewayTraffic traffic
             var wire = new PeerWire(tunnel.Stream);
             await wire.StartAsync(metainfo, end.Token);
             end.CancelAfter(Timeout.InfiniteTimeSpan);
-            lock (_lock) _progressAt = time.GetTimestamp();
+            RecordProgress();
             Task[] loops =
-                [ReceiveAsync(wire, end.Token), RequestAsync(tunnel.Stream, end.Token), WatchAsync(end.Token)];
+                [RequestAsync(tunnel.Stream, end.Token), WatchAsync(end.Token), ReceiveAsync(wire, end.Token)];
             await Task.WhenAny(loops);
             await end.CancelAsync();
             await Task.WhenAll(loops);
         }
         catch (Exception e) when (StreamSplice.IsDisconnect(e))
         {
-            // The callers ask another holder.
+            // Other holders take the requests over.
         }
         finally
         {
-            lock (_lock)
-            {
-                (_hasEnded, HasFailed) = (true, _downloads.Count > 0);
-                foreach (var download in _downloads) download.Done.TrySetResult(null);
-            }
+            queue.OnDisconnected(holder, hasFailed: !_isClosing);
+            Close();
         }
     }
 
     private async Task WatchAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(_checkInterval, time);
-        while (await timer.WaitForNextTickAsync(cancellation))
-            lock (_lock)
-            {
-                var quiet = time.GetElapsedTime(_progressAt);
-                if (_hasEnded || quiet > _stallTimeout || quiet > _idleTimeout && TryRetire()) return;
-            }
+        while (!_isClosing && await timer.WaitForNextTickAsync(cancellation))
+        {
+            var quiet = time.GetElapsedTime(Volatile.Read(ref _progressAt));
+            if (quiet > _stallTimeout) return;
+            if (quiet > _idleTimeout && !queue.Needs(holder)) Close();
+            // Requests become overdue without any event.
+            holder.Wake.Set();
+        }
     }
 
     private async Task RequestAsync(Stream stream, CancellationToken cancellation)
     {
-        var requests = new ArrayBufferWriter<byte>();
-        while (await _wake.Reader.ReadAsync(cancellation))
+        var messages = new ArrayBufferWriter<byte>();
+        while (true)
         {
-            requests.ResetWrittenCount();
-            lock (_lock)
-                foreach (var download in _downloads.OrderByDescending(one => one.Request.IsUrgent))
-                    AddRequests(download, requests);
-            if (requests.WrittenCount > 0) await stream.WriteAsync(requests.WrittenMemory, cancellation);
-        }
-    }
-
-    private void AddRequests(Download download, ArrayBufferWriter<byte> requests)
-    {
-        while (download.NextOffset < download.Bytes && _inFlight.Count < MaxRequests)
-        {
-            var block = new BlockId(download.Request.Piece, download.NextOffset);
-            download.NextOffset += PeerWire.BlockBytes;
-            // A cancelled download of the same piece may have asked for the block already.
-            if (!download.Has(block.Offset) && _inFlight.Add(block))
-                PeerWire.WriteRequest(requests, block, download.GetBlockBytes(block.Offset));
+            messages.ResetWrittenCount();
+            foreach (var request in queue.Pull(holder))
+            {
+                // The time without requests is no stall.
+                if (!request.IsCancelled && Interlocked.Increment(ref _unanswered) == 1) RecordProgress();
+                var kind = request.IsCancelled ? PeerMessageKind.Cancel : PeerMessageKind.Request;
+                PeerWire.Write(messages, kind, request.Block, request.Download.GetBlockBytes(request.Block.Offset));
+            }
+            if (messages.WrittenCount > 0) await stream.WriteAsync(messages.WrittenMemory, cancellation);
+            await holder.Wake.WaitAsync(cancellation);
         }
     }
 
@@ -160,67 +91,13 @@ internal sealed class HolderConnection(Metainfo metainfo, GatewayTraffic traffic
         while (true)
         {
             var message = await wire.ReadAsync(cancellation);
-            if (message.Kind is PeerMessageKind.Block or PeerMessageKind.Reject) OnAnswer(message);
+            if (message.Kind is not (PeerMessageKind.Block or PeerMessageKind.Reject)) continue;
+            Interlocked.Decrement(ref _unanswered);
+            queue.OnAnswer(holder, message);
+            if (message.Kind == PeerMessageKind.Block) RecordProgress();
             await traffic.OnReceivedAsync(message.Data.Length, cancellation);
         }
     }
 
-    private void OnAnswer(PeerMessage message)
-    {
-        lock (_lock)
-        {
-            if (!_inFlight.Remove(message.Block)) throw new InvalidDataException("the block was not requested");
-            var download = _downloads.Find(one => one.Request.Piece == message.Block.Piece);
-            if (message.Kind == PeerMessageKind.Reject) download?.Done.TrySetResult(null);
-            else
-            {
-                var now = time.GetTimestamp();
-                var gap = time.GetElapsedTime(_progressAt, now);
-                _blockTime += (gap - _blockTime) / Math.Min(++_blocks, AveragedBlocks);
-                _progressAt = now;
-                download?.Add(message.Block.Offset, message.Data.Span);
-            }
-            if (_inFlight.Count <= MaxRequests * 3 / 4) _wake.Writer.TryWrite(true);
-        }
-    }
-
-    private sealed class Download(PieceRequest request, int bytes, PieceBlockWriter write)
-    {
-        private readonly byte[] _leaves = new byte[MerkleTree.CountLeaves(bytes) * Hash256.Size];
-        private readonly bool[] _received = new bool[MerkleTree.CountLeaves(bytes)];
-
-        public PieceRequest Request => request;
-
-        public int Bytes => bytes;
-
-        public int NextOffset { get; set; }
-
-        /// <summary>The number of blocks that have not arrived.</summary>
-        public long Missing { get; private set; } = MerkleTree.CountLeaves(bytes);
-
-        public TaskCompletionSource<byte[]?> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public int GetBlockBytes(int offset) => Math.Min(PeerWire.BlockBytes, bytes - offset);
-
-        public bool Has(int offset) => _received[offset / PeerWire.BlockBytes];
-
-        public void Add(int offset, ReadOnlySpan<byte> block)
-        {
-            if (block.Length != GetBlockBytes(offset)) throw new InvalidDataException("the block has the wrong size");
-            if (Done.Task.IsCompleted) return;
-            try
-            {
-                write(offset, block);
-            }
-            catch (Exception e) when (Disk.IsError(e))
-            {
-                Done.TrySetException(e);
-                return;
-            }
-            var index = offset / PeerWire.BlockBytes;
-            MerkleTree.HashLeaves(block, _leaves.AsSpan(index * Hash256.Size));
-            _received[index] = true;
-            if (--Missing == 0) Done.TrySetResult(_leaves);
-        }
-    }
+    private void RecordProgress() => Volatile.Write(ref _progressAt, time.GetTimestamp());
 }

@@ -4,92 +4,156 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Streaming;
 
 /// <summary>
-/// Fetches single pieces for the public gateway, through tunnels that the holders treat as outsiders. The torrent
-/// engine cannot do this, because it never fetches a piece again once it has had it. Thread-safe.
+/// Connects each model's <see cref="BlockQueue"/> to its holders, through tunnels that they treat as outsiders. The
+/// torrent engine cannot do this, because it never fetches a piece again once it has had it. Thread-safe.
 /// </summary>
 public sealed class HolderPieceFetcher(
     SwarmHandle swarm, TunnelDialer dialer, TunnelTransport transport, GatewayTraffic traffic,
-    IHostApplicationLifetime lifetime, Clock clock)
+    ModelSubscriptionTracker subscriptions, IHostApplicationLifetime lifetime, Clock clock)
 {
-    private const int MaxHoldersPerPiece = 4;
+    private const int MaxHoldersPerSlice = 8;
 
-    private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(500), _retryDelay = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(NodeId Holder, Hash256 Model), HolderConnection> _connections = [];
+    private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), BlockQueue> _queues = [];
+    private readonly Dictionary<HolderPipeline, HolderConnection> _connections = [];
 
-    /// <summary>
-    /// Writes a piece from the holder that is expected to be quickest, trying others if it fails. Returns the verified
-    /// hashes of its 16 KiB blocks; null if no holder supplies it intact now.
-    /// </summary>
-    /// <exception cref="IOException"><paramref name="write"/> failed.</exception>
-    public async Task<byte[]?> FetchAsync(
-        ModelContent content, PieceRequest request, PieceBlockWriter write, CancellationToken cancellation)
-    {
-        var (entry, piece) = (content.Entry, request.Piece);
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var holders = ModelSourceFinder.GetSources(snapshot, entry.ModelId, [entry.GetSliceIndex(piece)]).ToList();
-        while (StartFetch(holders, content.Metainfo, request, write, cancellation) is { } fetch)
-            if (await fetch is { } leaves && PieceHashCheck.HasLeaves(content.Metainfo, piece, leaves)) return leaves;
-        return null;
-    }
-
-    /// <summary>Takes the best of the <paramref name="holders"/> out of the list; null if none is usable.</summary>
-    private Task<byte[]?>? StartFetch(
-        List<NodeId> holders, Metainfo metainfo, PieceRequest request, PieceBlockWriter write,
-        CancellationToken cancellation)
+    /// <summary>Adds a request to its model's queue. The requests of one visitor share one turn.</summary>
+    public PieceDemand AddDemand(ModelContent content, IPAddress visitor)
     {
         lock (_lock)
         {
-            var usable = holders.Select(id => (Id: id, Connection: FindConnection(id, metainfo.InfoHashV2)))
-                .Where(holder => holder.Connection is not { HasFailed: true })
-                .OrderBy(holder => holder.Connection is null).Take(MaxHoldersPerPiece)
-                .OrderBy(holder => holder.Connection?.EstimateWait() ?? TimeSpan.Zero).ToList();
-            foreach (var (id, connection) in usable)
-            {
-                holders.Remove(id);
-                if ((connection ?? TryConnect(id, metainfo)) is { } chosen)
-                    return chosen.FetchAsync(request, write, cancellation);
-            }
-            return null;
+            if (_queues.TryGetValue(GetKey(content), out var queue)) return queue.Add(visitor);
+            _queues[GetKey(content)] = queue = new BlockQueue(content.Entry.PiecesPerSlice, clock.Time);
+            _ = Task.Run(() => ServeAsync(content, queue, lifetime.ApplicationStopping));
+            return queue.Add(visitor);
         }
     }
 
-    private HolderConnection? FindConnection(NodeId holder, Hash256 model) =>
-        _connections.GetValueOrDefault((holder, model)) is { IsRetired: false } connection ? connection : null;
+    private static (Hash256, int) GetKey(ModelContent content) => (content.Entry.ModelId, content.Entry.PiecesPerSlice);
 
-    private HolderConnection? TryConnect(NodeId holder, Metainfo metainfo)
+    private async Task ServeAsync(ModelContent content, BlockQueue queue, CancellationToken stopping)
     {
-        // Only spare tunnels are used, so that members' fetches get one. An idle connection gives way to another model.
-        if (!dialer.HasSpareSlot(holder) && !_connections.OrderBy(open => open.Key.Holder != holder)
-            .Any(open => open.Value.TryRetire())) return null;
-        if (transport.Quota.TryTake(holder) is not { } slot) return null;
-        var connection = new HolderConnection(metainfo, traffic, clock.Time);
-        _connections[(holder, metainfo.InfoHashV2)] = connection;
-        _ = Task.Run(() => RunAsync(connection, holder, metainfo.InfoHashV2, slot));
-        return connection;
+        var (model, leaves) = (content.Entry.ModelId, Task.CompletedTask);
+        try
+        {
+            using var interest = subscriptions.Subscribe(model);
+            while (!TryRemove(content, queue, evenIfUsed: false))
+            {
+                var snapshot = await swarm.GetSnapshotAsync(stopping);
+                foreach (var slice in queue.ListWantedSlices())
+                {
+                    var holders = queue.SetHolders(slice, [.. ModelSourceFinder.GetSources(snapshot, model, [slice])]);
+                    Connect(content.Metainfo, queue, holders);
+                }
+                if (leaves.IsCompleted) leaves = FetchLeavesAsync(model, queue, stopping);
+                await queue.Changed.WaitAsync(Task.Delay(_interval, clock.Time, stopping));
+            }
+        }
+        catch
+        {
+            // The next request must not join a queue that nothing serves.
+            TryRemove(content, queue, evenIfUsed: true);
+            throw;
+        }
     }
 
-    private async Task RunAsync(HolderConnection connection, NodeId holder, Hash256 model, IDisposable slot)
+    private bool TryRemove(ModelContent content, BlockQueue queue, bool evenIfUsed)
+    {
+        lock (_lock)
+        {
+            var isUsed = queue.HasDemands || _connections.Values.Any(connection => connection.Queue == queue);
+            return (evenIfUsed || !isUsed) && _queues.Remove(GetKey(content));
+        }
+    }
+
+    private void Connect(Metainfo metainfo, BlockQueue queue, IReadOnlyList<HolderPipeline> holders)
+    {
+        lock (_lock)
+        {
+            var open = holders.Count(holder => _connections.GetValueOrDefault(holder) is { IsClosing: false });
+            foreach (var holder in holders.Where(one => !_connections.ContainsKey(one)).OrderBy(one => one.HasFailed))
+            {
+                if (open >= MaxHoldersPerSlice) return;
+                // Only spare tunnels are used, so that members' fetches get one.
+                if (!dialer.HasSpareSlot(holder.Id) && !TryCloseOne(holder.Id, isFirst: open == 0)) continue;
+                if (transport.Quota.TryTake(holder.Id) is not { } slot) continue;
+                var connection = _connections[holder] = new(metainfo, queue, holder, traffic, clock.Time);
+                _ = Task.Run(() => RunAsync(connection, metainfo.InfoHashV2, slot));
+                open++;
+            }
+        }
+    }
+
+    /// <summary>Closes an idle connection. For a slice's first holder, one that only adds speed will do.</summary>
+    private bool TryCloseOne(NodeId forHolder, bool isFirst)
+    {
+        var spare = _connections.Values
+            .Where(open => !open.IsClosing && !open.Queue.Needs(open.Holder, alone: isFirst))
+            .OrderBy(open => open.Holder.Id != forHolder).ThenBy(open => open.Queue.Needs(open.Holder))
+            .FirstOrDefault();
+        spare?.Close();
+        return spare is not null;
+    }
+
+    private async Task RunAsync(HolderConnection connection, Hash256 model, IDisposable slot)
     {
         try
         {
             using (slot)
                 await connection.RunAsync(
-                    token => dialer.OpenAsync(
-                        holder, model, TunnelRouting.DirectFirst, relay: null, token, forOutsiders: true),
-                    lifetime.ApplicationStopping);
+                    token => OpenAsync(connection.Holder.Id, model, [], token), lifetime.ApplicationStopping);
             // A failed connection stays listed for a while, so that visitors cannot make the node dial in a loop.
-            if (connection.HasFailed) await Task.Delay(_retryDelay, clock.Time);
+            if (connection.Holder.HasFailed) await Task.Delay(_retryDelay, clock.Time);
         }
         finally
         {
-            lock (_lock)
-                if (_connections.GetValueOrDefault((holder, model)) == connection) _connections.Remove((holder, model));
+            lock (_lock) _connections.Remove(connection.Holder);
         }
     }
+
+    private async Task FetchLeavesAsync(Hash256 model, BlockQueue queue, CancellationToken stopping)
+    {
+        foreach (var holder in queue.ListLeafSources())
+        {
+            using var slot = transport.Quota.TryTake(holder.Id);
+            var pieces = slot is null ? [] : queue.PullLeafRequests(holder, IBlockHashSender.MaxPieces);
+            if (pieces.Count == 0) continue;
+            holder.LacksLeaves = !await TryFetchLeavesAsync(holder.Id, model, pieces, stopping);
+            return;
+        }
+    }
+
+    private async Task<bool> TryFetchLeavesAsync(
+        NodeId holder, Hash256 model, List<PieceDownload> pieces, CancellationToken stopping)
+    {
+        try
+        {
+            using var tunnel = await OpenAsync(holder, model, pieces.ConvertAll(one => (uint)one.Piece), stopping);
+            if (tunnel is null) return false;
+            foreach (var piece in pieces)
+            {
+                using var timeout = TunnelTransport.CreateSetupTimeout(stopping);
+                var reply = await tunnel.Stream.ReadMessageAsync(
+                    BlockHashes.Parser, timeout.Token, IBlockHashSender.MaxMessageBytes);
+                piece.OfferLeaves(reply.Hashes.Span);
+                await traffic.OnReceivedAsync(reply.Hashes.Length, stopping);
+            }
+            return true;
+        }
+        catch (Exception e) when (StreamSplice.IsDisconnect(e))
+        {
+            return false;
+        }
+    }
+
+    private Task<TunnelConnection?> OpenAsync(
+        NodeId holder, Hash256 model, List<uint> hashPieces, CancellationToken cancellation) => dialer.OpenAsync(
+        holder, model, TunnelRouting.DirectFirst, relay: null, cancellation, forOutsiders: true, hashPieces);
 }

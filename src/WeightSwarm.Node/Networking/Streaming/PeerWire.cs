@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Node.Networking.Streaming;
 
 /// <summary>The BitTorrent messages that a peer needs only to download (BEP 3 and BEP 6).</summary>
-internal enum PeerMessageKind { Unchoke = 1, Interested = 2, Request = 6, Block = 7, Reject = 16 }
+internal enum PeerMessageKind { Unchoke = 1, Interested = 2, Request = 6, Block = 7, Cancel = 8, Reject = 16 }
 
 /// <summary>A 16 KiB block of a piece; the last of a file may be shorter.</summary>
 internal readonly record struct BlockId(int Piece, int Offset);
@@ -29,11 +29,12 @@ internal sealed class PeerWire(Stream stream)
     // The fast extension makes the peer reject a request that it would otherwise drop silently.
     private static ReadOnlySpan<byte> Greeting => "\u0013BitTorrent protocol\0\0\0\0\0\0\0\u0004"u8;
 
-    public static void WriteRequest(IBufferWriter<byte> output, BlockId block, int bytes)
+    /// <summary>Writes a request for a block, or its cancellation.</summary>
+    public static void Write(IBufferWriter<byte> output, PeerMessageKind kind, BlockId block, int bytes)
     {
         var message = output.GetSpan(17);
         BinaryPrimitives.WriteInt32BigEndian(message, 13);
-        message[4] = (byte)PeerMessageKind.Request;
+        message[4] = (byte)kind;
         BinaryPrimitives.WriteInt32BigEndian(message[5..], block.Piece);
         BinaryPrimitives.WriteInt32BigEndian(message[9..], block.Offset);
         BinaryPrimitives.WriteInt32BigEndian(message[13..], bytes);

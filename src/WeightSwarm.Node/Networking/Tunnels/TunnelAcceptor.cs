@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Tunnels;
 /// </summary>
 internal sealed partial class TunnelAcceptor(
     DaemonOptions options, TunnelTransport transport, GossipStreamTable streams, TorrentEngineHost host,
-    IHostApplicationLifetime lifetime, ILogger<TunnelAcceptor> log)
+    IBlockHashSender hashes, IHostApplicationLifetime lifetime, ILogger<TunnelAcceptor> log)
 {
     // Offers that are being answered. Until the inner handshake, only the offering peer is known.
     private readonly TunnelQuota _answering = new(total: 16, perNode: 8);
@@ -59,7 +59,8 @@ internal sealed partial class TunnelAcceptor(
             throw new IOException($"{tunnel.Peer.ShortId} is not a member of this network");
         using var slot = transport.Quota.TryTake(tunnel.Peer) ?? throw new IOException("too many tunnels are open");
         setup.Dispose();
-        if (request.Bittorrent)
+        if (request.HashPieces.Count > 0) await hashes.SendAsync(request, tunnel.Stream, stopping);
+        else if (request.Bittorrent)
         {
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await ConnectToEngineAsync(socket, tunnel.Peer, request, timeout.Token);

@@ -67,7 +67,7 @@ public sealed partial class TunnelDialer(
     /// </summary>
     internal async Task<TunnelConnection?> OpenAsync(
         NodeId target, Hash256? model, TunnelRouting routing, NodeId? relay, CancellationToken cancellation,
-        bool forOutsiders = false)
+        bool forOutsiders = false, IEnumerable<uint>? hashPieces = null)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var (self, routes) = (snapshot?.Self, GetRoutes(snapshot, target, model is not null, relay));
@@ -84,10 +84,14 @@ public sealed partial class TunnelDialer(
                 var outer = via == self ? await rendezvous.CallAsync(target, timeout.Token)
                     : await RequestAsync(via, target, model, timeout.Token);
                 tunnel = await transport.SecureAsClientAsync(outer, target, timeout.Token);
-                var modelId = ByteString.CopyFrom(model?.ToArray() ?? []);
-                await tunnel.Stream.WriteMessageAsync(
-                    new TunnelRequest { Bittorrent = model is not null, Model = modelId, ForOutsiders = forOutsiders },
-                    timeout.Token);
+                var request = new TunnelRequest
+                {
+                    Bittorrent = model is not null,
+                    Model = ByteString.CopyFrom(model?.ToArray() ?? []),
+                    ForOutsiders = forOutsiders,
+                    HashPieces = { hashPieces ?? [] },
+                };
+                await tunnel.Stream.WriteMessageAsync(request, timeout.Token);
                 LogOpened(model is null ? "gossip" : "BitTorrent", target.ShortId, via.ShortId);
                 if (IsDirect(via)) return tunnel;
                 _relayed[tunnel] = (model, via);

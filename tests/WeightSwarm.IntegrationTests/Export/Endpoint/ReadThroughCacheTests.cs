@@ -150,12 +150,12 @@ public sealed class ReadThroughCacheTests
         },
         $"{held} held and {cached} cached slices");
 
-    /// <summary>Loads a file and retries on status 503, which a slow machine can cause.</summary>
+    /// <summary>Loads a file and retries on status 429, which a slow machine can cause.</summary>
     private static Task AssertLoadsAsync(Swarm swarm, string name, string file = Weights) => swarm.UntilAsync(
         async () =>
         {
             using var response = await _client.GetAsync(GetUrl(swarm, name, file));
-            if (response.StatusCode == HttpStatusCode.ServiceUnavailable) return false;
+            if (response.StatusCode == HttpStatusCode.TooManyRequests) return false;
             response.EnsureSuccessStatusCode();
             Assert.Equal(File.ReadAllBytes(swarm.At(name, file)), await response.Content.ReadAsByteArrayAsync());
             return true;

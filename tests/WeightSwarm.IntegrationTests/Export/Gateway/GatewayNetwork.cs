@@ -37,6 +37,10 @@ internal sealed class GatewayNetwork(Swarm swarm, int port) : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns one of the gateway's numbers in <c>status</c>.</summary>
+    public static async Task<long> ReadStatusAsync(DaemonProcess node, string name) =>
+        (await node.AskAsync("status")).GetProperty("gateway").GetProperty(name).GetInt64();
+
     public byte[] Read(string path) => File.ReadAllBytes(Path.Combine(Folder, path));
 
     public async Task<HttpStatusCode> GetStatusAsync(string path, HttpMethod? method = null)

@@ -31,6 +31,13 @@ public sealed class GatewayTests
         foreach (var path in new[] { $"{seed}/.pad/99999999999", $"{seed}/absent", $"{seed}x/{Shard}", seed })
             Assert.Equal(HttpStatusCode.NotFound, await network.GetStatusAsync(path));
         Assert.Equal(0, await Swarm.CountSlicesAsync(network.Gateway));
+        using var byId = await network.Client.GetAsync($"{seed}/config.json");
+        Assert.Equal("no-cache", $"{byId.Headers.CacheControl}");
+        Assert.Contains("Disallow: /\n", await network.Client.GetStringAsync("/robots.txt"), StringComparison.Ordinal);
+        Assert.InRange(await ReadStatusAsync(network.Gateway, "sent_bytes"), 2 * weights.Length, long.MaxValue);
+        var status = (await CommandLineUnderTest.RunAsync(["--state", network.Gateway.State, "status"])).Output;
+        Assert.Matches("Gateway .* visitor", status);
+        Assert.DoesNotMatch("no donated space|nothing donated", status);
     }
 
     [Fact]
@@ -121,16 +128,19 @@ public sealed class GatewayTests
 
         Damage.Flip(Path.Combine(network.Folder, Shard), 900_000);
 
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await network.GetStatusAsync(Weights));
+        Assert.Equal(HttpStatusCode.TooManyRequests, await network.GetStatusAsync(Weights));
     }
 
     [Fact]
-    public async Task Model_WithoutAnOnlineHolder_Gets503_UnlessTheGatewayHoldsIt()
+    public async Task Model_WithoutAnOnlineHolder_Gets429_UnlessTheGatewayHoldsIt()
     {
         await using var network = await StartAsync();
         await network.Client.GetByteArrayAsync("/org/m/resolve/main/config.json");
         await network.Holder.StopAsync();
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await network.GetStatusAsync(Weights));
+        var own = $"http://127.0.0.1:{network.Gateway.HttpPort}{Weights}";
+        Assert.Equal(HttpStatusCode.TooManyRequests, await network.GetStatusAsync(Weights));
+        Assert.Equal(1, await ReadStatusAsync(network.Gateway, "refused_without_data"));
+        await network.WaitForStatusAsync(own, HttpStatusCode.TooManyRequests);
 
         await network.Swarm.AddAsync(1, network.Folder, Model);
         await network.Swarm.WaitUntilHeldAsync(network.Gateway, Model);
@@ -151,6 +161,8 @@ public sealed class GatewayTests
         Assert.Equal(HttpStatusCode.TooManyRequests, open[32].StatusCode);
         Assert.NotNull(open[32].Headers.RetryAfter);
         Assert.Equal(HttpStatusCode.OK, open[33].StatusCode);
+        Assert.Equal(2, await ReadStatusAsync(network.Gateway, "visitors"));
+        Assert.Equal(1, await ReadStatusAsync(network.Gateway, "refused_at_limit"));
         open.ForEach(response => response.Dispose());
 
         async Task<HttpResponseMessage> StartDownloadAsync(string forwardedFor)
@@ -183,9 +195,12 @@ public sealed class GatewayTests
                 request.Headers.Range = new(offset, offset);
                 offset += ModelFolder.MiB;
                 using var response = await network.Client.SendAsync(request);
-                return response.StatusCode == HttpStatusCode.ServiceUnavailable;
+                return response.StatusCode
+                    == (capped == "gateway" ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.TooManyRequests);
             },
             "the gateway to refuse");
+        var until = (await network.Gateway.AskAsync("status")).GetProperty("gateway").GetProperty("share_used_until");
+        Assert.Equal(capped == "gateway", until.ValueKind != JsonValueKind.Null);
 
         Assert.InRange(await ReadMonthAsync(node, ""), 4_000_000, 6_000_000);
         // Members are still served, and the share stays used after a restart.

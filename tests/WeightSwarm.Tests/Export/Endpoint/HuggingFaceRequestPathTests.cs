@@ -7,6 +7,7 @@ public class HuggingFaceRequestPathTests
     [Theory]
     [InlineData("/org/model/resolve/main/a%20b/c.json?download=true", "resolve", "org/model", "main", "a b/c.json")]
     [InlineData("/gpt2/raw/refs%2Fpr%2F1/config.json", "raw", "gpt2", "refs/pr/1", "config.json")]
+    [InlineData("/gpt2/raw/refs/pr/1/a/config.json", "raw", "gpt2", "refs/pr/1", "a/config.json")]
     [InlineData("/api/models/org/model", "", "org/model", "", "")]
     [InlineData("/api/models/gpt2", "", "gpt2", "", "")]
     [InlineData("/api/models/org/tree/tree/main/a%2Fb", "tree", "org/tree", "main", "a/b")]

@@ -61,10 +61,14 @@ public sealed class HolderConnectionTests
         using var holder = await listener.AcceptTcpClientAsync();
         using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var time = new FakeTimeProvider();
-        var connection = new HolderConnection(metainfo, new GatewayTraffic(time), time);
         using var written = new MemoryStream();
+        var download = new PieceDownload(metainfo, 0, (_, block) => written.Write(block), time);
+        var queue = new BlockQueue(piecesPerSlice: 1, time);
+        using var demand = queue.Add(IPAddress.Loopback);
+        demand.Update([download], 0);
+        var pipeline = queue.SetHolders(0, [default])[0];
+        var connection = new HolderConnection(metainfo, queue, pipeline, new GatewayTraffic(time), time);
 
-        var fetch = connection.FetchAsync(new PieceRequest(0), (_, block) => written.Write(block), stop.Token);
         var running = connection.RunAsync(
             _ => Task.FromResult<TunnelConnection?>(new(client.GetStream(), default, () => { })), stop.Token);
         var (stream, handshake) = (holder.GetStream(), new byte[68]);
@@ -73,10 +77,9 @@ public sealed class HolderConnectionTests
         // The messages "interested" and "request".
         await stream.ReadExactlyAsync(new byte[5 + 17], stop.Token);
         await stream.WriteAsync(answer, stop.Token);
-        var leaves = await fetch;
-        await stop.CancelAsync();
+        holder.Client.Shutdown(SocketShutdown.Send);
         await running;
-        return (leaves, written.ToArray());
+        return (download.Leaves, written.ToArray());
     }
 
     private static byte[] CreateMessage(byte kind, byte[] body)
