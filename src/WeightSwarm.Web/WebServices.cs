@@ -25,6 +25,7 @@ public static class WebServices
         .Add<SiteRequestValidator>()
         .Add<ModelCardStore>()
         .Add<SiteModelWriter>()
+        .Add<GatewayChecker>()
         .Add<SiteWriter>()
         .Add<SitePublisher>()
         .AddSingleton<IDiagnosticSource>(provider => provider.GetRequiredService<SitePublisher>())

@@ -20,8 +20,7 @@ public sealed class LinkSourceFinder(DaemonOptions options, SwarmHandle swarm, O
             ? kept.Request : new();
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
         return new LinkSources(
-            site.Seeders, [.. site.Gateways.Select(url => GatewayUrl.Parse(url, out _)).OfType<GatewayUrl>()],
-            IsInDht: !options.IsLoopbackOnly && !swarm.IsPrivate)
+            site.Seeders, GatewayUrl.ParseAll(site.Gateways), IsInDht: !options.IsLoopbackOnly && !swarm.IsPrivate)
         {
             Holders = ModelSourceFinder.GetHolderAddresses(snapshot, entry.ModelId),
             Origin = origins.IsUsable(entry) && OriginUrl.Parse(entry.Origin, out _) is { } origin

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Replies;
@@ -31,6 +32,19 @@ public static class ModelMetadataReplyMapper
     /// <summary>Lists the quantisations of a model's GGUF files, as ORG/MODEL:TAG accepts them.</summary>
     public static ImmutableArray<string> ListQuantisations(IEnumerable<Core.Content.Models.ManifestFile> files) =>
         GgufQuantisationSelector.ListTags(files.Select(file => file.Path));
+
+    /// <summary>Returns the GGUF files of the quantisation that clients take by default, with any projector.</summary>
+    public static (string Tag, ImmutableArray<string> Paths)? FindDefaultQuantisation(IReadOnlyList<string> paths)
+    {
+        var weights = GgufQuantisationSelector.Select(paths, GgufQuantisationSelector.DefaultTag);
+        if (GgufQuantisationSelector.ListTags(weights) is not [var tag, ..]) return null;
+        var projector = GgufQuantisationSelector.FindProjector(paths, tag);
+        return (tag, projector is null ? weights : weights.Add(projector));
+    }
+
+    /// <summary>Returns a model's task from its card, or else from its architecture; empty if unknown.</summary>
+    public static string FindTask(CatalogueEntry entry, ReadOnlySpan<byte> card) => InferenceTaskMetadata
+        .Create(ModelCard.Read(card), entry.WeightMetadata?.Architecture ?? "", hasConfig: false).PipelineTag;
 
     private static ModelFactsInfo Map(ModelWeightMetadata facts, IEnumerable<string> missing) => new()
     {

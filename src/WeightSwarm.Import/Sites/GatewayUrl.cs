@@ -23,6 +23,10 @@ public sealed record GatewayUrl
         return null;
     }
 
+    /// <summary>Parses URLs, leaving out invalid and repeated ones.</summary>
+    public static IReadOnlyList<GatewayUrl> ParseAll(IEnumerable<string> texts) =>
+        [.. texts.Select(text => Parse(text, out _)).OfType<GatewayUrl>().Distinct()];
+
     /// <summary>Lists the web seeds of a site's model: its gateways, and its origin if it has one.</summary>
     public static IEnumerable<SiteWebSeed> ListWebSeeds(
         IEnumerable<GatewayUrl> gateways, string origin, ModelContent content, OutboundHttpConnector router)

@@ -13,8 +13,12 @@ using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 using WeightSwarm.Torrent;
+using WeightSwarm.Web.Dashboard.Markup;
 
 namespace WeightSwarm.Web.Publishing;
+
+/// <summary>A model's rendered card and its task, such as text-generation. Each is empty if unknown.</summary>
+internal sealed record ShownCard(Html Body, string Task);
 
 /// <summary>
 /// Supplies what a page shows from a model's files: its card (README.md) and its quantisations. A card is kept with the
@@ -31,6 +35,7 @@ internal sealed class ModelCardStore(
     private readonly ConcurrentDictionary<Hash256, Summary> _byManifest = new();
     private readonly Dictionary<Hash256, long> _retryAtMs = [];
     private readonly AsyncLock _lock = new();
+    private readonly RenderedCardCache _rendered = new(Path.Combine(state.FolderPath, "rendered-cards"));
 
     /// <summary>Lists the quantisations of a model's GGUF files; none while its manifest is missing.</summary>
     public ImmutableArray<string> ListQuantisations(CatalogueEntry entry) => Describe(entry)?.Quantisations ?? [];
@@ -38,10 +43,17 @@ internal sealed class ModelCardStore(
     public bool HasCard(CatalogueEntry entry) =>
         Describe(entry)?.Card is { } card && store.Content.GetSize(card.Sha256) is not null;
 
-    /// <summary>Returns a model's card; empty if it has none, or the card has not been fetched.</summary>
-    public string ReadCard(CatalogueEntry entry) =>
-        Describe(entry)?.Card is { } card && store.Content.Read(card.Sha256).Bytes is { } bytes
-            ? Encoding.UTF8.GetString(bytes) : "";
+    /// <summary>Returns what a page shows of a model's card, if it has one that has been fetched.</summary>
+    public ShownCard ReadCard(CatalogueEntry entry)
+    {
+        if (Describe(entry)?.Card is not { } card || store.Content.Read(card.Sha256).Bytes is not { } bytes)
+            return new ShownCard(Html.None, ModelMetadataReplyMapper.FindTask(entry, []));
+        return new ShownCard(_rendered.Get(card.Sha256, bytes), ModelMetadataReplyMapper.FindTask(entry, bytes));
+    }
+
+    /// <summary>Deletes the rendered cards of all models but these.</summary>
+    public void KeepRendered(IEnumerable<CatalogueEntry> entries) =>
+        _rendered.KeepOnly(entries.Select(entry => Describe(entry)?.Card?.Sha256).OfType<Hash256>());
 
     /// <summary>
     /// Copies the missing cards that are on this node, and downloads others for a few seconds. Returns whether any

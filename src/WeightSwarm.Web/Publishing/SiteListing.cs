@@ -28,6 +28,9 @@ internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRi
     /// <summary>The quantisations of the model's GGUF files, such as Q4_K_M.</summary>
     public ImmutableArray<string> Quantisations { get; init; } = [];
 
+    /// <summary>The site's gateways, except for those that are known not to serve the model.</summary>
+    public IReadOnlyList<GatewayUrl> Gateways { get; init; } = [];
+
     /// <summary>Other revisions and quantisations, and the models that it was made from or into.</summary>
     public IReadOnlyList<ListedModel> Relatives { get; init; } = [];
 

@@ -20,7 +20,7 @@ internal static class SiteModelList
         </div>
         """);
 
-    /// <summary>Renders a section. The versions of each name must be in order, newest first.</summary>
+    /// <summary>Renders a section. The versions of each name must start with the one that it leads to.</summary>
     public static Html Render(string id, string heading, IEnumerable<ListedModel> models) => !models.Any()
         ? Html.None : Html.Of($"""
             <section class="models {id}" aria-labelledby="{id}"><h2 id="{id}">{heading}</h2>
@@ -51,19 +51,20 @@ internal static class SiteModelList
 
     private static Html RenderRow(List<ListedModel> versions)
     {
-        var (newest, weakest) = (versions[0], versions.MinBy(version => version.Site.Copies)!);
-        var (entry, isAlone) = (newest.Entry, versions.Count == 1);
+        var (main, weakest) = (versions[0], versions.MinBy(version => version.Site.Copies)!);
+        var (entry, isAlone) = (main.Entry, versions.Count == 1);
         var details = Join(
             FormatParameters(entry) is { Length: > 0 } count ? $"{count} parameters" : "", entry.Licence,
-            isAlone ? FormatVersion(newest) : "", newest.Site.IsVanished ? SitePages.FormatOrigin(newest.Site) : "");
+            isAlone ? FormatVersion(main) : "", main.Site.IsVanished ? SitePages.FormatOrigin(main.Site) : "");
         return Html.Of($"""
-            <li class="model {(isAlone ? newest.Site.Health : "")}" data-words="{(isAlone ? ListWords(newest) : "")}"
-            data-added="{newest.Site.AddedMs}" data-bytes="{entry.Bytes}" data-copies="{weakest.Site.Copies}"
-            data-parameters="{entry.WeightMetadata?.Parameters ?? 0}">
-            <div class="name"><a href="{newest.GetPath(SitePages.Index)}"><bdi>{entry.Model}</bdi></a>
+            <li class="model {(isAlone ? main.Site.Health : "")}" data-words="{(isAlone ? ListWords(main) : "")}"
+            data-added="{versions.Max(version => version.Site.AddedMs)}" data-bytes="{entry.Bytes}"
+            data-copies="{weakest.Site.Copies}" data-parameters="{entry.WeightMetadata?.Parameters ?? 0}">
+            <div class="name"><a href="{main.GetPath(SitePages.Index)}"><bdi>{entry.Model}</bdi></a>
             <p class="small">{details}</p></div>
             {(isAlone ? Html.Of($"""
-                <p class="copies">{SitePages.FormatCopies(newest.Site)} <span>{newest.Site.Health}</span></p>
+                <p class="copies">{SitePages.FormatCopies(main.Site)}
+                <span>{SitePages.FormatHealth(main.Site)}</span></p>
                 """) : Html.Of($"""
                 <p class="copies">{Plural.Format(versions.Count, "revision")}</p>
                 <ul class="versions">{Html.Each(versions, RenderVersion)}</ul>
@@ -74,7 +75,8 @@ internal static class SiteModelList
     private static Html RenderVersion(ListedModel model) => Html.Of($"""
         <li data-words="{ListWords(model)}"><a href="{model.GetPath(SitePages.Index)}">{FormatVersion(model)}</a>
         <span class="small">{SitePages.FormatDate(model.Site.AddedMs)} · {SitePages.FormatCopies(model.Site)},
-        {model.Site.Health}</span></li>
+        {Join(SitePages.FormatHealth(model.Site), model.Site.IsVanished ? SitePages.FormatOrigin(model.Site) : "")}
+        </span></li>
         """);
 
     /// <summary>Returns what a search finds besides the visible text.</summary>
@@ -90,5 +92,5 @@ internal static class SiteModelList
         ]);
     }
 
-    private static string Join(params string[] parts) => string.Join(" · ", parts.Where(part => part.Length > 0));
+    public static string Join(params string[] parts) => string.Join(" · ", parts.Where(part => part.Length > 0));
 }

@@ -98,13 +98,13 @@ internal sealed class SiteModelWriter(
             '\n', pages.Version, Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray()), model.Reference,
             site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
             proofs.FindRejection(entry), model.IsStoredHere, cards.HasCard(entry),
-            SiteModelPage.RenderRelatives(model));
+            SiteModelPage.RenderRelatives(model), string.Join(' ', model.Gateways));
         if (published is not null && folder.Record[page] == ComputeStamp(published))
             return WithLinks(published.Magnet, published.Version1Magnet);
 
         var content = ModelContentProvider.Read(store.Content, entry).Content;
         var origin = site.IsVanished ? null : OriginUrl.Parse(entry.Origin, out _);
-        var links = new ModelLinks(entry, content, pages.Sources with { Origin = origin });
+        var links = new ModelLinks(entry, content, pages.Sources with { Origin = origin, Gateways = model.Gateways });
         V1.ProofInfo? proof = null;
         if (content is not null)
         {

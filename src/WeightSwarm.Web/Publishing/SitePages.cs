@@ -35,6 +35,17 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
     public static string FormatCopies(SiteModel model) => model.Health == SiteListing.Unknown
         ? "Copies not counted" : $"{model.Copies} of {Plural.Format(model.Target, "copy", "copies")}";
 
+    /// <summary>Words the risk of loss. On a download page, "safe" would read as a verdict on malware.</summary>
+    public static string FormatHealth(SiteModel model) => model.Health switch
+    {
+        "safe" => "fully preserved",
+        "thin" => "needs more copies",
+        "endangered" or "critical" => "at risk of loss",
+        "unreachable" => "copies offline",
+        "lost" => "no complete copy",
+        _ => "availability unknown",
+    };
+
     public static string FormatOrigin(SiteModel model) => model.OriginState switch
     {
         "" => "",
@@ -50,7 +61,10 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
             : Html.Of($"""<p class="small url-hint">Replace SITE_URL with the address of this page.</p>"""))}
         """);
 
-    /// <summary>Renders a document. <paramref name="root"/> is the relative path to the top of the site.</summary>
+    /// <summary>
+    /// Renders a document. <paramref name="root"/> is the relative path to the top of the site. Crawlers may follow
+    /// only the links of the index, which lead to every model's page and to no weights.
+    /// </summary>
     public Html Render(string title, string root, HtmlInterpolationHandler main) => Html.Of($"""
         <!doctype html>
         <html lang="en">
@@ -58,6 +72,7 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
         <meta charset="utf-8">
         <meta http-equiv="Content-Security-Policy" content="default-src 'self'; base-uri 'none'; form-action 'none'">
         <meta name="viewport" content="width=device-width, initial-scale=1">
+        {(root.Length == 0 ? Html.None : Html.Of($"""<meta name="robots" content="nofollow">"""))}
         <title>{title} · {network}</title>
         <link rel="icon" href="{root}assets/icon.svg" type="image/svg+xml">
         <link rel="stylesheet" href="{root}assets/page.css"><link rel="stylesheet" href="{root}assets/site.css">
@@ -80,7 +95,10 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
 
     public Html RenderIndex(IReadOnlyList<ListedModel> models, InviteWithNotes? invite, string[] packages)
     {
-        var byVanished = models.ToLookup(model => model.Site.IsVanished);
+        // A name has one row, even if only some of its revisions have vanished.
+        var vanished = models.Where(model => model.Site.IsVanished).Select(model => model.Entry.Model)
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var byVanished = models.ToLookup(model => vanished.Contains(model.Entry.Model));
         var size = ByteSize.Format(models.Sum(model => model.Entry.Bytes));
         return Render("Preserved models", "", $"""
             <section class="answer site-answer">

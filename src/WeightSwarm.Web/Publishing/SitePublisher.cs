@@ -1,6 +1,8 @@
 using Grpc.Core;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -13,7 +15,7 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>Handles <c>publish</c>, and keeps one site current.</summary>
 internal sealed class SitePublisher(
     SiteRequestValidator validator, SiteWriter writer, SiteModelWriter models, ModelCardStore cards, SwarmHandle swarm,
-    NodeStore store, Clock clock) : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
+    GatewayChecker gateways, NodeStore store, Clock clock) : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
 {
     private const long PollMs = 5_000;
 
@@ -22,6 +24,7 @@ internal sealed class SitePublisher(
     private volatile Lazy<KeptSite?> _kept = new(() => store.Values.KeptSite.Get());
     private volatile PublishReply? _last;
     private long _catalogueVersion, _dueMs = long.MinValue;
+    private ModelDeclineRuleSet? _declines;
 
     public IEnumerable<Rpc> Rpcs => [new("Publish", PublishAsync)];
 
@@ -33,8 +36,9 @@ internal sealed class SitePublisher(
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (Kept is not { Request: var site } kept) yield break;
-        if (site.Gateways.Count == 0 && $"{swarm.Network}" == kept.Network && snapshot?.Reach is { } reach
-            && VisitorReachCheck.Diagnose(site, snapshot, reach) is { } unreachable)
+        var listed = GatewayUrl.ParseAll(site.Gateways);
+        if ($"{swarm.Network}" == kept.Network && snapshot?.Reach is { } reach
+            && VisitorReachCheck.Diagnose(site, listed, gateways, snapshot, reach) is { } unreachable)
             yield return unreachable;
         if (_last is not { Problem.Length: > 0 } last) yield break;
         yield return new(
@@ -53,6 +57,9 @@ internal sealed class SitePublisher(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (Kept is not { } kept) return;
+        // This node may be one of the site's gateways.
+        if (swarm.Current?.Declines is var declines && declines != _declines)
+            (_declines, _dueMs) = (declines, long.MinValue);
         if (_catalogueVersion == swarm.CatalogueVersion && Clock.Now.MonotonicMs < _dueMs) return;
         if (_last is null && await IsStartingAsync(stopping)) return;
         // Copy counts change fastest just after a model is added.
@@ -97,6 +104,15 @@ internal sealed class SitePublisher(
         SiteFolder.Create(request.Folder);
         await models.FetchMissingAsync(snapshot, cancellation);
         await cards.FetchMissingAsync(snapshot, cancellation);
+        var reply = await WriteAsync(request, network, cancellation);
+        var problems = await Task.WhenAll(
+            GatewayUrl.ParseAll(reply.Gateways).Select(gateway => gateways.TestAsync(gateway, snapshot, cancellation)));
+        reply.GatewayProblems.Add(problems.OfType<string>());
+        return reply;
+    }
+
+    private async Task<PublishReply> WriteAsync(PublishRequest request, string network, CancellationToken cancellation)
+    {
         using var turn = await _lock.EnterAsync(cancellation);
         var reply = await writer.WriteAsync(request, await GetPublicSnapshotAsync(network, cancellation), cancellation);
         reply.KeptCurrent = request.Keep || Kept?.Request.Folder == request.Folder;

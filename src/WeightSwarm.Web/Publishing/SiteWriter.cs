@@ -19,7 +19,7 @@ namespace WeightSwarm.Web.Publishing;
 /// </summary>
 internal sealed class SiteWriter(
     SiteModelWriter models, ModelCardStore cards, SigningKeySelector keys, InviteBuilder invites, NodeStore store,
-    DaemonOptions options, SwarmHandle swarm, Clock clock)
+    GatewayChecker checker, DaemonOptions options, SwarmHandle swarm, Clock clock)
 {
     private const string UrlSetting = ":url";
     private const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
@@ -49,14 +49,15 @@ internal sealed class SiteWriter(
         var listed = SiteListing.Create(snapshot, reach, options.AnnouncedHost).ConvertAll(models.SelectCommits)
             .ConvertAll(model => model with { Quantisations = cards.ListQuantisations(model.Entry) });
         // The gateways are remembered in the signed catalogue, because other users may be able to edit the record.
-        var gateways = request.Gateways.Count == 0 ? old?.Gateways ?? []
-            : [.. request.Gateways.Select(text => GatewayUrl.Parse(text, out _)).OfType<GatewayUrl>().Distinct()];
+        var gateways = request.Gateways.Count == 0 ? old?.Gateways ?? [] : GatewayUrl.ParseAll(request.Gateways);
         var sources = new LinkSources(request.Seeders, gateways, IsInDht: !options.IsLoopbackOnly);
         var pages = new SitePages(snapshot.Charter!.Name, url, fingerprint, sources, now.UnixMs);
         var paths = ListPaths(listed.Select(model => model.Entry)).ToHashSet();
         folder.Claim(paths);
         foreach (var name in SitePages.Assets) folder.Write($"assets/{name}", DashboardAssets.GetBytes(name));
-        var relatives = new ModelRelatives(listed);
+        await checker.RefreshAsync(gateways, snapshot, cancellation);
+        listed = listed.ConvertAll(model => model with { Gateways = checker.SelectServing(gateways, model.Entry) });
+        var relatives = new ModelRelatives(await MainRevisionSorter.SortAsync(listed, cancellation));
         for (var i = 0; i < listed.Count; i++)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -79,13 +80,15 @@ internal sealed class SiteWriter(
         var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
         // The node may have moved to a private network during the update.
         if (invite?.Invite.Network != snapshot.Network) invite = null;
-        var index = pages.RenderIndex(listed, invite, folder.ListPackages());
+        var index = pages.RenderIndex(
+            await MainRevisionSorter.SortAsync(listed, cancellation), invite, folder.ListPackages());
         folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(index.ToString()));
 
         foreach (var path in folder.Record.Keys.Where(path => !paths.Contains(path) && IsModelFile(path)).ToList())
             folder.Remove(path);
         folder.SaveRecord();
-        var unreachable = gateways.Count > 0 ? null : VisitorReachCheck.Diagnose(request, snapshot, reach);
+        cards.KeepRendered(listed.Select(model => model.Entry));
+        var unreachable = VisitorReachCheck.Diagnose(request, gateways, checker, snapshot, reach);
         return new PublishReply
         {
             Unreachable = { unreachable?.Items ?? [] },

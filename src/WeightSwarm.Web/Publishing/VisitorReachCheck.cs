@@ -5,6 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
@@ -13,17 +14,22 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>Finds the models that members can restore through relays, but visitors cannot without a gateway.</summary>
 internal static class VisitorReachCheck
 {
-    /// <summary>Describes the problem for a site that lists no gateway; null if there is none.</summary>
-    public static Diagnostic? Diagnose(PublishRequest site, SwarmStatus status, PeerReachability reach)
+    /// <summary>Describes the problem for the models that no listed gateway serves; null if there is none.</summary>
+    public static Diagnostic? Diagnose(
+        PublishRequest site, IReadOnlyList<GatewayUrl> gateways, GatewayChecker checker, SwarmStatus status,
+        PeerReachability reach)
     {
-        var models = Find(reach, HasOpenPorts).Select(ModelReferenceResolver.FormatShortName).Distinct()
-            .Order(StringComparer.Ordinal).ToList();
+        var models = Find(reach, HasOpenPorts).Where(entry => checker.SelectServing(gateways, entry).Count == 0)
+            .Select(ModelReferenceResolver.FormatShortName).Distinct().Order(StringComparer.Ordinal).ToList();
+        var remedy = gateways.Count > 0
+            ? "No listed gateway serves these. Run `weightswarm declined` on the gateway to see its rules"
+            : "Set network.gateway-port on a node with a public address, and list that gateway with " +
+                $"`{PublishCommandText.Format(site)} --gateway URL`";
         return models.Count == 0 ? null : new Diagnostic(
             DiagnosticKinds.VisitorsShutOut, site.Folder,
             $"Visitors cannot download {Plural.Format(models.Count, "model")} from this network, because some parts " +
             $"are only on nodes without open ports: {SentenceFormatter.JoinFirst(models)}",
-            "Set network.gateway-port on a node with a public address, and list that gateway with " +
-            $"`{PublishCommandText.Format(site)} --gateway URL`. Or open the ports of a node that has all the parts")
+            $"{remedy}. Or open the ports of a node that has all the parts")
         {
             Items = models,
         };

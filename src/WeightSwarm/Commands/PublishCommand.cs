@@ -103,6 +103,7 @@ internal static class PublishCommand
                     ? $"no seeder. A daemon on loopback is not in the DHT, so add --seeder {site.LoopbackSeeder}"
                 : "no seeder's address; visitors find seeders through the DHT."));
         if (site.Gateways.Count > 0) text.Line($"It links to the files at {string.Join(" and ", site.Gateways)}.");
+        foreach (var problem in site.GatewayProblems) text.Line($"Warning: {problem}");
         if (site.Unreachable.Count > 0) text.Line($"Warning: {site.UnreachableAdvice}");
         text.Line(site.KeptCurrent ? "The daemon keeps it current until you run `weightswarm publish --stop`."
             : "Add --keep to have the daemon keep it current.");

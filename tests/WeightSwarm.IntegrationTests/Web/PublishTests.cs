@@ -78,8 +78,8 @@ public sealed class PublishTests : IDisposable
         ];
         foreach (var gateway in gateways)
         {
-            Assert.Contains($"href=\"{gateway}/seed/{id}/lab--m1/config.json\"", page, StringComparison.Ordinal);
-            Assert.Contains($"HF_ENDPOINT={gateway} hf download lab/m1 --revision ", page, StringComparison.Ordinal);
+            Assert.Contains($"href=\"{gateway}/seed/{id}/lab--m1/config.json\" rel=\"nofollow\"", page);
+            Assert.Contains($"_DISABLE_IMPLICIT_TOKEN=1 HF_ENDPOINT={gateway} hf download lab/m1 --revision ", page);
             Assert.All(links, link => Assert.Contains(
                 $"{gateway}/seed/{id}/", Uri.UnescapeDataString(link), StringComparison.Ordinal));
         }
@@ -87,6 +87,31 @@ public sealed class PublishTests : IDisposable
         await PublishAsync(node, "--gateway", "");
         Assert.Empty(ReadCatalogue().Gateways);
         Assert.DoesNotContain("a.example.org", ReadCatalogue().Models[0].Magnet, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Page_StartsWithWhatTheModelIs_AndItsCardIsRenderedOnce()
+    {
+        await using var node = await StartAsync();
+        ModelFolder.Write(_folder.At("m1"), "w-Q2_K.gguf", 5_000, seed: 1);
+        ModelFolder.Write(_folder.At("m1"), "w-Q4_K_M.gguf", 9_000, seed: 2);
+        var card = _folder.At("m1", "README.md");
+        File.WriteAllText(card, "---\npipeline_tag: text-generation\n---\nIt writes.");
+        var added = await node.AskAsync("add", _folder.At("m1"), "--name", "lab/m1", "--licence", "MIT", "--force");
+        var page = $"{Site}/models/{added.GetProperty("model").GetProperty("info_hash_v2")}/index.html";
+
+        await PublishAsync(node);
+
+        Assert.Matches(
+            "(?s)Text generation.*kB.*MIT.*restore [^ ]*:Q4_K_M.*It writes.*Other downloads.*SHA-256",
+            File.ReadAllText(page));
+        var rendered = Assert.Single(Directory.GetFiles(Path.Combine(node.State, "rendered-cards")));
+        File.WriteAllText(rendered, "From the cache.");
+        await PublishAsync(node, "--gateway", "https://example.org");
+        Assert.Matches("(?s)/w-Q4_K_M.gguf.*From the cache", File.ReadAllText(page));
+        await node.AskAsync("withdraw", "lab/m1");
+        await PublishAsync(node);
+        Assert.False(File.Exists(rendered));
     }
 
     [Fact]

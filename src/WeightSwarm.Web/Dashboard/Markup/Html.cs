@@ -31,8 +31,8 @@ internal sealed class Html
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>
         new(string.Concat(items.Select(item => part(item)._markup)));
 
-    /// <summary>Renders someone else's Markdown; see <see cref="MarkdownRenderer"/>.</summary>
-    public static Html FromMarkdown(string text) => new(MarkdownRenderer.Render(text));
+    /// <summary>Takes the output of <see cref="MarkdownRenderer"/>, and nothing else.</summary>
+    public static Html FromRenderedMarkdown(string markup) => new(markup);
 
     public override string ToString() => _markup;
 }

@@ -27,6 +27,10 @@ internal sealed class GatewayInternet : IAsyncDisposable
 
     public static string Proxy => $"http://{NatInternet.GetPublicAddress(ProxySite)}:3128";
 
+    public static string ManualNginxBlock => Regex.Match(
+        File.ReadAllText(StockClient.GetScriptPath("../../../../docs/public-archive.md")), "```nginx\n(.*?)```",
+        RegexOptions.Singleline).Groups[1].Value;
+
     public WorkFolder Work => _sites.Work;
 
     /// <summary>The original files.</summary>
@@ -123,12 +127,11 @@ internal sealed class GatewayInternet : IAsyncDisposable
             "publish", Work.At("www", "archive"), "--url", SiteUrl, "--gateway", GatewayUrl);
         Link = published.GetProperty("link").GetString()!;
         await WriteCertificateAsync();
-        var manual = await File.ReadAllTextAsync(StockClient.GetScriptPath("../../../../docs/public-archive.md"));
         _programs.Add(await Nginx.StartAsync(Work.At("nginx"), $$"""
             server {
                 listen 443 ssl; ssl_certificate {{Work.At("site.crt")}}; ssl_certificate_key {{Work.At("site.key")}};
                 root {{Work.At("www")}};
-                {{Regex.Match(manual, "```nginx\n(.*?)```", RegexOptions.Singleline).Groups[1].Value}}
+                {{ManualNginxBlock}}
             }
             """, GetWrapper(Server)));
     }

@@ -1,5 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using WeightSwarm.Web.Publishing;
 using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
@@ -92,6 +94,25 @@ public sealed class SiteListingTests
     [InlineData("http://x.org/weightswarm/", "/www/weightswarm/weightswarm", "http://x.org/weightswarm/weightswarm/")]
     public void Url_LeadsToTheServicesSubfolder(string given, string subfolder, string used) =>
         Assert.Equal(used, SiteRequestValidator.AddSubfolder(given, subfolder));
+
+    [Fact]
+    public async Task Name_LeadsToMain_NotToANewerPullRequest_AndIsNotCalledSafe()
+    {
+        ListedModel[] versions = [CreateVersion(2, "refs/pr/1"), CreateVersion(1, "main")];
+
+        var sorted = await MainRevisionSorter.SortAsync([.. versions], default);
+
+        var html = SiteModelList.Render("listed", "Models", sorted).ToString();
+        Assert.Contains($"{versions[1].GetPath(SitePages.Index)}\"><bdi>org/m", html);
+        Assert.DoesNotContain("safe", html);
+
+        static ListedModel CreateVersion(int number, string branch)
+        {
+            var entry = Model(number, slices: 1) with { Model = "org/m", Revision = $"{number:x40}" };
+            entry = entry with { Aliases = entry.Aliases with { Refs = [new GitRef(branch, IsTag: false, number)] } };
+            return new ListedModel(new SiteModel(entry) { AddedMs = number, Health = "safe" }, "", false, false);
+        }
+    }
 
     private static SwarmFixture Create(int copies) =>
         new SwarmFixture().WithCopies(copies, timings: TimingProfile.Real).With(Model(0, slices: 2));
