@@ -48,6 +48,12 @@ internal static class BenchList
               --markdown FILE   also writes the table to FILE
             {Json}
             """, EngineBench.Run),
+        ["crowd"] = new("five hf downloads through a gateway, from a fast home and a slow one; needs root", $"""
+              --bytes SIZE      size of each visitor's file, in pieces of 8 MiB (24M)
+              --mbit N          the fast home's uplink in Mbit/s (10)
+            {Folder}
+            {Json}
+            """, CrowdBench.Run),
         ["flood"] = new("the cost of hostile peers to a daemon and to the peers that gossip through it", $"""
               --peers N         number of attackers, on loopback (50)
               --rate SIZE       maximum bytes per second from each (10000000)

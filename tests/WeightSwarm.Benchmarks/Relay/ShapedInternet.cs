@@ -39,6 +39,10 @@ internal sealed class ShapedInternet(int mbit, int? queueMs = null, string? tcp 
         return GetNamespace($"home{site}");
     }
 
+    /// <summary>Limits one home's uplink, with a queue of 200 ms.</summary>
+    public static void LimitUplink(int site, int uplinkMbit) =>
+        Run($"router{site}", $"tc qdisc replace dev wan root tbf rate {uplinkMbit}mbit burst 16kb latency 200ms");
+
     public void Dispose()
     {
         foreach (var machine in _machines) Command.GetOutput("/usr/sbin/ip", "netns", "del", GetNamespace(machine));

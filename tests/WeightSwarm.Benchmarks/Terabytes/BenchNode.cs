@@ -66,7 +66,8 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     {
         await StopAsync();
         if (_models.Count == 0) _emptyStateBytes = MeasureStateBytes();
-        _models.AddRange(ModelPlanter.Plant(state, areCatalogued ? null : FounderState, models, origin));
+        _models.AddRange(ModelPlanter.Plant(
+            state, areCatalogued ? null : FounderState, models, origin is null ? null : origin.GetUrl));
     }
 
     /// <summary>Starts or restarts the daemon. Returns when it holds all planted bytes and has settled.</summary>

@@ -14,9 +14,9 @@ internal static class ModelPlanter
     /// <param name="state">The state folder of a network member with one donation.</param>
     /// <param name="founderState">The state folder with the founder's key; null if the models are catalogued.</param>
     /// <param name="models">Enumerated once, so that only one model's hashes are in memory at a time.</param>
-    /// <param name="origin">The server that the entries name as their origin; null for none.</param>
+    /// <param name="getOrigin">Returns the origin URL for the folder of a model's files; null for none.</param>
     public static List<PlantedModel> Plant(
-        string state, string? founderState, IEnumerable<SparseModel> models, FileOrigin? origin)
+        string state, string? founderState, IEnumerable<SparseModel> models, Func<string, string>? getOrigin)
     {
         List<PlantedModel> planted = [];
         using (var store = NodeStore.Open(state, TimeProvider.System))
@@ -29,7 +29,8 @@ internal static class ModelPlanter
                 store.Content.Put(model.Manifest.ToBytes().Span);
                 var hash = store.Content.Put(model.Torrent).ToString();
                 store.Models.Add(new LocalModelKey(model.Entry.ModelId, folder), donation.Id, []);
-                var entry = model.Entry with { Origin = origin?.GetUrl(Path.Combine(folder, model.TorrentName)) ?? "" };
+                var origin = getOrigin?.Invoke(Path.Combine(folder, model.TorrentName));
+                var entry = model.Entry with { Origin = origin ?? "" };
                 planted.Add(new PlantedModel(entry, Path.Combine(state, "content", hash[..2], hash), folder));
             }
             // Sparse models count by their size, and `donate` accepts no more than the disk has.

@@ -17,9 +17,10 @@ internal sealed class SparseModel
     /// <param name="name">The model's name without an organisation; unique in its network.</param>
     /// <param name="fileBytes">Approximate file sizes. Each is rounded down to whole pieces, and to at least 2.</param>
     /// <param name="sliceBytes">Size of the model's slices.</param>
-    public SparseModel(string name, long[] fileBytes, long sliceBytes)
+    /// <param name="piecesAsForBytes">Gives it the piece length of a model of this size, instead of its own.</param>
+    public SparseModel(string name, long[] fileBytes, long sliceBytes, long? piecesAsForBytes = null)
     {
-        var pieceLength = PieceLength.Choose(fileBytes.Sum());
+        var pieceLength = PieceLength.Choose(piecesAsForBytes ?? fileBytes.Sum());
         _name = name;
         _fileBytes = [.. fileBytes.Select(bytes => Math.Max(2, bytes / pieceLength) * pieceLength)];
         var (files, piecesV1) = HashFiles(pieceLength);
