@@ -11,7 +11,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class EnvCommand
 {
     // Stops clients from sending the user's Hugging Face token.
-    private const string WithholdToken = "export HF_HUB_DISABLE_IMPLICIT_TOKEN=1";
+    private const string WithholdToken = "export HF_HUB_DISABLE_IMPLICIT_TOKEN=1", UnsetToken = "unset HF_TOKEN";
 
     // The first entry is the default, because most programs read these variables.
     private static readonly (string Tool, Func<string, string[]> Lines)[] _tools =
@@ -19,8 +19,8 @@ internal static class EnvCommand
         ("transformers", ForPython),
         ("huggingface_hub", ForPython),
         ("vllm", ForPython),
-        // MODEL_ENDPOINT takes precedence over HF_ENDPOINT.
-        ("llama.cpp", url => [$"export MODEL_ENDPOINT={url}/"]),
+        // MODEL_ENDPOINT takes precedence over HF_ENDPOINT. llama.cpp has no switch for the token.
+        ("llama.cpp", url => [$"export MODEL_ENDPOINT={url}/", UnsetToken]),
         // Ollama has no such setting: the server is part of a model's name.
         ("ollama", url => [$"ollama pull --insecure {new Uri(url).Authority}/ORG/MODEL:Q4_K_M"]),
         ("transformers.js", url => [$"env.remoteHost = \"{url}/\";"]),
@@ -55,7 +55,7 @@ internal static class EnvCommand
         var lines = _tools.First(one => tool is null || one.Tool == tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);
         // Gated and private models load from the fallback hub only with the user's token.
-        if (hub.Length > 0) lines = [.. lines.Where(line => line != WithholdToken)];
+        if (hub.Length > 0) lines = [.. lines.Except([WithholdToken, UnsetToken])];
         session.Print(
             new EnvOutput { Url = url, Fallback = hub, Lines = { lines } },
             _ => session.Terminal.Out.Write(string.Concat(lines.Select(line => $"{line}\n"))));
