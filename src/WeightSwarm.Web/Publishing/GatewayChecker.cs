@@ -8,6 +8,7 @@ using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
@@ -53,14 +54,24 @@ internal sealed class GatewayChecker(
         }
     }
 
+    /// <summary>Names the models that no gateway serves, with a remedy; null if there are none.</summary>
+    public string? DescribeUnserved(IReadOnlyList<GatewayUrl> gateways, SwarmSnapshot snapshot)
+    {
+        var names = snapshot.View!.Models.Where(model => SelectServing(gateways, model.Entry).Count == 0)
+            .Select(model => ModelReferenceResolver.FormatShortName(model.Entry)).Distinct().ToList();
+        if (gateways.Count == 0 || names.Count == 0) return null;
+        return $"no listed gateway serves {Plural.Format(names.Count, "model")}, which visitors therefore cannot get " +
+            $"with a browser or hf: {SentenceFormatter.JoinFirst(names)}. Check `weightswarm declined` and " +
+            "`weightswarm network` on the gateway";
+    }
+
     /// <summary>Downloads one byte of a model. Returns the problem and its remedy; null if there is none.</summary>
     public async Task<string?> TestAsync(GatewayUrl gateway, SwarmSnapshot snapshot, CancellationToken cancellation)
     {
         var entries = snapshot.View!.Models.Select(model => model.Entry).ToList();
         var served = entries.FindAll(entry => SelectServing([gateway], entry).Count > 0);
         if (entries.Count > 0 && served.Count == 0)
-            return $"the gateway {gateway} serves none of this network's models. Check `weightswarm network` and " +
-                "`weightswarm declined` on its node";
+            return $"the gateway {gateway} serves none of this network's models, so it was not tested";
         var file = served.Where(entry => ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty)
             .Select(entry => FindSmallestFile(gateway, entry)).FirstOrDefault(url => url is not null);
         using var request = new HttpRequestMessage(HttpMethod.Get, file ?? new Uri($"{gateway}/api/models?limit=1"));

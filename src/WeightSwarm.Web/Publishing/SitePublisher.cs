@@ -105,9 +105,9 @@ internal sealed class SitePublisher(
         await models.FetchMissingAsync(snapshot, cancellation);
         await cards.FetchMissingAsync(snapshot, cancellation);
         var reply = await WriteAsync(request, network, cancellation);
-        var problems = await Task.WhenAll(
-            GatewayUrl.ParseAll(reply.Gateways).Select(gateway => gateways.TestAsync(gateway, snapshot, cancellation)));
-        reply.GatewayProblems.Add(problems.OfType<string>());
+        var listed = GatewayUrl.ParseAll(reply.Gateways);
+        var problems = await Task.WhenAll(listed.Select(url => gateways.TestAsync(url, snapshot, cancellation)));
+        reply.GatewayProblems.Add(problems.Append(gateways.DescribeUnserved(listed, snapshot)).OfType<string>());
         return reply;
     }
 

@@ -28,7 +28,7 @@ public sealed class GatewaySiteTests
         Assert.Equal(HttpStatusCode.NotFound, await network.GetStatusAsync($"{url}/org/m/resolve/main%2Fconfig.json"));
 
         await network.Gateway.AskAsync("decline", "--name", GatewayNetwork.Model);
-        await PublishAsync(url, "serves none");
+        await PublishAsync(url, $"cannot get with a browser or hf: {GatewayNetwork.Model}");
         Assert.DoesNotContain($"{port}/gateway", Uri.UnescapeDataString(await File.ReadAllTextAsync(page)));
 
         await network.Gateway.StopAsync();
