@@ -36,7 +36,7 @@ public sealed class GatewayTests
         Assert.Contains("Disallow: /\n", await network.Client.GetStringAsync("/robots.txt"), StringComparison.Ordinal);
         Assert.InRange(await ReadStatusAsync(network.Gateway, "sent_bytes"), 2 * weights.Length, long.MaxValue);
         var status = (await CommandLineUnderTest.RunAsync(["--state", network.Gateway.State, "status"])).Output;
-        Assert.Matches("Gateway .* visitor", status);
+        Assert.Matches("Gateway: .* visitor", status);
         Assert.DoesNotMatch("no donated space|nothing donated", status);
     }
 
