@@ -38,7 +38,7 @@ public sealed class DiskFileWriterTests : IDisposable
         await writer.WriteAsync(new byte[10], 0);
         Disk.Of(_folder.Root).BeforeAccess = _ => throw new IOException("injected", Errno.NoSpace);
 
-        var error = await Assert.ThrowsAsync<IOException>(() => writer.DisposeAsync().AsTask());
+        var error = await Assert.ThrowsAsync<NoSpaceForFileException>(() => writer.DisposeAsync().AsTask());
 
         Assert.Equal(DiskError.Full, Disk.Classify(error));
     }
