@@ -23,11 +23,14 @@ internal sealed partial class LocalAddressMonitor(
     // Read when the service is created, which is before the node first describes itself.
     private BoundNetworkInterface? _bound = BoundInterfaceFinder.Find(options);
 
+    private bool _hasRoute = options.ListensOnAllAddresses && LocalNetworkInterface.ReadAll().Any(i => i.HasGateway);
+
     protected override bool IsEnabled => options.IsBound || options.ListensOnAllAddresses;
 
     protected override bool WaitsFirst => !options.IsBound;
 
-    protected override long IntervalMs => options.IsBound ? 2_000 : 10_000;
+    // libtorrent does not listen on a link without a carrier, and a client that is refused waits minutes to try again.
+    protected override long IntervalMs => options.IsBound ? 2_000 : _hasRoute ? 10_000 : 1_000;
 
     protected override void OnStarting()
     {
@@ -51,8 +54,9 @@ internal sealed partial class LocalAddressMonitor(
     /// <summary>Returns whether the machine's addresses have changed.</summary>
     private bool UpdateAddresses()
     {
-        var before = _addresses;
-        _addresses = [.. LocalNetworkInterface.ReadAll().SelectMany(i => i.Addresses).Select(a => a.Ip)];
+        var (before, interfaces) = (_addresses, LocalNetworkInterface.ReadAll());
+        _hasRoute = interfaces.Any(i => i.HasGateway);
+        _addresses = [.. interfaces.SelectMany(i => i.Addresses).Select(a => a.Ip)];
         return !_addresses.SetEquals(before);
     }
 
