@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.HuggingFace;
@@ -57,6 +58,8 @@ public static class ImportServices
             .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
             .AddSingleton<IDownloadSource, TorrentDownloader>()
             .AddSingleton<IDownloadSource, CataloguedModelDownloader>()
+            .AddSingleton<IDownloadSource, FoundCommitDownloader>()
+            .AddSingleton<AnywhereAdder>()
             .AddSingleton<TorrentDownloader>()
             .AddSingleton<CataloguedModelAdder>()
             .AddSingleton<DownloadSpace>()

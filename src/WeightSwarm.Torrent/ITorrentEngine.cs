@@ -195,6 +195,9 @@ public sealed record TorrentEngineOptions
     public bool DialsTcp { get; init; }
     /// <summary>Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.</summary>
     public bool PrivateDht { get; init; }
+
+    /// <summary>The address ranges in which no peer is dialled or accepted.</summary>
+    public IReadOnlyList<IPNetwork> Blocked { get; init; } = [];
     /// <summary>
     /// DHT bootstrap nodes as HOST:PORT. If empty, the well-known mainline nodes are used. Ignored if the DHT is
     /// disabled.

@@ -1,6 +1,7 @@
 using BenchmarkDotNet.Running;
 using WeightSwarm.Benchmarks.Bandwidth;
 using WeightSwarm.Benchmarks.Copies;
+using WeightSwarm.Benchmarks.Finding;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Follow;
 using WeightSwarm.Benchmarks.Gateway;
@@ -54,6 +55,11 @@ internal static class BenchList
             {Folder}
             {Json}
             """, CrowdBench.Run),
+        ["finding"] = new("`restore --anywhere`, compared with a magnet link, and its DHT traffic; needs root", $"""
+              --rounds N        restores of each kind (3)
+              --models N        models on a findable node and on another, measured for 25 minutes; 0 for none (2000)
+            {Folder}
+            """, FindingBench.Run),
         ["flood"] = new("the cost of hostile peers to a daemon and to the peers that gossip through it", $"""
               --peers N         number of attackers, on loopback (50)
               --rate SIZE       maximum bytes per second from each (10000000)

@@ -1,7 +1,9 @@
 using Grpc.Core;
+using WeightSwarm.Control.Restoring;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -12,11 +14,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Adding;
 
-/// <summary>Handles <c>add</c> and its preview, for a folder, a hub or a torrent.</summary>
+/// <summary>Handles <c>add</c> and its preview, for a folder, a hub, a torrent or a search by name.</summary>
 public sealed class AddHandler(
     ModelAdder adder, AddModelPlanner planner, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents,
     FollowSiteReader sites, DownloadJobManager jobs, AddReplyWriter replies, CatalogueService catalogue,
-    DonationLedger ledger, FollowStore rules) : IControlHandler
+    DonationLedger ledger, FollowStore rules, AnywhereAdder anywhere) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -29,7 +31,7 @@ public sealed class AddHandler(
 
     internal Task AddAsync(
         AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
-        request is { FromHub: null, FromTorrent: null }
+        request is { FromHub: null, FromTorrent: null, FromAnywhere: null }
             ? replies.RunAsync(
                 client, progress => adder.AddAsync(Map(request, caller), progress, cancellation), cancellation)
             : DownloadAsync(request, client, cancellation);
@@ -43,7 +45,20 @@ public sealed class AddHandler(
     {
         var options = ToOptions(request);
         AddResult result;
-        if (request.FromTorrent is null)
+        if (request.FromAnywhere is not null)
+        {
+            var query = ToQuery(request.FromAnywhere);
+            var known = await anywhere.FindPreservedAsync(query, cancellation);
+            DownloadJob? job = null;
+            if (known is null)
+            {
+                var (tried, added) = await anywhere.StartAsync(query, options, cancellation);
+                await replies.WatchAsync(() => tried.Current, added, client, cancellation);
+                job = await added;
+            }
+            result = await replies.MapDownloadAsync(job, known, options, [], cancellation);
+        }
+        else if (request.FromTorrent is null)
         {
             var (plan, job) = await huggingFace.AddAsync(
                 MapHubRequest(request), running => replies.WatchAsync(running, client, cancellation), cancellation);
@@ -63,7 +78,7 @@ public sealed class AddHandler(
 
     internal async Task<PreviewReply> PreviewAsync(AddRequest request, UnixUser caller, CancellationToken cancellation)
     {
-        var reply = request is { FromHub: null, FromTorrent: null }
+        var reply = request is { FromHub: null, FromTorrent: null, FromAnywhere: null }
             ? await PreviewPathAsync(Map(request, caller), cancellation)
             : await PreviewDownloadAsync(request, cancellation);
         var (bytes, proposals) = await catalogue.GetAllowanceAsync(
@@ -83,7 +98,14 @@ public sealed class AddHandler(
     private async Task<PreviewReply> PreviewDownloadAsync(AddRequest request, CancellationToken cancellation)
     {
         (PreviewInfo, RelatedModels?) preview;
-        if (request.FromTorrent is null)
+        if (request.FromAnywhere is not null)
+        {
+            var query = ToQuery(request.FromAnywhere);
+            var known = await anywhere.FindPreservedAsync(query, cancellation);
+            var commit = known ?? await anywhere.PreviewAsync(query, ToOptions(request), cancellation);
+            preview = (AddModelPreviewMapper.Map(commit, request.Licence, isPreserved: known is not null), null);
+        }
+        else if (request.FromTorrent is null)
         {
             var (plan, related) = await huggingFace.PreviewAsync(MapHubRequest(request), cancellation);
             preview = (AddModelPreviewMapper.Map(plan), related);
@@ -96,6 +118,9 @@ public sealed class AddHandler(
             .Sum(status => Math.Max(0, status.AvailableBytes));
         return reply;
     }
+
+    private static NameQuery ToQuery(AnywhereSource source) =>
+        NameQuery.ParseCommit(source.Model, [.. source.Files.Select(RestoreHandler.ParseGlob)]);
 
     private static AddOptions ToOptions(AddRequest request) => new()
     {

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
@@ -96,4 +97,16 @@ public static class AddModelPreviewMapper
         info.NameGuessed = plan.IsNameGuessed;
         if (plan.IsNameGuessed) info.Notes.Add(GuessedNameMessages.Warn(info.Name));
     }
+
+    /// <summary>Previews a commit that was searched for by name. <paramref name="licence"/> may be empty.</summary>
+    internal static PreviewInfo Map(CatalogueEntry commit, string licence, bool isPreserved) => new()
+    {
+        Path = $"{commit.Repository}@{commit.Revision}",
+        Name = commit.Model,
+        Revision = commit.Revision,
+        Licence = licence.Length > 0 ? licence : commit.Licence,
+        Files = (uint)commit.Files,
+        Bytes = (ulong)commit.Bytes,
+        Alike = isPreserved ? $"{commit.Model}@{commit.Revision}" : "",
+    };
 }

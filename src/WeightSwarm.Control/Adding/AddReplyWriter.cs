@@ -37,17 +37,23 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
     }
 
     /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>
+    internal Task WatchAsync(DownloadJob job, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
+        WatchAsync(() => job, job.Done, client, cancellation);
+
+    /// <summary>Sends the progress of whichever job is current until a task ends, and throws its error.</summary>
     internal async Task WatchAsync(
-        DownloadJob job, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
+        Func<DownloadJob?> getJob, Task done, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
     {
-        await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
-        while (!job.Done.IsCompleted)
+        while (true)
         {
-            await Task.WhenAny(job.Done, Task.Delay(_pollInterval, clock.Time, cancellation));
+            var isDone = done.IsCompleted;
+            if (getJob() is { } job)
+                await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+            if (isDone) break;
+            await Task.WhenAny(done, Task.Delay(_pollInterval, clock.Time, cancellation));
             cancellation.ThrowIfCancellationRequested();
-            await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
         }
-        await job.Done;
+        await done;
     }
 
     /// <summary>Completes previews with the state of the models that each depends on.</summary>

@@ -32,6 +32,9 @@ internal sealed record RestoreSource(ModelContent Content, byte[]? Proof, Restor
     /// <inheritdoc cref="RestorePipeline.EnforcesProof"/>
     public bool EnforcesProof { get; init; }
 
+    /// <summary>Whether nobody vouches for the source, so that only the proof makes a file acceptable.</summary>
+    public bool IsFromStranger { get; init; }
+
     /// <summary>The model as the source describes it; null to describe it from its entry.</summary>
     public ModelInfo? Model { get; init; }
 }
@@ -101,7 +104,7 @@ public sealed record ClientRestore(
         var pipeline = new RestorePipeline(files, folder, new LinuxVolumeInspector(), Report, Cancellation)
         {
             Repairs = IsArchive,
-            EnforcesProof = source.EnforcesProof,
+            EnforcesProof = source.EnforcesProof || source.IsFromStranger,
         };
         var outcome = shelf is null ? await pipeline.RunAsync(Request.Verify)
             : await shelf.WriteAsync(() => pipeline.RunAsync(onlyVerifies: false));
@@ -115,6 +118,9 @@ public sealed record ClientRestore(
     private CommitProofResult? CheckProof(RestoreSource source, IEnumerable<ManifestFile> files, string folder)
     {
         var content = source.Content;
+        if (source.IsFromStranger)
+            return CommitProofProvider.CheckFilesStrictly(
+                source.Proof ?? [], content.Entry.Revision, [.. files], folder, Cancellation);
         if (content.Entry.ProofHash is null) return null;
         if (source.Proof is null) return source.MissingProof;
         return CommitProofProvider.CheckFiles(source.Proof, content, files, folder, Cancellation);

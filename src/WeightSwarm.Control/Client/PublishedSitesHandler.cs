@@ -4,6 +4,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -255,7 +256,7 @@ public sealed class PublishedSitesHandler : IDisposable
         $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
         NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
         $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
-        "lists the models");
+        $"lists the models{NameQuery.Suggest(name)}");
 
     private static ModelOnSite Map(PublishedSite site, SiteModel model)
     {

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
@@ -174,7 +175,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
                 CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
-                "lists the models");
+                $"lists the models{NameQuery.Suggest(name)}");
         throw ModelFileResolver.CreateAmbiguousError(name, found);
     }
 

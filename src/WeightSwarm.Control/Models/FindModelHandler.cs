@@ -5,6 +5,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -69,7 +70,8 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
             CommandExitCode.NotFound, ErrorCode.NotFound,
             $"no node in this network has {what}, as far as this node knows; {more}"
                 + NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(request.Text, entries))
-                + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`");
+                + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`"
+                + NameQuery.Suggest(request.Text));
     }
 
     private FindReply BuildReply(

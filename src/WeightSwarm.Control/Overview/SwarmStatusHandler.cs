@@ -5,6 +5,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -14,8 +15,8 @@ namespace WeightSwarm.Control.Overview;
 
 /// <summary>Handles <c>ping</c> and <c>peers</c>, and reports this node's part in the network.</summary>
 public sealed class SwarmStatusHandler(
-    SwarmHandle swarm, ModelLookup lookup, DaemonOptions options, ReachabilityTracker reachability, Clock clock)
-    : IControlHandler, IStatusSource
+    SwarmHandle swarm, ModelLookup lookup, DaemonOptions options, ReachabilityTracker reachability,
+    FindableSetting findable, Clock clock) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Ping", PingAsync), new("Peers", PeersAsync)];
@@ -40,6 +41,8 @@ public sealed class SwarmStatusHandler(
         reply.Audits = audits;
         reply.Unlisted.AddRange(await lookup.DescribeUnlistedAsync(snapshot, cancellation));
         if (snapshot is null) return;
+        // A node that has just joined must be told too, before it knows whether the network is public.
+        reply.Findable = swarm.Charter is null ? findable.IsAllowed : findable.IsOn;
         if (snapshot.Nodes.TryGetValue(snapshot.Self, out var own))
             reply.Endpoints.AddRange(own.Endpoints.Select(MapEndpoint));
         reply.Reach?.Dialled = snapshot.HasBeenDialled;

@@ -32,7 +32,7 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
     protected override void AddServices(IServiceCollection services)
     {
         services.AddPlainGrpc(MaxRequestBytes);
-        services.AddGrpcService(service.Build());
+        services.AddGrpcServices(service.Build());
     }
 
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();

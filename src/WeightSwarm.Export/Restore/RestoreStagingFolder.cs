@@ -80,6 +80,15 @@ public sealed class RestoreStagingFolder : IDisposable
         }
     }
 
+    /// <summary>Deletes the partial download of a torrent from a target folder, if there is one.</summary>
+    /// <exception cref="CommandException">Another restore is using it.</exception>
+    public static void Discard(Hash256 id, string name, string target)
+    {
+        if (!Directory.Exists(GetFolder(id, target))) return;
+        using var staging = Open(id, name, target);
+        staging.Delete();
+    }
+
     private static void CreateTarget(string folder)
     {
         if (Directory.Exists(folder)) return;

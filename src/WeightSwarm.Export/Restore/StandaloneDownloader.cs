@@ -22,6 +22,22 @@ public sealed record StandaloneOptions(
 
     /// <summary>Whether to contact only the named seeders, without the DHT, trackers or local discovery.</summary>
     public bool IsPrivate { get; init; }
+
+    /// <summary>Returns the addresses to use, as a daemon's options.</summary>
+    /// <exception cref="CommandException">An address is invalid.</exception>
+    public DaemonOptions ToNetwork()
+    {
+        if (Peers.Concat(DhtNodes).FirstOrDefault(text => HostAndPort.Parse(text) is null) is { } invalid)
+            throw CommandException.Usage(
+                ErrorCode.BadAddress, $"'{invalid}' is not an address: write HOST:PORT, such as seed.example.org:6891");
+        return new DaemonOptions
+        {
+            StateFolder = "",
+            Listen = IPAddress.TryParse(Listen, out var address) ? address : IPAddress.Any,
+            ListenInterface = address is null ? Listen : "",
+            DhtNodes = DhtNodes,
+        };
+    }
 }
 
 /// <summary>Downloads a restore's pieces from seeders, with a temporary engine and no membership or state.</summary>
@@ -46,23 +62,17 @@ public sealed class StandaloneDownloader
     /// <exception cref="CommandException">An address in the settings is invalid.</exception>
     public StandaloneDownloader(StandaloneOptions options, bool isLocal, Action<RestoreProgress> report)
     {
-        var named = options.Peers.Concat(options.DhtNodes).ToList();
-        if (named.Find(text => HostAndPort.Parse(text) is null) is { } invalid)
-            throw CommandException.Usage(
-                ErrorCode.BadAddress, $"'{invalid}' is not an address: write HOST:PORT, such as seed.example.org:6891");
         (_options, _report, _clock) = (options, report, new Clock(options.Time));
-        var listen = isLocal && named.TrueForAll(IsLoopback) ? $"{IPAddress.Loopback}" : options.Listen;
-        _network = new DaemonOptions
-        {
-            StateFolder = "",
-            Listen = IPAddress.TryParse(listen, out var address) ? address : IPAddress.Any,
-            ListenInterface = address is null ? listen : "",
-            DhtNodes = options.DhtNodes,
-        };
+        if (isLocal && options.Peers.Concat(options.DhtNodes).All(IsLoopback))
+            options = options with { Listen = $"{IPAddress.Loopback}" };
+        _network = options.ToNetwork();
     }
 
     /// <summary>The sites whose gateways and origins are used besides the seeders.</summary>
     public IReadOnlyList<PublishedSite> Sites { get; init; } = [];
+
+    /// <summary>Whether private address ranges are not dialled, except for those of the added seeders.</summary>
+    public bool AvoidsPrivatePeers { get; init; }
 
     /// <summary>Whether only this machine is contacted.</summary>
     public bool IsLoopbackOnly => _network.IsLoopbackOnly;
@@ -140,6 +150,8 @@ public sealed class StandaloneDownloader
         return TorrentEngineHost.CreateTemporaryOptions(_network) with
         {
             PrivateDht = IsLoopbackOnly && _network.DhtNodes.Count > 0 && _network.DhtNodes.All(IsLoopback),
+            Blocked = [.. OutboundAddressPolicy.LocalRanges
+                .Where(range => AvoidsPrivatePeers && !_seeders.Any(seeder => range.Contains(seeder.Address)))],
             Settings = [.. settings, "dht_announce_interval=30", "stop_tracker_timeout=0"],
         };
     }

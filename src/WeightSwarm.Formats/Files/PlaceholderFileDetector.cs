@@ -1,4 +1,5 @@
 using System.Buffers;
+using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Formats.Files;
 
@@ -34,7 +35,7 @@ public static class PlaceholderFileDetector
     public static string? DescribePointer(ReadOnlySpan<byte> head, long fileBytes)
     {
         if (fileBytes > MaxPointerBytes) return null;
-        if (IsLfs(head)) return "it is only a Git LFS pointer; fetch the file with `git lfs pull`";
+        if (GitObject.IsLfsPointer(head)) return "it is only a Git LFS pointer; fetch the file with `git lfs pull`";
         if (IsAnnex(head)) return "it is only a git-annex pointer; fetch the file with `git annex get`";
         if (head.StartsWith("# xet version "u8))
             return "it is only a Xet pointer; fetch the file with `git xet checkout` or download it again";
@@ -86,12 +87,6 @@ public static class PlaceholderFileDetector
             || PlainTextDetector.StartsWith(text, "\"detail\"") || PlainTextDetector.StartsWith(text, "\"status\"")
             || PlainTextDetector.StartsWith(text, "\"code\"") || PlainTextDetector.StartsWith(text, "\"success\"");
     }
-
-    // Older LFS clients wrote different URLs on the first line.
-    private static bool IsLfs(ReadOnlySpan<byte> head) =>
-        head.StartsWith("version https://git-lfs.github.com/spec/"u8)
-        || head.StartsWith("version https://hawser.github.com/spec/"u8)
-        || head.StartsWith("version http://git-media.io/v/"u8);
 
     // The first form is an unlocked file; the second is a link checked out as text.
     private static bool IsAnnex(ReadOnlySpan<byte> head)

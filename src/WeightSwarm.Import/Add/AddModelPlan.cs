@@ -74,7 +74,7 @@ public sealed record AddModelPlan(
         var released = request.Released ?? ReleasedFiles.Read(source.Path);
         var filter = released.ApplyTo(CreateFilter(request.Include, request.Options.Exclude)) with
         {
-            IsPublished = request.HubModel is not null,
+            IsPublished = request.HubModel is not null || request.IsFoundByName,
             FollowsAllLinks = request.FollowsAllLinks,
         };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
@@ -91,6 +91,11 @@ public sealed record AddModelPlan(
         // The plan of a download has already compared them.
         if (request.HubModel is null) notes.AddRange(LicenceDetector.WarnOfConflict(found, given));
         var licence = given.Length > 0 ? given : found.Id;
+        if (licence.Length == 0 && request.FallbackLicence.Length > 0)
+        {
+            licence = request.FallbackLicence;
+            notes.Add($"the files name no licence; {licence} is what the node that sent them says");
+        }
         var (revision, extent) = ChooseRevision(request, source, scan, released);
         // Edited files are not the commit, and edited weights are not the publisher's model.
         var (isCommit, isSameName) = (GitCommitProofVerifier.GetCommitId(revision) != null, $"{name}" == source.Name);

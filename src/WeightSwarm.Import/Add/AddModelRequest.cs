@@ -30,6 +30,12 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
     /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
     internal HuggingFaceModel? HubModel { get; init; }
 
+    /// <summary>Whether the files are a public commit from nodes of any network, and match its proof.</summary>
+    internal bool IsFoundByName { get; init; }
+
+    /// <summary>The licence to use if neither the user nor the files name one; may be empty.</summary>
+    internal string FallbackLicence { get; init; } = "";
+
     /// <summary>The hex info-hashes of the third-party torrent that the files were downloaded from, if any.</summary>
     internal ImmutableArray<string> SourceTorrents { get; init; } = [];
 

@@ -26,6 +26,9 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
     /// <summary>Whether its weights are in a folder on this machine, and so would cost no download.</summary>
     public bool IsLocal { get; init; }
 
+    /// <inheritdoc cref="CatalogueEntry.WasPublic"/>
+    public bool WasPublic { get; init; }
+
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 }
 
@@ -92,6 +95,7 @@ public sealed class CommitAttacher(
         return new(commit.Model, commit.Revision, hash, manifest.Bytes, manifest.Files.Length, clock.Now.UnixMs)
         {
             ProofHash = proof,
+            WasPublic = commit.WasPublic,
             LicenceTag = commit.LicenceTag == torrent.Entry.LicenceTag ? null : commit.LicenceTag,
             Aliases = commit.Aliases,
             Hazards = [.. hazards],

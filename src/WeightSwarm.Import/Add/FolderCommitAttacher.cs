@@ -17,7 +17,8 @@ public sealed class FolderCommitAttacher(
 {
     /// <summary>Whether the names and sizes of the files allow <see cref="TryAddAsync"/> to succeed.</summary>
     internal async Task<bool> MayAddAsync(PendingModelAdd add, CancellationToken cancellation) =>
-        add.Request.Donation is null && ((await ListSameSizeAsync(add, cancellation)).Any()
+        (add.Request.Donation is null || add.Request.IsFoundByName)
+        && ((await ListSameSizeAsync(add, cancellation)).Any()
             || await FindEntryAsync(
                 add, [.. add.Scan.Files.Select(file => new CommitFile(file.Path, file.Bytes, ""))], cancellation)
                 is not null);
@@ -45,18 +46,21 @@ public sealed class FolderCommitAttacher(
             store.PutAttached(bytes);
         }
         store.PutAttached(model.Manifest.ToBytes().Span);
-        List<string> notes =
-        [
-            CommitAttacher.FormatNote(content.Entry),
-            "this folder does not count as a copy; to keep one on this node, run " +
-                $"`weightswarm pin {ShellQuoting.Quote($"{content.Entry.ModelId}"[..12])}`",
-        ];
+        List<string> notes = [CommitAttacher.FormatNote(content.Entry)];
+        if (add.Request.Donation is null)
+            notes.Add(
+                "this folder does not count as a copy; to keep one on this node, run " +
+                $"`weightswarm pin {ShellQuoting.Quote($"{content.Entry.ModelId}"[..12])}`");
         if (known is not null) return new(known, Existing: true, notes, add.Plan.Paths);
 
         var (seen, note) = await attacher.ProtectMainAsync($"{add.Name}", files, add.Plan.Aliases, cancellation);
         var proof = await proofs.BuildAsync(
             add.Plan.Revision, model.Manifest, source, file => paths[file.Path], isHashed: true, cancellation);
-        var commit = new NewCommit($"{add.Name}", add.Plan.Revision, add.Plan.Licence, files) { Aliases = seen };
+        var commit = new NewCommit($"{add.Name}", add.Plan.Revision, add.Plan.Licence, files)
+        {
+            Aliases = seen,
+            WasPublic = add.Request.IsFoundByName,
+        };
         if (attacher.Describe(content, commit, model.Manifest, proof.Hash) is not { } attachment) return null;
         notes.AddRange(new[] { note, proof.Note }.Where(text => text.Length > 0));
         var added = await attacher.PublishAsync(content.Entry, attachment, add.Options.Trigger, cancellation);
@@ -67,7 +71,7 @@ public sealed class FolderCommitAttacher(
     private async Task<ModelContent?> FindEntryAsync(
         PendingModelAdd add, List<CommitFile> files, CancellationToken cancellation)
     {
-        if (add.Plan is not { Name: { } name, Extent: ModelFileSetCompleteness.Commit } plan) return null;
+        if (add is not { Plan: { Name: { } name } plan, Completeness: ModelFileSetCompleteness.Commit }) return null;
         var content = await attacher.FindEntryAsync(
             new($"{name}", plan.Revision, plan.Licence, files) { IsLocal = true }, cancellation);
         return content?.Entry.FindCommit($"{name}", plan.Revision) is null ? content : null;

@@ -61,8 +61,8 @@ public sealed class ModelAdder(
         if (mayAttach)
         {
             RecordedChecksums.Check(inspection, model, add.Options.Force);
-            if (await attacher.TryAddAsync(add, model, ReadFromClone(add.Scan.Root), cancellation) is { } attached)
-                return attached;
+            var proof = request.FetchProof ?? ReadFromClone(add.Scan.Root);
+            if (await attacher.TryAddAsync(add, model, proof, cancellation) is { } attached) return attached;
             await CheckBeforeHashingAsync(add, decision, named, cancellation);
         }
         switch (decision)
@@ -230,7 +230,7 @@ public sealed class ModelAdder(
             entry.Revision, model.Manifest, request.FetchProof ?? ReadFromClone(add.Scan.Root),
             file => paths[file.Path], isHashed: true, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var completeness = request.Extent != ModelFileSetCompleteness.Unknown ? request.Extent : add.Plan.Extent;
+        var completeness = add.Completeness;
         entry = entry with
         {
             WeightMetadata = inspection.WeightMetadata,
@@ -244,6 +244,7 @@ public sealed class ModelAdder(
             SharedFiles = await matcher.FindSharedFilesAsync(add, model.Manifest, cancellation),
             Tags = await request.ReadAsync(() => ReadTags(model, inspection.WeightMetadata.Architecture), cancellation),
             ProofHash = proof.Hash,
+            WasPublic = request.IsFoundByName,
             Completeness = completeness,
             Aliases = add.Plan.Aliases with { Torrents = request.SourceTorrents },
             RepositoryId = request.HubModel?.Id ?? "",

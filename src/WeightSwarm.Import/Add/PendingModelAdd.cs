@@ -9,10 +9,14 @@ namespace WeightSwarm.Import.Add;
 public sealed record PendingModelAdd(
     AddModelRequest Request, AddModelPlan Plan, ReplicationPolicy Policy, NetworkId? StartedIn)
 {
+    /// <summary>How much of their commit the files are, according to their download or else their folder.</summary>
+    internal ModelFileSetCompleteness Completeness =>
+        Request.Extent != ModelFileSetCompleteness.Unknown ? Request.Extent : Plan.Extent;
+
     internal AddOptions Options => Request.Options;
 
     /// <summary>Whether broken files are only noted. Those that match a hub's hashes were released that way.</summary>
-    internal bool AcceptsBrokenFiles => Options.Force
+    internal bool AcceptsBrokenFiles => Options.Force || Request.IsFoundByName
         || Request.HubModel?.Files.All(file => file.Sha256.Length + file.GitId.Length > 0) == true;
 
     internal FolderScanResult Scan => Plan.Scan;

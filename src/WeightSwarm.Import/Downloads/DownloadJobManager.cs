@@ -149,7 +149,8 @@ public sealed partial class DownloadJobManager(
                 // A rule must not redirect a user's download, and a user's command takes over a rule's.
                 if (plan.Job.Trigger < job.Stored.Trigger)
                     store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
-                if (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
+                if (job.Stored is FoundCommitJob
+                    || job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
                 {
                     // The command may name other seeders, so the attempt restarts with them.
                     Prepare(job, plan, space.Choose(plan, job.Stored.Donation));

@@ -38,7 +38,9 @@ public sealed class HubCommitAttacher(
 
         var (proof, note) = known?.ProofHash is { } hash && store.GetSize(hash) is not null ? (hash, "")
             : await FetchProofAsync(found, manifest, cancellation);
-        if (attacher.Describe(torrent, plan.Commit, manifest, proof) is not { } attachment) return download;
+        var isPublic = !plan.Model.IsGated && PublicCommits.IsPublicHost(plan.Choice.Hub.Root.IdnHost);
+        var commit = plan.Commit with { WasPublic = isPublic };
+        if (attacher.Describe(torrent, commit, manifest, proof) is not { } attachment) return download;
         return plan with
         {
             Known = await attacher.PublishAsync(torrent.Entry, attachment, found.Options.Trigger, cancellation),

@@ -136,6 +136,12 @@ internal sealed record CataloguedTorrentJob(string Source, string ModelId) : Tor
     internal override string FollowKey => ModelId;
 }
 
+/// <summary>Downloads a commit that was found by name. Several commits may share one torrent.</summary>
+internal sealed record FoundCommitJob(string Source) : TorrentJob(Source)
+{
+    internal override string FolderKey => $"{Hash256.Compute(Encoding.UTF8.GetBytes($"{Source} {Revision}"))}"[..40];
+}
+
 /// <summary>The saved arguments of an <c>add</c> whose metadata lookup is delayed by the server's rate limit.</summary>
 /// <param name="Model">The name or URL as the user wrote it.</param>
 /// <param name="Revision">The value of <c>--revision</c>; may be empty.</param>

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
@@ -20,6 +21,12 @@ public sealed record SavedTorrentDownload(
 {
     /// <summary>Null for a third-party torrent.</summary>
     public CataloguedDownload? Catalogued { get; init; }
+
+    /// <summary>Null unless the torrent was found by a model's name.</summary>
+    public SavedFoundCommit? Found { get; init; }
+
+    /// <summary>1 for each piece to download, otherwise 0; null to download all.</summary>
+    public byte[]? Priorities { get; init; }
 }
 
 /// <summary>
@@ -42,8 +49,8 @@ public sealed record TorrentAddPlan(
     public DownloadPlan ToDownload(AddOptions options)
     {
         var entry = Source.Catalogued?.ReadEntry();
-        StoredDownloadJob job = entry is null
-            ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
+        StoredDownloadJob job = Source.Found is not null ? new FoundCommitJob(Magnet)
+            : entry is null ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
         job = job.WithOptions(options) with { Model = Name.ToString(), Licence = Licence, Bytes = Bytes };
         if (entry is not null) job = job with { Revision = entry.Revision };
         return new DownloadPlan(job, Access: null, Files: [], folder => folder.PrepareTorrent(Source));

@@ -25,6 +25,9 @@ internal sealed class TorrentDownloader(
     ITorrentEngineFactory engines, BandwidthLimiter bandwidth, OriginRegistry origins, WebSeedProxyServer proxy,
     DaemonOptions options, Clock clock) : IDownloadSource
 {
+    /// <summary>The wait reason of a job that no seeder is connected to.</summary>
+    public const string NoPeer = "no peer has responded";
+
     private const long MaxSearchIntervalMs = 300_000;
 
     public bool CanDownload(StoredDownloadJob job) => job is ThirdPartyTorrentJob;
@@ -42,6 +45,7 @@ internal sealed class TorrentDownloader(
         try
         {
             var settings = CreateEngineOptions(options, rules is { IsPrivate: true });
+            if (torrent.Found is not null) settings = settings with { Blocked = OutboundAddressPolicy.LocalRanges };
             await using var engine = await Task.Run(() => engines.Create(settings), cancellation);
             using var membership = await bandwidth.JoinAsync(engine, cancellation);
             using var origin = new WebSeedAttacher(origins, proxy, engine);
@@ -117,6 +121,7 @@ internal sealed class TorrentDownloader(
                 Metainfo = torrent.Metainfo,
                 SaveFolder = attempt.Folder.Files,
                 Trackers = torrent.Trackers,
+                PiecePriorities = torrent.Priorities ?? [],
                 Private = rules is { IsPrivate: true },
                 VerifiedPieces = verified,
             });
@@ -132,7 +137,7 @@ internal sealed class TorrentDownloader(
             var phase = status.State == TorrentState.Checking ? AddPhase.Checking : AddPhase.Downloading;
             job.Progress.Set(phase, status.TotalWantedDoneBytes, status.TotalWantedBytes);
             if (status is { State: TorrentState.Downloading, Peers: 0 })
-                job.Progress.SetWaiting("no peer has responded");
+                job.Progress.SetWaiting(NoPeer);
             if (!IsComplete(status)) return false;
             await Engine.FlushAsync(key, cancellation);
             return true;

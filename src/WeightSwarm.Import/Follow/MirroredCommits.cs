@@ -56,7 +56,11 @@ public sealed partial class MirroredCommits(
                 var seen = MirroredNames.Restrict(listed.Describe(commit), own).Aliases
                     .WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
                 var manifest = await ReadAsync(site, listed, commit, torrent, known, cancellation);
-                var named = new NewCommit(commit.Model, commit.Revision, listed.Licence, []) { Aliases = seen };
+                var named = new NewCommit(commit.Model, commit.Revision, listed.Licence, [])
+                {
+                    Aliases = seen,
+                    WasPublic = commit.WasPublic,
+                };
                 accepted.Add(
                     attacher.Describe(torrent, named, manifest, commit.ProofHash) ?? throw Reject("it has weights"));
             }

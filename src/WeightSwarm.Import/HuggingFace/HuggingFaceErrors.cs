@@ -1,3 +1,4 @@
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -22,18 +23,20 @@ public static class HuggingFaceErrors
                 Disabled(target),
             HttpStatusCode.NotFound when code == "RevisionNotFound" => new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchRevision,
-                $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"),
+                $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"
+                    + SuggestSearch(target)),
             HttpStatusCode.Gone => new CommandException(
-                CommandExitCode.NotFound, ErrorCode.Gone, $"{target.Model} was removed from {target.Hub}"),
+                CommandExitCode.NotFound, ErrorCode.Gone,
+                $"{target.Model} was removed from {target.Hub}{SuggestSearch(target)}"),
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"{target.Hub} rejected your token, which may have expired, and does not offer {target.Model} " +
-                $"without one: check the name, and {RenewToken}"),
+                $"without one: check the name, and {RenewToken}{SuggestSearch(target)}"),
             // Hubs do not reveal to outsiders whether a private model exists.
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchModel,
                 $"{target.Hub} has no {target.Kind} {target.Model} that is public: it never existed, or was removed " +
-                "or made private; check the name" + (hasToken ? " and your token" : "")),
+                "or made private; check the name" + (hasToken ? " and your token" : "") + SuggestSearch(target)),
             HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new CommandException(
                 CommandExitCode.Refused, ErrorCode.Refused,
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
@@ -64,7 +67,10 @@ public static class HuggingFaceErrors
 
     internal static CommandException Disabled(HuggingFaceModelReference target) => new(
         CommandExitCode.Refused, ErrorCode.Disabled,
-        $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded");
+        $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded{SuggestSearch(target)}");
+
+    private static string SuggestSearch(HuggingFaceModelReference target) =>
+        NameQuery.Suggest($"{target.Model}@{target.Revision}");
 
     private static string GetHeader(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out var values) ? string.Join(", ", values) : "";

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -96,7 +97,8 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
     /// <summary>Creates the error for a one-word argument that is neither a local path nor a remote model.</summary>
     internal static CommandException CreateNoPathError(string word, string reason) => new(
         CommandExitCode.NotFound, ErrorCode.NoSuchPath,
-        $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
+        $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL"
+            + NameQuery.Suggest(word));
 
     /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
     /// <exception cref="CommandException">A different revision is already set.</exception>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -36,6 +37,12 @@ internal static class NetworkingServices
         .AddSingleton<PeerMetadataServer>()
         .AddSingleton<PeerMetadataFetcher>()
         .AddSingleton<GossipAdmissionControl>()
+        .AddSingleton<FindableSetting>()
+        .AddSingleton<FindableModels>()
+        .AddSingleton<FinderLimiter>()
+        .AddSingleton<FinderService>()
+        // The endpoints depend on the gossip server, which hosts the service that needs them.
+        .AddSingleton<Func<AdvertisedEndpoints>>(s => s.GetRequiredService<AdvertisedEndpoints>)
         .AddSingleton<GossipDialer>()
         .AddSingleton<ModelSubscriptionTracker>()
         .AddTunnels()

@@ -9,12 +9,14 @@ namespace WeightSwarm.Platform.Runtime;
 /// Registers a gRPC service's methods with ASP.NET Core. Replaces the default binder, which spends a tenth of the
 /// daemon's startup time reflecting over method attributes that no service here has.
 /// </summary>
-public sealed class GrpcMethodRegistration(ServerServiceDefinition service)
+public sealed class GrpcMethodRegistration(ServerServiceDefinition[] services)
     : IServiceMethodProvider<GrpcMethodRegistration>
 {
     /// <inheritdoc/>
-    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcMethodRegistration> context) =>
-        service.BindService(new Binder(context));
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<GrpcMethodRegistration> context)
+    {
+        foreach (var service in services) service.BindService(new Binder(context));
+    }
 
     private sealed class Binder(ServiceMethodProviderContext<GrpcMethodRegistration> context) : ServiceBinderBase
     {
@@ -52,10 +54,11 @@ public static class GrpcHostingExtensions
         services.PostConfigure<GrpcServiceOptions>(options => options.CompressionProviders.Clear());
     }
 
-    /// <summary>Registers the listener's only service, to be mapped as <see cref="GrpcMethodRegistration"/>.</summary>
-    public static IServiceCollection AddGrpcService(this IServiceCollection services, ServerServiceDefinition service)
+    /// <summary>Registers all of a listener's services, to be mapped as <see cref="GrpcMethodRegistration"/>.</summary>
+    public static IServiceCollection AddGrpcServices(
+        this IServiceCollection services, params ServerServiceDefinition[] definitions)
     {
-        var binding = new GrpcMethodRegistration(service);
+        var binding = new GrpcMethodRegistration(definitions);
         return services.AddSingleton(binding).AddSingleton<IServiceMethodProvider<GrpcMethodRegistration>>(binding);
     }
 }

@@ -31,6 +31,10 @@ public sealed record OutboundAddressPolicy(bool Public, bool Private, bool Loopb
 
     private static readonly IPNetwork _vpnPlaceholders = IPNetwork.Parse("198.18.0.0/15");
 
+    /// <summary>The ranges of this machine and of private networks.</summary>
+    public static IReadOnlyList<IPNetwork> LocalRanges { get; } =
+        [.. _privateRanges, .. new[] { "0.0.0.0/8", "127.0.0.0/8", "::/80" }.Select(IPNetwork.Parse)];
+
     /// <summary>
     /// Allow 198.18.0.0/15, into which some VPN clients resolve every host name. Such an address can stand for any
     /// host, including one on the LAN, so this is only for servers that the owner chose.

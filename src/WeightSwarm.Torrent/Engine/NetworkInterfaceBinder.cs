@@ -35,6 +35,7 @@ internal sealed class NetworkInterfaceBinder : IDisposable
         var session = NativeTorrentSession.Create(
             LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState,
             plainPeers: !options.UsesInternet);
+        if (options.Blocked.Count > 0) session.Block(options.Blocked);
         // These periods follow libtorrent's own timeouts, which run in real time.
         var utp = new OutgoingUtpToggle(session.Apply, options, callback => new Timer(callback));
         var binder = options.FindInterface is null ? null : new NetworkInterfaceBinder(session, utp, options, initial);

@@ -45,6 +45,10 @@ internal static unsafe partial class NativeMethods
         LibtorrentSessionHandle session, NativeSpan ranges, out NativeError error);
 
     [LibraryImport(Library)]
+    public static partial int ws_session_block(
+        LibtorrentSessionHandle session, NativeSpan ranges, out NativeError error);
+
+    [LibraryImport(Library)]
     public static partial int ws_session_limit_outsiders(
         LibtorrentSessionHandle session, int rate, out NativeError error);
 

@@ -91,6 +91,21 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         Check(ws_session_set_members(_handle, pins.Pin(text), out var error), error, "set the members' addresses");
     }
 
+    public void Block(IEnumerable<IPNetwork> networks)
+    {
+        using var pins = new PinnedMemoryScope();
+        var text = string.Join('\n', networks.Select(network => $"{network.BaseAddress} {GetLast(network)}"));
+        Check(ws_session_block(_handle, pins.Pin(text), out var error), error, "block addresses");
+
+        static IPAddress GetLast(IPNetwork network)
+        {
+            var bytes = network.BaseAddress.GetAddressBytes();
+            for (var bit = network.PrefixLength; bit < 8 * bytes.Length; bit++)
+                bytes[bit / 8] |= (byte)(0x80 >> bit % 8);
+            return new IPAddress(bytes);
+        }
+    }
+
     public void LimitOutsiders(int? rate) =>
         Check(ws_session_limit_outsiders(_handle, rate ?? -1, out var error), error, "limit the upload to outsiders");
 

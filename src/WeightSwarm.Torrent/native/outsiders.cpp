@@ -216,6 +216,18 @@ int32_t ws_session_set_members(ws_session* session, ws_span ranges, ws_error* er
     });
 }
 
+int32_t ws_session_block(ws_session* session, ws_span ranges, ws_error* error) noexcept
+{
+    return ws::guarded(error, [&] {
+        lt::ip_filter filter;
+        std::istringstream words{std::string(ws::text_of(ranges))};
+        for (std::string first, last; words >> first >> last;)
+            filter.add_rule(lt::make_address(first), lt::make_address(last), lt::ip_filter::blocked);
+        session->session->set_ip_filter(std::move(filter));
+        return 0;
+    });
+}
+
 int32_t ws_session_limit_outsiders(ws_session* session, int32_t rate, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {

@@ -194,6 +194,8 @@ WS_API int32_t ws_session_bind(ws_session* session, ws_span device, ws_span loop
 /* ranges is text with the first and last address of each range, separated by white space. Any peer at another address
  * is an outsider. Before the first call, no peer is. */
 WS_API int32_t ws_session_set_members(ws_session* session, ws_span ranges, ws_error* error) WS_NOEXCEPT;
+/* Has no BitTorrent connection with the addresses in these ranges, which are written likewise. */
+WS_API int32_t ws_session_block(ws_session* session, ws_span ranges, ws_error* error) WS_NOEXCEPT;
 /* Limits the upload to all outsiders, in bytes per second. 0 is unlimited, and a negative rate refuses them. */
 WS_API int32_t ws_session_limit_outsiders(ws_session* session, int32_t rate, ws_error* error) WS_NOEXCEPT;
 /* The payload bytes sent to each kind of peer since the session was created. Never blocks. */

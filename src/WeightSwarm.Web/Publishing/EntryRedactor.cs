@@ -9,9 +9,6 @@ namespace WeightSwarm.Web.Publishing;
 /// </summary>
 internal sealed class EntryRedactor(IReadOnlySet<string> memberHosts)
 {
-    private static readonly string[] _localDomains =
-        [".local", ".localdomain", ".lan", ".home", ".internal", ".intranet", ".corp", ".arpa", ".box", ".ts.net"];
-
     public CatalogueEntry Redact(CatalogueEntry entry) => entry with
     {
         Origin = IsPublicUrl(entry.Origin) ? entry.Origin : "",
@@ -37,7 +34,6 @@ internal sealed class EntryRedactor(IReadOnlySet<string> memberHosts)
         // A loopback address identifies nobody.
         return IPAddress.TryParse(host, out var address)
             ? IPAddress.IsLoopback(address) || IpAddressPrefix.IsPublic(address) && !memberHosts.Contains($"{address}")
-            : host.Contains('.') && !memberHosts.Contains(host)
-                && !_localDomains.Any(domain => host.EndsWith(domain, StringComparison.Ordinal));
+            : PublicCommits.IsPublicHost(host) && !memberHosts.Contains(host);
     }
 }

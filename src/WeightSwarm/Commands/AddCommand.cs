@@ -5,6 +5,7 @@ using WeightSwarm.Cli.Service;
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -33,6 +34,9 @@ internal static class AddCommand
 
         /// <summary>The options that apply only to a pattern or a collection.</summary>
         public FollowRequest Group { get; init; } = new() { Options = new() };
+
+        /// <summary>Whether <see cref="Models"/> come from the nodes of any network, instead of a hub.</summary>
+        public bool Anywhere { get; init; }
 
         public bool DryRun { get; init; }
 
@@ -78,11 +82,20 @@ internal static class AddCommand
         {
             Description = "Also publish the gated models that your token can read (for a pattern or collection)",
         };
+        var anywhere = StandaloneSession.CreateAnywhereOption(
+            "Get ORG/MODEL@COMMIT from any public node instead of Hugging Face");
         var command = new Command("add", "Add a model from Hugging Face, a folder or a torrent")
         {
             path, from, name, licence, revision, copies, force, hub, files, origin, include, exclude, withNeeded,
-            limits.Budget, limits.MaxSize, limits.MinLikes, gated, dryRun, yes,
+            limits.Budget, limits.MaxSize, limits.MinLikes, gated, anywhere, dryRun, yes,
         };
+        command.Validators.Add(result =>
+        {
+            bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
+            Option[] others = [name, revision, hub, origin, include, exclude, withNeeded];
+            if (IsGiven(anywhere) && others.FirstOrDefault(IsGiven) is { } other)
+                result.AddError($"--anywhere cannot be used with {other.Name}");
+        });
         return commandLine.Bind(command, parsed =>
         {
             var models = HuggingFaceAddRunner.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
@@ -100,7 +113,8 @@ internal static class AddCommand
             };
             return new Options(request)
             {
-                Models = HuggingFaceAddRunner.SelectRemoteModels(
+                Anywhere = parsed.GetValue(anywhere),
+                Models = parsed.GetValue(anywhere) ? models : HuggingFaceAddRunner.SelectRemoteModels(
                     models, request.Name, parsed.GetValue(hub) is { Length: > 0 }),
                 Hub = parsed.GetValue(hub) ?? "",
                 Files = parsed.GetValue(files) ?? [],
@@ -123,7 +137,11 @@ internal static class AddCommand
 
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
-        if (options.Models.Any(model => FollowSource.IsGroup(model, options.Hub)))
+        foreach (var model in options.Anywhere ? options.Models : [])
+            await AnywhereSearch.RequireCommitAsync(
+                model, StandaloneSession.ReadOptions(session.Terminal), session,
+                (name, found) => $"weightswarm add {ShellQuoting.Quote($"{name}@{found.Commit}")} --anywhere");
+        if (!options.Anywhere && options.Models.Any(model => FollowSource.IsGroup(model, options.Hub)))
             return await FollowCommand.AddOnceAsync(options, session);
         if (options.Group.Gated || options.Group.Options.CalculateSize() > 0)
             throw CliException.Usage(

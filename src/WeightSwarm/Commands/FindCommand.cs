@@ -24,13 +24,20 @@ internal static class FindCommand
         };
         var from = StandaloneSession.CreateOption();
         (from.Description, from.HelpName) = ("Search these published sites, without a daemon or invite", "URL");
+        var anywhere = StandaloneSession.CreateAnywhereOption(
+            "Search all public nodes for ORG/MODEL[@COMMIT], without a daemon or invite");
         var command = new Command("find", "Search the network for a model, revision or file, and show how to get it")
         {
-            query, from,
+            query, from, anywhere,
         };
-        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(from) is { Length: > 0 } urls
-            ? SearchSitesAsync(parsed.GetRequiredValue(query), urls, session)
-            : RunAsync(parsed.GetRequiredValue(query), session));
+        return commandLine.Bind(command, (parsed, session) =>
+        {
+            var (what, urls) = (parsed.GetRequiredValue(query), parsed.GetValue(from) ?? []);
+            if (!parsed.GetValue(anywhere))
+                return urls.Length > 0 ? SearchSitesAsync(what, urls, session) : RunAsync(what, session);
+            if (urls.Length > 0) throw CliException.Usage("--anywhere cannot be used with --from");
+            return AnywhereSearch.FindAsync(what, session);
+        });
     }
 
     private static async Task<ExitCode> SearchSitesAsync(string query, string[] urls, CliSession session)

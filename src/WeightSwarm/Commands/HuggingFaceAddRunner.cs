@@ -242,6 +242,12 @@ internal static class HuggingFaceAddRunner
     private static AddRequest CreateRequest(
         AddCommand.Options options, string model, CliSession session)
     {
+        if (options.Anywhere)
+            return new AddRequest(options.Request)
+            {
+                Path = model,
+                FromAnywhere = new AnywhereSource { Model = model, Files = { options.Files } },
+            };
         var isTorrent = TorrentArgument.IsTorrent(model);
         var request = options.Request;
         var unsupported = request.Origin.Length > 0 ? "--origin"

@@ -26,7 +26,7 @@ internal static class RestoreCommand
         var command = new Command("restore", "Download and verify a model, and write it to a folder")
         {
             syntax.Model, syntax.Folder, syntax.More, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into,
-            syntax.From, syntax.Archive, syntax.All, syntax.Peers, syntax.DhtNodes, syntax.Timeout,
+            syntax.From, syntax.Anywhere, syntax.Archive, syntax.All, syntax.Peers, syntax.DhtNodes, syntax.Timeout,
         };
         command.Validators.Add(result =>
         {
@@ -40,6 +40,12 @@ internal static class RestoreCommand
         var (request, sources) = (syntax.Read(parsed), parsed.GetValue(syntax.From) ?? []);
         var (options, archived) = (syntax.ReadOptions(parsed, session.Terminal), syntax.ReadArchived(parsed));
         using var standalone = new StandaloneSession(session, sources);
+        if (parsed.GetValue(syntax.Anywhere))
+        {
+            options = await standalone.ConfineAsync(options);
+            await AnywhereSearch.RequireCommitAsync(request.Model, options, session, (_, found) => found.Command);
+            return await RunHereAsync([], job => RestoreFromAnywhereHandler.RunAsync(job, options));
+        }
         if (standalone.HasSites)
         {
             var sites = await standalone.OpenSitesAsync();
@@ -292,6 +298,9 @@ internal static class RestoreCommand
 
         public Option<string[]> From { get; } = StandaloneSession.CreateOption();
 
+        public Option<bool> Anywhere { get; } = StandaloneSession.CreateAnywhereOption(
+            "Get ORG/MODEL@COMMIT from any public node, without a daemon or invite");
+
         public Option<bool> Archive { get; } = new("--archive")
         {
             Description = "Write or repair a shelf copy that --from can read; takes several MODELs or patterns",
@@ -306,19 +315,20 @@ internal static class RestoreCommand
 
         public Option<string[]> Peers { get; } = new("--peer")
         {
-            Description = "With a site or magnet link: also download from this seeder; may be repeated",
+            Description = "With a site, magnet link or --anywhere: also download from this seeder; may be repeated",
             HelpName = "HOST:PORT",
         };
 
         public Option<string[]> DhtNodes { get; } = new("--dht-node")
         {
-            Description = "With a site or magnet link: use this DHT bootstrap node; may be repeated",
+            Description = "With a site, magnet link or --anywhere: use this DHT bootstrap node; may be repeated",
             HelpName = "HOST:PORT",
         };
 
         public Option<ulong> Timeout { get; } = new("--timeout")
         {
-            Description = "With a site or magnet link: give up after this long without data (default: 60s)",
+            Description =
+                "With a site, magnet link or --anywhere: give up after this long without data (default: 60s)",
             HelpName = "DURATION",
             CustomParser = CommonOptions.ParseDuration,
         };
@@ -343,16 +353,16 @@ internal static class RestoreCommand
         public string[]? ReadArchived(ParseResult parsed) =>
             parsed.GetValue(All) ? ["*"] : parsed.GetValue(Archive) ? ListArguments(parsed.CommandResult)[..^1] : null;
 
-        public StandaloneOptions ReadOptions(ParseResult parsed, Terminal terminal) => new(
-            parsed.GetValue(Peers) ?? [],
-            parsed.GetValue(DhtNodes) is { Length: > 0 } nodes ? nodes
-                : (terminal.Environment(SettingTable.DhtNodes.Variable!) ?? "")
-                    .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries),
-            parsed.GetValue(Timeout) is > 0 and var seconds ? TimeSpan.FromSeconds(Math.Min(seconds, 1e9)) : null,
-            terminal.Clock)
+        public StandaloneOptions ReadOptions(ParseResult parsed, Terminal terminal)
         {
-            Listen = terminal.Environment(SettingTable.Listen.Variable!) is { Length: > 0 } at ? at : "0.0.0.0",
-        };
+            var (usual, seconds) = (StandaloneSession.ReadOptions(terminal), parsed.GetValue(Timeout));
+            return usual with
+            {
+                Peers = parsed.GetValue(Peers) ?? [],
+                DhtNodes = parsed.GetValue(DhtNodes) is { Length: > 0 } nodes ? nodes : usual.DhtNodes,
+                Timeout = seconds > 0 ? TimeSpan.FromSeconds(Math.Min(seconds, 1e9)) : null,
+            };
+        }
 
         private string[] ListArguments(CommandResult result) =>
         [
@@ -365,11 +375,13 @@ internal static class RestoreCommand
             var arguments = ListArguments(result);
             var hasFolder = arguments.Length > (IsGiven(All) ? 0 : 1);
             bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
+            if (IsGiven(Anywhere) && new Option[] { From, Archive, Verify, Drill }.FirstOrDefault(IsGiven) is { } also)
+                return $"--anywhere cannot be used with {also.Name}";
             var usesSeeders = IsGiven(From)
                 ? result.GetResult(From)!.Tokens.Any(token => PublishedSitesHandler.IsUrl(token.Value))
-                : !IsGiven(Archive) && arguments.Any(MagnetLink.IsMagnetLink);
+                : IsGiven(Anywhere) || !IsGiven(Archive) && arguments.Any(MagnetLink.IsMagnetLink);
             if (!usesSeeders && new Option[] { Peers, DhtNodes, Timeout }.FirstOrDefault(IsGiven) is { } unused)
-                return $"{unused.Name} requires --from URL or a magnet link";
+                return $"{unused.Name} requires --from URL or a magnet link, or --anywhere";
             if (IsGiven(All) && (!IsGiven(Archive) || arguments.Length != 1))
                 return "--all requires --archive and DIR, and takes no MODEL";
             if (!IsGiven(Archive) && arguments.Length > 2)

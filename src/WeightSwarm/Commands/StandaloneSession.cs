@@ -3,6 +3,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Client;
 using WeightSwarm.Export.Offline;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
 /// The sources, progress, warnings and errors of a command that does its work in this process, because it has
-/// <c>--from</c>, <c>--archive</c> or a magnet link.
+/// <c>--from</c>, <c>--anywhere</c>, <c>--archive</c> or a magnet link.
 /// </summary>
 internal sealed class StandaloneSession(CliSession session, string[] sources) : IDisposable
 {
@@ -44,6 +45,35 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
                 result.AddError("--from takes either disks or URLs, and comes last; a restore can resume from either");
         });
         return option;
+    }
+
+    public static Option<bool> CreateAnywhereOption(string description) =>
+        new("--anywhere") { Description = description, Arity = ArgumentArity.Zero };
+
+    /// <summary>Reads the address to use and the DHT bootstrap nodes from the daemon's variables.</summary>
+    public static StandaloneOptions ReadOptions(Terminal terminal)
+    {
+        var nodes = terminal.Environment(SettingTable.DhtNodes.Variable) ?? "";
+        return new([], nodes.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries), null, terminal.Clock)
+        {
+            Listen = terminal.Environment(SettingTable.Listen.Variable) is { Length: > 0 } at ? at : "0.0.0.0",
+        };
+    }
+
+    /// <summary>Uses the address of this machine's daemon, if there is one, since it may be that of a VPN.</summary>
+    public async Task<StandaloneOptions> ConfineAsync(StandaloneOptions options)
+    {
+        if (session.Terminal.Environment(SettingTable.Listen.Variable) is { Length: > 0 }) return options;
+        try
+        {
+            var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
+            return options with { Listen = status.Listen };
+        }
+        catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
+            || e.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong)
+        {
+            return options;
+        }
     }
 
     public async Task<PublishedSitesHandler> OpenSitesAsync() => _sites ??= await RunAsync(_ =>

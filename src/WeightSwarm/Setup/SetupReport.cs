@@ -51,6 +51,11 @@ internal static class SetupReport
                 text.Field(
                     "Keys", $"only the founder's key on this machine can change the network. Back it up: {backUp}");
             else if (status.Network is not null) text.Field("Backup", $"to recover if the system disk fails: {backUp}");
+            if (status.Findable)
+                text.Field(
+                    "Findable",
+                    "in a public network, anyone can find this node by the name of a public model that it holds. " +
+                    $"To opt out: `{SettingsReport.GetSudo(session)}weightswarm config set network.findable false`");
             text.Field("Reachable", reachability.Text);
             text.Notes(reachability.Advice);
             text.Line();

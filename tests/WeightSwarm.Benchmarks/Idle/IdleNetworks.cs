@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
@@ -17,7 +16,7 @@ internal sealed class IdleNetworks(string work, int models, int files, TimeSpan 
 {
     public const string Ours = "weightswarm", Theirs = "syncthing";
 
-    private const int Copies = 3, FileBytes = 64 << 10, DhtSite = 2 * Copies, DhtNodes = 24, Seed = 1;
+    private const int Copies = 3, FileBytes = 64 << 10, DhtSite = 2 * Copies, Seed = 1;
 
     private readonly ShapedInternet _internet = new(mbit: 0);
     private readonly List<IdleMachine> _machines = [];
@@ -59,13 +58,14 @@ internal sealed class IdleNetworks(string work, int models, int files, TimeSpan 
 
     private async Task StartDaemonsAsync(List<IdleMachine> machines)
     {
-        var (founder, bootstrap) = (machines[0], await StartDhtAsync());
+        var founder = machines[0];
+        _processes.Add(await BenchDht.StartAsync(_internet, DhtSite));
         WriteModels(founder.Data);
         List<DaemonProcess> daemons = [];
         foreach (var machine in machines)
         {
             var daemon = await DaemonProcess.StartInNamespaceAsync(
-                machine.Namespace, machine.Disk.Folder, "--dht-node", bootstrap);
+                machine.Namespace, machine.Disk.Folder, "--dht-node", BenchDht.Bootstrap);
             daemons.Add(daemon);
             _processes.Add(daemon);
             Nodes.Add(new IdleNode(Ours, daemon.Process.Id, machine.Disk));
@@ -81,24 +81,6 @@ internal sealed class IdleNetworks(string work, int models, int files, TimeSpan 
             Ask(founder, "add", folder, "--name", $"org/{Path.GetFileName(folder)}", "--licence", "MIT", "--force");
         await WaitForCopiesAsync(
             Ours, () => daemons[0].Control.Health(new()).Models.Count(model => model.Whole == Copies) == models);
-    }
-
-    /// <summary>Starts stock DHT nodes, and returns one as HOST:PORT.</summary>
-    private async Task<string> StartDhtAsync()
-    {
-        var machine = _internet.AddServer(DhtSite);
-        // A lookup asks only one node of each subnet.
-        string[] addresses = [.. Enumerable.Range(1, DhtNodes).Select(subnet => $"10.{subnet}.1.1")];
-        foreach (var address in addresses)
-            Command.GetOutput("/usr/sbin/ip", "-n", machine, "addr", "add", $"{address}/8", "dev", "wan");
-        Command.GetOutput(
-            "/usr/sbin/ip", "-n", ShapedInternet.BackboneNamespace, "route", "add", "10.0.0.0/8", "via",
-            ShapedInternet.GetServerAddress(DhtSite));
-        var dht = new PeerProcess(
-            "/usr/sbin/ip", ["netns", "exec", machine, "/usr/bin/python3", GetDhtScript(), .. addresses]);
-        _processes.Add(dht);
-        await dht.WaitForLineAsync("ready");
-        return $"{addresses[0]}:6881";
     }
 
     private void WriteModels(string parent)
@@ -125,7 +107,4 @@ internal sealed class IdleNetworks(string work, int models, int files, TimeSpan 
 
     private static string Ask(IdleMachine machine, params string[] command) =>
         Command.GetOutput(DaemonProcess.Executable, ["--state", machine.Disk.Folder, "--json", .. command]);
-
-    private static string GetDhtScript([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "../../WeightSwarm.IntegrationTests/Support/Clients/dht_crowd.py");
 }

@@ -49,7 +49,7 @@ internal sealed class SparseModel
         };
     }
 
-    public CatalogueEntry Entry { get; }
+    public CatalogueEntry Entry { get; set; }
     public Manifest Manifest { get; }
     public byte[] Torrent { get; }
     public string TorrentName => $"bench--{_name}";

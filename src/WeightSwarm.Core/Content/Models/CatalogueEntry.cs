@@ -76,6 +76,9 @@ public sealed record CatalogueEntry
     /// <see cref="Provenance.GitCommitProof"/>.
     /// </summary>
     public Hash256? ProofHash { get; init; }
+    /// <summary>Whether a public hub was seen to offer this commit. See <see cref="PublicCommits"/>.</summary>
+    public bool WasPublic { get; init; }
+
     /// <summary>Target number of replicas; 0 means the network's default.</summary>
     public int Copies { get; init; }
     /// <summary>False once a curator (a key allowed to add models) has withdrawn the model.</summary>

@@ -25,6 +25,9 @@ public sealed record CommitAttachment(
     /// <inheritdoc cref="CatalogueEntry.ProofHash"/>
     public Hash256? ProofHash { get; init; }
 
+    /// <inheritdoc cref="CatalogueEntry.WasPublic"/>
+    public bool WasPublic { get; init; }
+
     /// <summary>Its <see cref="CatalogueEntry.LicenceTag"/>; null if that is the entry's.</summary>
     public string? LicenceTag { get; init; }
 

@@ -41,6 +41,7 @@ public static class EntryCommits
         Model = attachment.Model,
         Revision = attachment.Revision,
         ProofHash = attachment.ProofHash,
+        WasPublic = attachment.WasPublic,
         LicenceTag = attachment.LicenceTag ?? entry.LicenceTag,
         Aliases = attachment.Aliases,
         Bytes = attachment.Bytes,
@@ -66,6 +67,7 @@ public static class EntryCommits
                 {
                     Aliases = all[at].Aliases.Add(added.Aliases),
                     ProofHash = all[at].ProofHash ?? added.ProofHash,
+                    WasPublic = all[at].WasPublic || added.WasPublic,
                 };
         }
         if (all.Count == 0) return entry;

@@ -9,6 +9,9 @@ public static class GitObject
     /// <summary>Maximum size of a file stored directly in git. Model hosts require Git LFS for larger ones.</summary>
     public const long MaxBlobBytes = 100 << 20;
 
+    /// <summary>Maximum size of a Git LFS pointer.</summary>
+    public const int MaxLfsPointerBytes = 1024;
+
     /// <summary>Computes the id of a commit, tree or blob as 40 hexadecimal digits.</summary>
     public static string ComputeId(string type, ReadOnlySpan<byte> content)
     {
@@ -42,4 +45,10 @@ public static class GitObject
         hash.AppendData(CreateHeader(type, bytes));
         return hash;
     }
+
+    /// <summary>Whether a file that starts with these bytes is a Git LFS pointer, also of an older client.</summary>
+    public static bool IsLfsPointer(ReadOnlySpan<byte> head) =>
+        head.StartsWith("version https://git-lfs.github.com/spec/"u8)
+        || head.StartsWith("version https://hawser.github.com/spec/"u8)
+        || head.StartsWith("version http://git-media.io/v/"u8);
 }

@@ -54,6 +54,7 @@ internal static class CatalogueEntryCodec
         KeepsHiddenFiles = body.KeepsHiddenFiles,
         LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
         IsOldCommit = body.OldCommit,
+        WasPublic = body.WasPublic,
         RepositoryId = body.RepositoryId.Length <= 64 ? PlainText.Sanitise(body.RepositoryId) : "",
         Tags = [.. body.Tags.Select(PlainText.Sanitise)],
         OllamaLayers = [.. body.OllamaLayers],
@@ -101,6 +102,7 @@ internal static class CatalogueEntryCodec
             Origin = entry.Origin,
             KeepsHiddenFiles = entry.KeepsHiddenFiles,
             OldCommit = entry.IsOldCommit,
+            WasPublic = entry.WasPublic,
             OffMain = entry.Aliases.IsOffMain,
             ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
             Copies = (uint)entry.Copies,
@@ -191,6 +193,7 @@ internal static class CatalogueEntryCodec
             ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
             Aliases = ModelAliases.Create(body.Refs.Select(Map), [], body.OffMain),
             Hazards = [.. body.Hazards],
+            WasPublic = body.WasPublic,
             LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
         };
     }
@@ -209,6 +212,7 @@ internal static class CatalogueEntryCodec
             Refs = { attachment.Aliases.Refs.Select(Map) },
             OffMain = attachment.Aliases.IsOffMain,
             Hazards = { attachment.Hazards },
+            WasPublic = attachment.WasPublic,
         };
         if (attachment.LicenceTag is { } tag) body.LicenceTag = tag;
         return body;

@@ -102,6 +102,25 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
             : CreateInvalidResult(compared.Fault) with { Compared = compared };
     }
 
+    /// <summary>
+    /// Verifies files that a stranger sent: each must be readable and be the commit's own, and not its Git LFS pointer.
+    /// The caller must have just checked the files against the manifest's hashes.
+    /// </summary>
+    public static CommitProofResult CheckFilesStrictly(
+        byte[] bytes, string revision, IReadOnlyCollection<ManifestFile> files, string folder,
+        CancellationToken cancellation)
+    {
+        var (proof, problem) = Check(bytes, revision, Manifest.FromFiles(files));
+        if (proof is null) return CreateInvalidResult(problem);
+        string GetPath(ManifestFile file) => Path.Combine(folder, file.Path);
+        var compared = GitCommitFileVerifier.Run(proof.Chain, GetPath, isHashed: true, cancellation);
+        if (compared.Fault.Length > 0) return CreateInvalidResult(compared.Fault);
+        if (compared.Files < files.Count) throw new IOException($"a file in '{folder}' cannot be read");
+        return GitCommitFileVerifier.FindLfsPointer(proof.Chain, GetPath) is { } pointer
+            ? CommitProofResult.Reject($"'{pointer.Path}' is a Git LFS pointer instead of the file")
+            : new CommitProofResult(proof, compared, "");
+    }
+
     private static CommitProofResult CreateInvalidResult(string reason) =>
         CommitProofResult.Reject($"the model's Git commit proof is invalid: {reason}");
 

@@ -42,6 +42,15 @@ public static class GitCommitFileVerifier
         return new CommitComparisonResult(files, bytes, "");
     }
 
+    /// <summary>
+    /// Finds a file that is a Git LFS pointer. It matches its commit, since the commit stores the pointer, but it is
+    /// not the file that the commit stands for.
+    /// </summary>
+    public static ManifestFile? FindLfsPointer(VerifiedCommit chain, Func<ManifestFile, string?> getPath) => chain.Files
+        .Where(match => match is { IsPointer: false, File.Bytes: > 0 and <= GitObject.MaxLfsPointerBytes })
+        .Select(match => match.File)
+        .FirstOrDefault(file => getPath(file) is { } path && GitObject.IsLfsPointer(DiskFiles.ReadAllBytes(path)));
+
     /// <summary>Returns the git object id of a file, or null if the file is missing, incomplete or damaged.</summary>
     private static string? ComputeObjectId(string path, ManifestFile expected, bool isHashed)
     {

@@ -73,6 +73,7 @@ public sealed partial class GossipDialer(
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         UseProxy = false,
+        AllowAutoRedirect = false,
         ConnectCallback = ConnectAsync,
         SslOptions = PeerCertificateIdentity.CreateClientOptions(certificate, accept),
     };

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -26,10 +27,10 @@ public interface ITunnelListener
     Task RunAsync(ConnectionContext connection, SslStream tls);
 }
 
-/// <summary>Serves the gossip port: one gRPC service, and tunnels, over mutual TLS 1.3.</summary>
+/// <summary>Serves the gossip port: gossip, searches by name, and tunnels, over mutual TLS 1.3.</summary>
 public sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, GossipStreamTable streams, GossipAdmissionControl admission,
-    ITunnelListener tunnels, ReachabilityTracker reachability, Clock clock)
+    ITunnelListener tunnels, FinderService finder, ReachabilityTracker reachability, Clock clock)
     : KestrelHostedService("gossip")
 {
     // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.
@@ -89,11 +90,20 @@ public sealed class GossipServer(
     protected override void AddServices(IServiceCollection services) => services
         .AddSingleton<IConnectionListenerFactory>(
             new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
-        .AddGrpcService(V1.Gossip.BindService(new GossipService(streams, admission, reachability)))
+        .AddGrpcServices(
+            V1.Gossip.BindService(new GossipService(streams, admission, reachability)), Finder.BindService(finder))
         .AddPlainGrpc(GossipLimits.FrameBytes);
 
     /// <inheritdoc/>
     protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
+
+    /// <summary>Returns a caller's address, never as ::ffff:a.b.c.d, which others cannot dial.</summary>
+    internal static IPEndPoint GetCaller(ServerCallContext context)
+    {
+        var connection = context.GetHttpContext().Connection;
+        var address = connection.RemoteIpAddress ?? IPAddress.None;
+        return new IPEndPoint(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address, connection.RemotePort);
+    }
 
     private sealed class GossipService(
         GossipStreamTable streams, GossipAdmissionControl admission, ReachabilityTracker reachability)
@@ -107,15 +117,11 @@ public sealed class GossipServer(
             if (PeerCertificateIdentity.GetNodeId(connection.ClientCertificate) is not { } peer)
                 throw new RpcException(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
-            var remote = new IPEndPoint(UnmapIPv4(connection.RemoteIpAddress), connection.RemotePort);
+            var remote = GetCaller(context);
             reachability.OnCaller(remote.Address);
             await context.WriteResponseHeadersAsync(new Metadata { { OutboundGossipCall.ProofHeader, "1" } });
             if (!admission.IsBanned(peer)) await streams.AcceptAsync(peer, remote, requestStream, responseStream);
             if (admission.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();
         }
-
-        /// <summary>Unmaps ::ffff:a.b.c.d, a dual-stack socket's form of IPv4, which others cannot dial.</summary>
-        private static IPAddress UnmapIPv4(IPAddress? address) =>
-            address is null ? IPAddress.None : address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
 }

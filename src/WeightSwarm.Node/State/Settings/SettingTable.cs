@@ -95,6 +95,17 @@ public static class SettingTable
         IsLive = true,
     };
 
+    /// <summary>Whether anyone can find this node's public models by name.</summary>
+    public static Setting Findable { get; } = new(
+        "network.findable", SettingValueType.Boolean, "",
+        "In a public network, let anyone find by name the models here that came from a public hub; if not set, " +
+        "on for a new node and off for one that was upgraded")
+    {
+        Variable = "WEIGHTSWARM_FINDABLE",
+        IsLive = true,
+        Example = "true",
+    };
+
     /// <summary>DHT bootstrap nodes.</summary>
     public static Setting DhtNodes { get; } = new(
         "network.dht-nodes", SettingValueType.DhtNode, "",
@@ -376,7 +387,7 @@ public static class SettingTable
     public static ImmutableArray<Setting> All { get; } =
     [
         Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
-        HttpPort, LanPort, GatewayPort, RefuseOutsiders, LocalOrigins, WatchOrigins, DhtNodes,
+        HttpPort, LanPort, GatewayPort, RefuseOutsiders, LocalOrigins, WatchOrigins, Findable, DhtNodes,
         DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile, DashboardHub,
         Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,

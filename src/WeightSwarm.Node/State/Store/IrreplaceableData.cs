@@ -19,7 +19,7 @@ internal static class IrreplaceableData
         PinnedModelStore.Prefix, UnsharedModelStore.Prefix, StoredValues.CapKey, StoredValues.PauseKey,
         StoredValues.PauseDurationKey, StoredValues.SingleCopyKey, StoredValues.FewCopiesKey, StoredValues.BlockedKey,
         StoredValues.NameKey, StoredValues.SiteKey, NetworkMembershipStore.HostNamesPrefix,
-        NetworkMembershipStore.ConfiguredPrefix, StoredValues.HousematesKey,
+        NetworkMembershipStore.ConfiguredPrefix, StoredValues.HousematesKey, StoredValues.FindableKey,
     ];
 
     // The additional tables are not salvaged, because a damaged row could delete, advertise or publish the wrong data.

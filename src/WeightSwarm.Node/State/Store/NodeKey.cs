@@ -29,6 +29,9 @@ public sealed class NodeKey : ISigner, IDisposable
     /// <summary>SHA-256 of <see cref="PublicKey"/>. For a founder's key, this is the network id.</summary>
     public NodeId Id { get; }
 
+    /// <summary>Whether <see cref="LoadOrCreate"/> has just created the key.</summary>
+    internal bool IsNew { get; private set; }
+
     /// <summary>Generates a key without saving it.</summary>
     internal static NodeKey Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
@@ -39,6 +42,7 @@ public sealed class NodeKey : ISigner, IDisposable
         if (FileMetadata.Read(path) is not null) return Load(path);
         var key = Generate();
         key.Save(path);
+        key.IsNew = true;
         return key;
     }
 

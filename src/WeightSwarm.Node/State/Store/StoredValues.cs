@@ -22,7 +22,7 @@ public sealed class StoredValues(Database database)
 {
     internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
         SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes",
-        NameKey = "node_name", SiteKey = "kept_site", HousematesKey = "housemates";
+        NameKey = "node_name", SiteKey = "kept_site", HousematesKey = "housemates", FindableKey = "findable_node";
 
     /// <summary>The owner's pause request, even if it has expired.</summary>
     internal StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
@@ -161,6 +161,9 @@ public sealed class StoredValues(Database database)
     public StoredValue<MeasuredShare?> ConfiguredShare(string path) => Numbers<MeasuredShare>(
         [$"donation-variable:share:{path}", $"donation-variable:share-bytes:{path}"],
         n => n[0] is { } share && n[1] is { } bytes ? new(share, bytes) : null, size => [size.Share, size.Bytes]);
+
+    /// <summary>The node's id, if it was created by a version in which new nodes are findable by name.</summary>
+    internal StoredValue<string?> FindableNode => Text<string>(FindableKey, id => id, id => $"{id}");
 
     /// <summary>How often in a row the container was restarted for a missing volume; null if never.</summary>
     internal StoredValue<long?> VolumeRestarts => Number("volume-restarts");

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Swarm;
@@ -7,12 +8,12 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients. Does nothing if the daemon
-/// listens only on loopback.
+/// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients, and the names of its
+/// findable models. Does nothing if the daemon listens only on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
     DaemonOptions options, TorrentEngineHost host, SwarmHandle swarm, ReplicaTable table, ReachabilityTracker reach,
-    Clock clock) : PeriodicLoop(clock)
+    FindableModels findable, AdvertisedEndpoints endpoints, Clock clock) : PeriodicLoop(clock)
 {
     private const string NodesCounter = "dht.dht_nodes";
 
@@ -30,16 +31,24 @@ internal sealed class DhtAnnounceLoop(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         await UpdateRoundIfDueAsync(stopping);
-        while (_round.TakeNext() is { } torrent)
+        while (_round.TakeNext() is { } key)
         {
-            await host.Engine.AnnounceAsync(torrent, stopping);
-            var gap = TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(_round.TorrentCount));
+            await AnnounceAsync(key, stopping);
+            var gap = TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(_round.Count));
             await Task.Delay(gap, Clock.Time, stopping);
             await UpdateRoundIfDueAsync(stopping);
         }
-        if (Clock.Now.MonotonicMs - _startedMs < DhtAnnounceRound.GetLengthMs(_round.TorrentCount)) return;
+        if (Clock.Now.MonotonicMs - _startedMs < DhtAnnounceRound.GetLengthMs(_round.Count)) return;
         _round.Restart();
         (_startedMs, _listedMs) = (Clock.Now.MonotonicMs, 0);
+    }
+
+    private async Task AnnounceAsync(string key, CancellationToken stopping)
+    {
+        if (key.Split(' ') is not [var name, _]) await host.Engine.AnnounceAsync(key, stopping);
+        // The list may be minutes old.
+        else if ((await findable.FindAsync(name, commit: "", stopping)).Count > 0)
+            await host.Engine.DhtAnnounceAsync(FinderProtocol.GetDhtKey(name), endpoints.OutsidePorts.Gossip, stopping);
     }
 
     private async Task UpdateRoundIfDueAsync(CancellationToken stopping)
@@ -49,13 +58,16 @@ internal sealed class DhtAnnounceLoop(
         _listedMs = Clock.Now.MonotonicMs;
         // Nobody receives an announcement while no DHT nodes are known.
         _knowsDhtNodes = await CountDhtNodesAsync(stopping) > 0;
-        _round.Update(_knowsDhtNodes ? await ListModelsAsync(stopping) : []);
-        reach.SetAnnounced(_round.TorrentCount, DhtAnnounceRound.GetLengthMs(_round.TorrentCount));
+        var models = _knowsDhtNodes ? await ListModelsAsync(stopping) : [];
+        _round.Update(models);
+        var names = models.SelectMany(model => model.NameKeys).Distinct().Count();
+        reach.SetAnnounced(_round.Count - names, DhtAnnounceRound.GetLengthMs(_round.Count));
     }
 
     private async Task<IReadOnlyList<DhtAnnouncedModel>> ListModelsAsync(CancellationToken stopping)
     {
         var snapshot = await swarm.GetSnapshotAsync(stopping);
+        var (names, port) = (findable.ListNames(snapshot), endpoints.OutsidePorts.Gossip);
         var onlyCached = snapshot?.Cached.RemoveRange(snapshot.Held.Keys);
         var holders = (snapshot?.View?.Models ?? [])
             .ToDictionary(m => m.Entry.ModelId, m => m.Holders.Count(h => h.Verified.Count > 0));
@@ -63,7 +75,11 @@ internal sealed class DhtAnnounceLoop(
         [
             .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false })
                 .Where(m => onlyCached?.ContainsKey(m.Key) != true)
-                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Keys, holders.GetValueOrDefault(m.Key))),
+                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Keys, holders.GetValueOrDefault(m.Key))
+                {
+                    // The key includes the port, so that a name is announced again once the router maps another.
+                    NameKeys = [.. names[m.Key].Select(name => $"{name} {port}")],
+                }),
         ];
     }
 

@@ -4,7 +4,11 @@ namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 /// A model to announce in the DHT. <c>V1Keys</c> names its v1-only torrents; <c>Holders</c> counts the nodes that
 /// hold any of it.
 /// </summary>
-internal sealed record DhtAnnouncedModel(string Key, IReadOnlyList<string> V1Keys, int Holders);
+internal sealed record DhtAnnouncedModel(string Key, IReadOnlyList<string> V1Keys, int Holders)
+{
+    /// <summary>The keys of the names under which it is findable. Several models may share one.</summary>
+    public IReadOnlyList<string> NameKeys { get; init; } = [];
+}
 
 /// <summary>
 /// The order and rate of a round of DHT announcements. DHT nodes expire an announcement after 32 to 45 minutes, so a
@@ -22,18 +26,19 @@ internal sealed class DhtAnnounceRound
     private Queue<string> _pending = [];
     private long _updates;
 
-    /// <summary>The number of torrents in the last update.</summary>
-    public int TorrentCount => _arrivals.Count;
+    /// <summary>The number of torrents and names in the last update.</summary>
+    public int Count => _arrivals.Count;
 
     /// <summary>
-    /// Queues the torrents that this round has not announced yet. New arrivals come first, then hybrid torrents before
-    /// v1 torrents, and then models with the fewest holders.
+    /// Queues what this round has not announced yet. New arrivals come first, then names, hybrid torrents and v1
+    /// torrents, and among those the models with the fewest holders.
     /// </summary>
     public void Update(IEnumerable<DhtAnnouncedModel> models)
     {
         _updates++;
         var ordered = models.OrderBy(m => m.Holders).ThenBy(m => m.Key, StringComparer.Ordinal).ToList();
-        var torrents = ordered.Select(m => m.Key).Concat(ordered.SelectMany(m => m.V1Keys)).Distinct().ToList();
+        var torrents = ordered.SelectMany(m => m.NameKeys).Concat(ordered.Select(m => m.Key))
+            .Concat(ordered.SelectMany(m => m.V1Keys)).Distinct().ToList();
         _arrivals = torrents.ToDictionary(key => key, key => _arrivals.GetValueOrDefault(key, _updates));
         _pending = new Queue<string>(torrents.Except(_announced).OrderByDescending(key => _arrivals[key]));
     }

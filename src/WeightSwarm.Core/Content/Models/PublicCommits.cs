@@ -1,0 +1,30 @@
+using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Content.Provenance;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>Tells public commits from those that are gated, internal or their owner's work.</summary>
+public static class PublicCommits
+{
+    private static readonly string[] _localDomains =
+        [".local", ".localdomain", ".lan", ".home", ".internal", ".intranet", ".corp", ".arpa", ".box", ".ts.net"];
+
+    /// <summary>Whether a public hub offered a commit without a login. It may be gated or gone by now.</summary>
+    public static bool IsKnownPublic(this CatalogueEntry commit)
+    {
+        if (commit.WasPublic) return true;
+        // A download records its URL only if the model is not gated. An attached commit has no URL of its own.
+        var path = $"/{commit.Repository}/resolve/{GitCommitProofVerifier.GetCommitId(commit.Revision)}/";
+        return commit.Attachment is null && commit.Origin.EndsWith(path, StringComparison.OrdinalIgnoreCase)
+            && OriginUrl.Parse(commit.Origin, out _) is { } origin && IsPublicHost(origin.Host);
+    }
+
+    /// <summary>Whether a lower-case host or an address looks like one on the internet. Resolves nothing.</summary>
+    public static bool IsPublicHost(string host)
+    {
+        host = host.TrimEnd('.');
+        return IPAddress.TryParse(host, out var address) ? IpAddressPrefix.IsPublic(address)
+            : host.Contains('.') && !_localDomains.Any(domain => host.EndsWith(domain, StringComparison.Ordinal));
+    }
+}

@@ -1,0 +1,74 @@
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Finding;
+
+/// <summary>
+/// Answers anyone who asks for a model by name. Whatever is not findable gets the same answer as an unknown name.
+/// </summary>
+public sealed class FinderService(
+    FindableModels models, FinderLimiter limiter, ContentAddressedStore store, Func<AdvertisedEndpoints> endpoints,
+    ReachabilityTracker reachability, Clock clock) : V1.Finder.FinderBase
+{
+    private static readonly TimeSpan _chunkTimeout = TimeSpan.FromSeconds(10);
+
+    /// <inheritdoc/>
+    public override async Task<V1.FinderAnswer> List(V1.FinderQuery request, ServerCallContext context)
+    {
+        using var call = await EnterAsync(context);
+        var entries = await models.FindAsync(request.Name, request.Commit, context.CancellationToken);
+        if (entries.Count == 0) return new V1.FinderAnswer();
+        var answer = new V1.FinderAnswer
+        {
+            Entries = { entries.Select(entry => RecordBodyCodec.MapEntry(entry).ToByteString()) },
+            TorrentPort = (uint)endpoints().OutsidePorts.Torrent,
+        };
+        await limiter.SendAsync(answer.CalculateSize(), context.CancellationToken);
+        return answer;
+    }
+
+    /// <inheritdoc/>
+    public override async Task Read(
+        V1.FinderQuery request, IServerStreamWriter<V1.FinderChunk> responseStream, ServerCallContext context)
+    {
+        using var call = await EnterAsync(context);
+        if (!ModelName.IsCommit(request.Commit) || !Hash256.TryRead(request.Hash.Span, out var hash)) throw NotFound();
+        var entries = await models.FindAsync(request.Name, request.Commit, context.CancellationToken);
+        if (!entries.Exists(entry => RefersTo(entry, hash))) throw NotFound();
+        try
+        {
+            // The caller checks the hash. Checking it here would let a short request cost a long read.
+            using var file = File.OpenRead(store.GetPath(hash));
+            var buffer = new byte[FinderProtocol.ChunkBytes];
+            while (models.IsOpen && file.ReadAtLeast(buffer, buffer.Length, false) is > 0 and var read)
+            {
+                await limiter.SendAsync(read, context.CancellationToken);
+                using var timeout = new CancellationTokenSource(_chunkTimeout, clock.Time);
+                await responseStream.WriteAsync(new() { Data = ByteString.CopyFrom(buffer, 0, read) }, timeout.Token);
+            }
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            throw NotFound();
+        }
+    }
+
+    private static RpcException NotFound() => new(new Status(StatusCode.NotFound, "no such content"));
+
+    private bool RefersTo(CatalogueEntry entry, Hash256 hash) =>
+        entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash
+        || store.Attachments.ListStored(entry).Contains(hash);
+
+    private Task<IDisposable> EnterAsync(ServerCallContext context)
+    {
+        var caller = GossipServer.GetCaller(context).Address;
+        reachability.OnCaller(caller);
+        return limiter.EnterAsync(caller);
+    }
+}

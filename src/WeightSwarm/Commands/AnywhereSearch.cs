@@ -1,0 +1,72 @@
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Client;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>Lists the commits that <c>--anywhere</c> finds under a name.</summary>
+internal static class AnywhereSearch
+{
+    private const string Caution =
+        "Anyone can claim a name, a date or a number of addresses. Compare the commit with an independent source, " +
+        "such as your own code, a paper or an archived page; its files are then verified.";
+
+    /// <summary>Runs <c>find --anywhere</c>.</summary>
+    public static async Task<ExitCode> FindAsync(string name, CliSession session)
+    {
+        var output = await SearchAsync(name, StandaloneSession.ReadOptions(session.Terminal), session);
+        return session.Print(output, text =>
+        {
+            foreach (var found in output.Found)
+            {
+                text.Line(Describe(found));
+                text.Unwrapped($"  {found.Command}");
+            }
+            text.Line();
+            text.Line(Caution);
+        });
+    }
+
+    /// <summary>Returns at once if the name has a full commit. A name alone never selects files.</summary>
+    /// <exception cref="CliException">It has none; the error lists the commits, each with its command.</exception>
+    public static async Task RequireCommitAsync(
+        string name, StandaloneOptions options, CliSession session, Func<string, V1.CommitAnywhere, string> getCommand)
+    {
+        var revision = ModelReference.Parse(name).SplitTag().Reference.Revision.ToLowerInvariant();
+        if (GitCommitProofVerifier.GetCommitId(revision) is not null) return;
+        var output = await SearchAsync(name, options, session);
+        var commits = output.Found.Select(found => $"{Describe(found)}: `{getCommand(output.Name, found)}`");
+        throw new CliException(
+            ExitCode.Usage, ErrorCode.Ambiguous,
+            $"a name proves nothing, so --anywhere needs {output.Name}@COMMIT with all 40 digits. These were found:")
+        {
+            Details = [.. commits, Caution],
+        };
+    }
+
+    private static async Task<V1.FindAnywhereOutput> SearchAsync(
+        string name, StandaloneOptions options, CliSession session)
+    {
+        using var standalone = new StandaloneSession(session, []);
+        options = await standalone.ConfineAsync(options);
+        return await standalone.RunAsync(report =>
+        {
+            report(new RestoreProgress(RestorePhase.Locating, 0, 0, 0, 0, ""));
+            return FindAnywhereHandler.RunAsync(name, options, session.Cancellation);
+        });
+    }
+
+    private static string Describe(V1.CommitAnywhere found)
+    {
+        var text = $"{DisplayFormatter.Abbreviate(found.Commit)}: {Plural.Format(found.Files, "file")}, " +
+            ByteSize.FormatCompact(found.Bytes);
+        if (found.Missing.Count > 0) text += $"; partial, lacks {SentenceFormatter.JoinFirst(found.Missing)}";
+        else if (found.Checked) text += "; lists every file of the commit";
+        if (found.MainMs > 0) text += $"; was main on {DisplayFormatter.FormatIsoTime(found.MainMs)[..10]}";
+        return $"{text}; at {SentenceFormatter.JoinFirst(found.Addresses)}";
+    }
+}

@@ -1,0 +1,72 @@
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Store;
+using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
+
+namespace WeightSwarm.IntegrationTests.Import.Anywhere;
+
+/// <summary>What a node does not announce or answer for.</summary>
+public sealed class FindableConsentTests
+{
+    private const int Holder = 1, Upgraded = 2, Stranger = 3;
+
+    [NamespaceFact]
+    public async Task Node_DisclosesOnlyProvedPublicModels_AndNoneAfterAnUpgrade()
+    {
+        await using var nodes = new LoneNodes();
+        await nodes.StartAsync();
+        var (work, seed) = (nodes.Work, 0);
+        HubRepository Create(string name) => CreateCommit(work.At(name), ++seed, $"lab/{name}");
+        // A key that an earlier start created is what marks an upgrade.
+        Directory.CreateDirectory(work.At($"n{Upgraded}"), (UnixFileMode)0b111_000_000);
+        NodeKey.LoadOrCreate(work.At($"n{Upgraded}", "node.key")).Dispose();
+        var (holder, upgraded) = (await nodes.AddNodeAsync(Holder), await nodes.AddNodeAsync(Upgraded));
+        await nodes.Internet.AddServerAsync(Stranger);
+        var (open, unproved) = (Create("open"), Create("unproved"));
+        await nodes.AddFromHubAsync(holder, Create("gated") with { IsGated = true });
+        await holder.AskAsync(
+            "add", unproved.Folder, "--name", unproved.Name, "--revision", unproved.Commit, "--licence", "MIT");
+        await nodes.AddFromHubAsync(holder, Create("withdrawn"));
+        await holder.AskAsync("withdraw", "lab/withdrawn");
+        await nodes.AddFromHubAsync(holder, open);
+        var hash = GetText(await nodes.AddFromHubAsync(upgraded, open), "info_hash_v1");
+        var gatedEdit = CreateCommit(work.At("edit"), seed: 1, open.Name) with { IsGated = true };
+        await nodes.AddFromHubAsync(holder, gatedEdit);
+        foreach (var gated in new[] { "lab/gated", $"{open.Name}@{gatedEdit.Commit}" })
+            await holder.AskAsync("show", gated, "--proof");
+
+        // Names are announced before torrents.
+        var key = LoneNodes.GetKey(open.Name);
+        await nodes.WaitForAnnounceAsync(Holder, key);
+        await nodes.WaitForAnnounceAsync(Upgraded, hash);
+        Assert.False(nodes.HasAnnounced(Upgraded, key));
+        string[] hidden = ["lab/gated", "lab/unproved", "lab/withdrawn"];
+        Assert.DoesNotContain(hidden[..2], name => nodes.HasAnnounced(Holder, LoneNodes.GetKey(name)));
+        foreach (var name in hidden) await nodes.AnnounceAsync(LoneNodes.GetKey(name), [GetAddress(Holder)], Holder);
+        await nodes.AnnounceAsync(key, [GetAddress(Upgraded)], Upgraded);
+        var results = await Task.WhenAll(hidden.Prepend(open.Name).Select(FindAsync));
+        Assert.Equal(GetAddress(Holder), GetOnlyAddress(results[0]));
+        Assert.All(results[1..], result => Assert.Contains("of the 1 address", result.ErrorMessage));
+        Assert.Contains("not-findable", $"{await upgraded.AskAsync("status")}");
+        Assert.DoesNotContain("not-findable", $"{await holder.AskAsync("status")}");
+
+        await SetAsync(upgraded, "true");
+        await SetAsync(holder, "false");
+        Assert.Equal(GetAddress(Upgraded), GetOnlyAddress(await FindAsync(open.Name)));
+        Assert.DoesNotContain("not-findable", $"{await upgraded.AskAsync("status")}");
+
+        Task<RunResult> FindAsync(string name) => nodes.RunAsync(Stranger, "find", name, "--anywhere");
+    }
+
+    private static async Task SetAsync(DaemonProcess node, string value)
+    {
+        await File.WriteAllTextAsync($"{node.State}.toml", $"[network]\nfindable = {value}\n");
+        await node.AskAsync("config", "reload");
+    }
+
+    private static string? GetOnlyAddress(RunResult result)
+    {
+        var commit = Assert.Single(result.Succeeded().Json.GetProperty("found").EnumerateArray());
+        return Assert.Single(commit.GetProperty("addresses").EnumerateArray()).GetString();
+    }
+}
