@@ -13,7 +13,7 @@ using WeightSwarm.Tests.Repository;
 namespace WeightSwarm.Tests.Protocol;
 
 /// <summary>
-/// Checks that docs/internals/protocol*.md cover everything in the code and quote its limits correctly.
+/// Checks that docs/spec/protocol*.md cover everything in the code and quote its limits correctly.
 /// </summary>
 public sealed class ProtocolDocumentTests
 {

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>The configuration page matches the table of settings.</summary>
 public class ConfigurationPageTests
 {
-    private const string Page = "docs/reference.md";
+    private const string Page = "docs/reference/settings.md";
 
     [Fact]
     public void Page_ListsAllSettings() => AssertOnPage(string.Join('\n', [

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>The metrics page, the alert rules and the daemon use the same metric names.</summary>
 public class MetricsPageTests
 {
-    private const string Page = "docs/reference.md", Rules = "deploy/alerts.yml";
+    private const string Page = "docs/reference/metrics.md", Rules = "deploy/alerts.yml";
 
     /// <summary>Metrics of the first release, which users' rules and dashboards depend on.</summary>
     private static readonly string[] _released =

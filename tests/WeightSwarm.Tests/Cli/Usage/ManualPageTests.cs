@@ -22,7 +22,7 @@ public sealed class ManualPageTests
     public async Task Page_ExitCodes_MatchTheDocs()
     {
         var page = Regex.Replace(await RenderAsync((await CliRun.ExecuteAsync("manual")).Out), @"\s+", " ");
-        var rows = Regex.Matches(RepositoryFiles.Text("docs/reference.md"), @"(?m)^\| (\d+) \| (.+) \|$");
+        var rows = Regex.Matches(RepositoryFiles.Text("docs/reference/commands.md"), @"(?m)^\| (\d+) \| (.+) \|$");
         Assert.InRange(rows.Count, 10, 20);
         foreach (Match row in rows)
             Assert.Contains(
