@@ -45,6 +45,11 @@ public sealed record TorrentAddPlan(
     /// </summary>
     public CatalogueEntry? Preserved { get; init; }
 
+    /// <summary>
+    /// The commit that the torrent is named after, or empty. It is only a claim, but it is part of the model's id.
+    /// </summary>
+    private string Commit { get; init; } = "";
+
     /// <summary>Creates the job that downloads the torrent.</summary>
     public DownloadPlan ToDownload(AddOptions options)
     {
@@ -53,6 +58,7 @@ public sealed record TorrentAddPlan(
             : entry is null ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
         job = job.WithOptions(options) with { Model = Name.ToString(), Licence = Licence, Bytes = Bytes };
         if (entry is not null) job = job with { Revision = entry.Revision };
+        else if (job.Revision.Length == 0) job = job with { Revision = Commit };
         return new DownloadPlan(job, Access: null, Files: [], folder => folder.PrepareTorrent(Source));
     }
 
@@ -91,7 +97,10 @@ public sealed record TorrentAddPlan(
         var list = new SavedTorrentDownload(
             metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
         return new TorrentAddPlan(
-            request.Options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files);
+            request.Options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files)
+        {
+            Commit = ModelName.IsCommit(torrent.Name) ? torrent.Name : "",
+        };
     }
 
     /// <summary>Returns the peers that this daemon may connect to.</summary>

@@ -69,8 +69,14 @@ internal sealed class TorrentDownloader(
             await attempt.Disk.RunAsync(() => DiskFiles.FlushFile(file), Disk.NoLimit);
         // A torrent is one file, or one folder.
         var root = DiskFiles.ListFolders(folder.Files).FirstOrDefault() ?? folder.Files;
-        var hashes = ThirdPartyTorrent.Parse(torrent.Metainfo, out _)?.InfoHashes ?? [];
-        return attempt.CreateAddRequest(root) with { SourceTorrents = hashes };
+        var request = attempt.CreateAddRequest(root);
+        if (ThirdPartyTorrent.Parse(torrent.Metainfo, out _) is not { } parsed) return request;
+        request = request with { SourceTorrents = parsed.InfoHashes };
+        var job = attempt.Job.Stored;
+        if (rules is not null || parsed.Name != job.ParseName().GetTorrentName(job.Revision)) return request;
+        // Another node has already chosen these files, and leaving one out as junk would change the model's id.
+        var files = parsed.Files.Select(file => new ReleasedFile(file.Path) { MayBePrivate = true });
+        return request with { Released = new ReleasedFiles(files) };
     }
 
     /// <summary>

@@ -48,6 +48,27 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         ModelFolder.AssertSame(folder, At("restored"));
     }
 
+    [Theory]
+    [InlineData("single", new[] { "model.bin" })]
+    [InlineData("junk", new[] { "model.bin", ".DS_Store", "__pycache__/a.pyc", ".eval/a.txt" })]
+    public async Task MagnetFromAnotherNetwork_KeepsItsIdAndCommit(string name, string[] files)
+    {
+        await using var other = await Swarm.StartAsync(nodes: 1, copies: 1);
+        foreach (var file in files) ModelFolder.Write(other.At("hub"), file, 40_000, seed: file.Length + files.Length);
+        var repository = new HubRepository($"org/{name}", other.At("hub"));
+        await using var hub = await HubUnderTest.StartAsync(repository);
+        await other.DonateAsync(0, "100MB");
+        var first = await other[0].AskAsync("add", repository.Name, "--hub", hub.Url);
+        var id = first.GetProperty("model").GetProperty("info_hash_v2").GetString();
+        var magnet = $"magnet:?xt=urn:btmh:1220{id}&x.pe=127.0.0.1:{other[0].TorrentPort}";
+
+        var added = await donor.Swarm[0].AskAsync("add", magnet, "--name", repository.Name, "--licence", "MIT");
+
+        Assert.Equal(id, added.GetProperty("model").GetProperty("info_hash_v2").GetString());
+        Assert.Equal(repository.Commit, added.GetProperty("model").GetProperty("revision").GetString());
+        (await donor.Swarm[0].RunAsync("show", repository.Name, "--proof")).Failed(3, "no-proof", repository.Name);
+    }
+
     /// <summary>
     /// A magnet link has no piece layers, so a file's hashes may come from one peer and its pieces from another.
     /// </summary>
