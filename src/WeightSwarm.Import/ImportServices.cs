@@ -37,6 +37,7 @@ public static class ImportServices
             .AddSingleton<GitCommitCatalogueMatcher>()
             .AddSingleton<CommitFetcher>()
             .AddSingleton<MissingProofFetcher>()
+            .AddSingleton<ProofHubSelector>()
             .AddSingleton<CommitAttacher>()
             .AddSingleton<FolderCommitAttacher>()
             .AddSingleton<HubCommitAttacher>()

@@ -3,6 +3,7 @@ using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -16,7 +17,7 @@ namespace WeightSwarm.Control.Adding;
 /// </summary>
 internal sealed class AdoptLocalModelsHandler(
     LocalModelCatalogueMatcher matcher, DiscoveredModelSharer sharer, ModelVisibilityChecker visibility,
-    SwarmHandle swarm, StateFolder state, AddReplyWriter replies) : IControlHandler
+    SwarmHandle swarm, StateFolder state, AddReplyWriter replies, ProofHubSelector proofHubs) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
     [
@@ -66,7 +67,7 @@ internal sealed class AdoptLocalModelsHandler(
             {
                 var result = await sharer.AdoptAsync(model, request.Licence, caller, progress, cancellation);
                 if (request.Model.OllamaSetup is { } setup) SavedOllamaSettings.Save(state, setup);
-                return result;
+                return proofHubs.OnAdopted(result, request);
             },
             cancellation);
     }

@@ -73,7 +73,8 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
         HuggingFaceConnection access, string model, CancellationToken cancellation)
     {
         var url = access.Server.GetGitUrl(model);
-        var router = HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
+        var router = access.IsFromCatalogue ? origins.CreateRouter()
+            : HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
         var proxy = router.SelectProxy(url);
         var addresses = await (proxy is null
             ? router.ResolveAllowedAsync(url.DnsSafeHost, cancellation)

@@ -12,6 +12,9 @@ public sealed record HuggingFaceConnection(string Hub, string Token, ProxyEnviro
     /// <summary>Whether the job was resumed after a restart, which loses the token and the proxy's password.</summary>
     internal bool IsRestored { get; init; }
 
+    /// <summary>Whether someone else may have chosen the server, so that the rules for origins apply.</summary>
+    internal bool IsFromCatalogue { get; init; }
+
     /// <summary>The proxy variables without credentials, which may be stored; null if there are none.</summary>
     internal ProxyEnvironmentVariables? StorableProxy =>
         Proxy == ProxyEnvironmentVariables.None ? null : Proxy.WithoutCredentials();

@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Swarm;
@@ -7,39 +9,74 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Follow;
 
 /// <summary>
-/// Fetches the commit proofs that a hub did not serve when this node downloaded their models: for as long as a rule
-/// lists the repository, or the job is listed.
+/// Fetches the commit proofs that this node's entries lack, while a hub still has them. Asks the hub of a rule or job
+/// that lists the repository, and for a model that this node holds, those of <see cref="ProofHubSelector"/>.
 /// </summary>
 internal sealed partial class ProofRetryLoop(
     FollowStore rules, DownloadJobManager jobs, MissingProofFetcher proofs, WorkPauseGate gate, SwarmHandle swarm,
-    Clock clock, ILogger<ProofRetryLoop> log) : PeriodicLoop(clock)
+    ProofHubSelector hubs, Clock clock, ILogger<ProofRetryLoop> log) : PeriodicLoop(clock)
 {
     private const long MaxRetryMs = 7 * 86_400_000L;
 
-    private readonly Dictionary<(Hash256 Model, string Revision), (int Failures, long DueMs)> _attempts = [];
+    // For each hub and round. They spare its rate limit, and a mirror without Git is not asked for every model.
+    private const int MaxFetches = 50, MaxFailures = 5;
+
+    private readonly Dictionary<(Hash256 Model, string Revision), (int Count, long DueMs)> _attempts = [];
 
     protected override long IntervalMs => swarm.PollTimings.FollowMs;
 
     protected override bool WaitsFirst => true;
 
+    protected override Task WaitAsync(CancellationToken stopping) => hubs.Adopted.WaitAsync(base.WaitAsync(stopping));
+
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
         var sources = ListSources().ToLookup(source => source.Repository, source => source.Access);
-        if (sources.Count == 0 || gate.Fetches.IsPaused) return;
-        if (await swarm.GetViewAsync(stopping) is not { } view) return;
-        var due = view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
-            .Where(entry => entry.ProofHash is null && sources.Contains(entry.Model))
-            .Where(entry => _attempts.GetValueOrDefault((entry.ModelId, entry.Revision)).DueMs <= Clock.Now.MonotonicMs)
-            .OrderBy(entry => _attempts.GetValueOrDefault((entry.ModelId, entry.Revision)).Failures).ToList();
-        // One failure ends the round, because a mirror without Git would otherwise be asked for every model.
-        foreach (var entry in due)
+        // These jobs are asking their hubs, or have been refused for good, as by a mirror without Git.
+        var leftToJobs = jobs.List().Where(job => job.FinalProofError is not null || !job.IsFinished)
+            .Select(job => (job.Stored.Model, job.Stored.Revision)).ToHashSet();
+        var asked = new Dictionary<string, (int Fetches, int Failures)>();
+        foreach (var entry in ListDue(view))
         {
-            if (await TryAddAsync(entry, sources[entry.Model].First(), stopping)) continue;
-            var failures = _attempts.GetValueOrDefault((entry.ModelId, entry.Revision)).Failures;
-            _attempts[(entry.ModelId, entry.Revision)] =
-                (failures + 1, Clock.Now.MonotonicMs + Backoff.Compute(IntervalMs / 2, failures, MaxRetryMs));
-            return;
+            if (gate.Fetches.IsPaused || swarm.Network != snapshot.Network) return;
+            var candidates = sources[entry.Model].Take(1).ToList();
+            if (snapshot.Held.ContainsKey(entry.ModelId) && !leftToJobs.Contains((entry.Model, entry.Revision)))
+                candidates.AddRange(hubs.List(entry, view.Policy));
+            var usable = candidates.DistinctBy(access => access.Hub).Where(MayAsk).ToList();
+            if (usable.Count == 0) continue;
+            Postpone(entry);
+            if (!await proofs.IsMissingAsync(entry, stopping)) continue;
+            foreach (var access in usable)
+            {
+                var isProved = await TryAddAsync(entry, access, stopping);
+                var (fetches, failures) = asked.GetValueOrDefault(access.Hub);
+                asked[access.Hub] = (fetches + 1, isProved ? failures : failures + 1);
+                if (isProved) break;
+            }
         }
+
+        bool MayAsk(HuggingFaceConnection access) =>
+            asked.GetValueOrDefault(access.Hub) is { Fetches: < MaxFetches, Failures: < MaxFailures };
+    }
+
+    /// <summary>Lists the unproved commits that may be tried now: the least tried first, and then the newest.</summary>
+    private List<CatalogueEntry> ListDue(SwarmView view) =>
+    [
+        .. view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
+            .Where(entry => entry.ProofHash is null && GitCommitProofVerifier.GetCommitId(entry.Revision) is not null)
+            .Where(entry => GetAttempts(entry).DueMs <= Clock.Now.MonotonicMs)
+            .OrderBy(entry => GetAttempts(entry).Count),
+    ];
+
+    private (int Count, long DueMs) GetAttempts(CatalogueEntry entry) =>
+        _attempts.GetValueOrDefault((entry.ModelId, entry.Revision));
+
+    private void Postpone(CatalogueEntry entry)
+    {
+        var count = GetAttempts(entry).Count;
+        _attempts[(entry.ModelId, entry.Revision)] =
+            (count + 1, Clock.Now.MonotonicMs + Backoff.Compute(IntervalMs / 2, count, MaxRetryMs));
     }
 
     private IEnumerable<(string Repository, HuggingFaceConnection Access)> ListSources()

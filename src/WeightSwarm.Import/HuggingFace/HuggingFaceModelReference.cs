@@ -118,6 +118,10 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
+    /// <summary>Returns the server in HF_ENDPOINT; null if the value is empty, invalid or this daemon.</summary>
+    internal static HuggingFaceServerUrl? FindMirror(string endpoint, int ownPort) =>
+        OriginUrl.Parse(endpoint, out _) is null ? null : FromEndpoint(endpoint, ownPort);
+
     private static bool IsOwn(HuggingFaceServerUrl hub, int ownPort) => hub.Root.Port == ownPort && IsLoopback(hub);
 
     // HF_ENDPOINT is also how tools are pointed at this daemon, which cannot fetch from itself.

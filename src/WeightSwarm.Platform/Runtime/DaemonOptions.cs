@@ -103,6 +103,9 @@ public sealed record DaemonOptions
     /// <summary>Whether a model's download URL may resolve to this machine or to a private address.</summary>
     public bool LocalOrigins { get; init; }
 
+    /// <summary>The value of HF_ENDPOINT in the daemon's own environment; may be empty.</summary>
+    public string HubEndpoint { get; init; } = "";
+
     /// <summary>The proxies, used only for requests to Hugging Face or a mirror that the owner chose.</summary>
     public ProxySettings Proxies { get; init; } = new();
 

@@ -177,6 +177,7 @@ internal static class AdoptLocalModelsCommand
                 {
                     Model = ToMessage(row.Model),
                     Licence = options.Licence.Length > 0 ? options.Licence : row.Status.Licence,
+                    Hub = LocalModelSurvey.MayAskHub(session) ? LocalModelSurvey.ReadHubEnvironment(session) : null,
                 };
                 results.Add(await AddCommand.FollowAsync(
                     session, () => daemon.Client.Adopt(request, daemon.Streaming())));

@@ -138,6 +138,7 @@ internal static class DaemonCommand
             AnnouncedTorrentPort = GetOptionalPort(settings, SettingTable.AnnounceTorrentPort),
             LocalOrigins = settings.Get<bool>(SettingTable.LocalOrigins),
             DhtNodes = settings.GetAll<string>(SettingTable.DhtNodes) is { IsEmpty: false } nodes ? [.. nodes] : [],
+            HubEndpoint = session.Terminal.Environment("HF_ENDPOINT") ?? "",
             Proxies = new ProxySettings
             {
                 Configured = new ProxyEnvironmentVariables(

@@ -12,10 +12,15 @@ internal static class LocalModelSurvey
 
     public static SurveyRequest CreateRequest(CliSession session, IEnumerable<FoundModelInfo> models)
     {
+        var hub = ReadHubEnvironment(session);
+        return new SurveyRequest { Models = { models }, Endpoint = hub.Endpoint, Proxy = hub.Proxy };
+    }
+
+    public static HubEnvironment ReadHubEnvironment(CliSession session)
+    {
         var proxy = ProxyEnvironmentVariables.FromEnvironment(session.CallerEnvironment);
-        return new SurveyRequest
+        return new HubEnvironment
         {
-            Models = { models },
             Endpoint = session.CallerEnvironment("HF_ENDPOINT") ?? "",
             Proxy = new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
         };

@@ -32,14 +32,17 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
             new(new Uri(string.Join('/', root) + "/"), repository, Uri.UnescapeDataString(revision));
     }
 
+    /// <summary>Whether an entry has the name and the revision of a commit on Hugging Face.</summary>
+    public static bool NamesHubCommit(CatalogueEntry entry) =>
+        (entry.Source.Length == 0 || entry.IsDataset) && ModelName.IsCommit(entry.Revision.Split('+')[0])
+        && ModelName.Parse(entry.Model, out _) is not null;
+
     /// <summary>
     /// Infers the Hugging Face URL of a model that has a Git commit but no source URL, as when it was added from a
     /// local cache or clone. Returns null in private networks, whose model names must not leak, and in test networks,
     /// whose names are fictitious.
     /// </summary>
     private static string? InferAddress(CatalogueEntry entry, ReplicationPolicy policy) =>
-        !policy.IsPrivate && policy.Timings == TimingProfile.Real && (entry.Source.Length == 0 || entry.IsDataset)
-        && entry.Revision.Split('+')[0] is var commit && ModelName.IsCommit(commit)
-        && ModelName.Parse(entry.Model, out _) is not null
-            ? $"https://huggingface.co/{entry.Repository}/resolve/{commit}/" : null;
+        !policy.IsPrivate && policy.Timings == TimingProfile.Real && NamesHubCommit(entry)
+            ? $"https://huggingface.co/{entry.Repository}/resolve/{entry.Revision.Split('+')[0]}/" : null;
 }

@@ -56,8 +56,10 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
         .Any(breaker => breaker.GetRemainingBackoffMs(_clock.Now.MonotonicMs) > 0);
 
     /// <summary>Creates a client for servers that the owner did not choose. It never uses a proxy.</summary>
-    public RestrictedHttpClient CreateClient() =>
-        new(new OutboundHttpConnector(() => Rule, new InterfaceBoundConnector(_options)));
+    public RestrictedHttpClient CreateClient() => new(CreateRouter());
+
+    /// <summary>Creates the connector of <see cref="CreateClient"/>.</summary>
+    public OutboundHttpConnector CreateRouter() => new(() => Rule, new InterfaceBoundConnector(_options));
 
     /// <summary>
     /// Returns why a catalogue entry should not name this download origin (most nodes would not connect to it), as a

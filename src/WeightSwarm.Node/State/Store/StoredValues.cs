@@ -78,6 +78,11 @@ public sealed class StoredValues(Database database)
         SiteKey, text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
+    /// <summary>How the latest <c>adopt</c> of a commit reached Hugging Face; null if none has recorded it.</summary>
+    public StoredValue<V1.HubEnvironment?> AdoptionHub => Text<V1.HubEnvironment>(
+        "adoption_hub", text => V1.HubEnvironment.Parser.ParseFrom(Convert.FromBase64String(text)),
+        hub => $"{Convert.ToBase64String(hub.ToByteArray())}");
+
     /// <summary>The networks for which this node has signed a site with a key derived from its own.</summary>
     internal StoredValue<ImmutableList<NetworkId>?> SiteNetworks => Text<ImmutableList<NetworkId>>(
         $"{SiteKey}_networks",

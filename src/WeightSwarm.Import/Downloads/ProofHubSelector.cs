@@ -1,0 +1,68 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Platform.Threading;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>
+/// Decides which hubs may be asked for the commit proof of a model that no job or rule covers. As with origin checks,
+/// no token is sent, and a private network's names go only to the server that the files came from.
+/// </summary>
+public sealed class ProofHubSelector(
+    NodeStore store, LiveSettings settings, DaemonOptions options, HttpServerPorts httpPorts, SwarmHandle swarm)
+{
+    /// <summary>Set when a model has been adopted whose proof can be fetched.</summary>
+    internal WakeSignal Adopted { get; } = new();
+
+    /// <summary>
+    /// Saves how <c>adopt</c> reaches the hub, without credentials, and has the model's proof fetched. Returns the
+    /// result with a note if a hub will be asked.
+    /// </summary>
+    public AddModelResult OnAdopted(AddModelResult result, V1.AdoptRequest request)
+    {
+        var entry = result.Entry;
+        if (entry.ProofHash is not null || !OriginLocation.NamesHubCommit(entry)) return result;
+        var proxy = ToVariables(request.Hub?.Proxy).WithoutCredentials();
+        var saved = new V1.HubEnvironment
+        {
+            Endpoint = $"{OriginUrl.Parse(request.Hub?.Endpoint ?? "", out _)}",
+            Proxy = new V1.ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
+        };
+        if (!saved.Equals(store.Values.AdoptionHub.Get())) store.Values.AdoptionHub.Save(saved);
+        if (request.Hub is null || result.Proposed || result.Existing
+            || List(entry, swarm.RequireCharter().Policy) is not [var first, ..]) return result;
+        Adopted.Set();
+        return result with { Notes = [.. result.Notes, $"this node will ask {first} for the commit proof"] };
+    }
+
+    /// <summary>Lists the hubs to ask for a commit, best first; empty if none may be asked.</summary>
+    internal List<HuggingFaceConnection> List(CatalogueEntry entry, ReplicationPolicy policy)
+    {
+        List<HuggingFaceConnection> hubs = [];
+        if (!settings.Latest.Get<bool>(SettingTable.WatchOrigins)) return hubs;
+        var saved = store.Values.AdoptionHub.Get();
+        var proxy = ToVariables(saved?.Proxy);
+        if (!policy.IsPrivate && entry.Origin.Length == 0 && OriginLocation.NamesHubCommit(entry)
+            && HuggingFaceModelReference.FindMirror(saved?.Endpoint ?? options.HubEndpoint, httpPorts.Loopback)
+                is { } mirror)
+            hubs.Add(new HuggingFaceConnection($"{mirror}", Token: "", proxy));
+        if (OriginLocation.FromEntry(entry, policy)?.Hub is { } origin)
+        {
+            var server = new HuggingFaceServerUrl(origin.Root);
+            hubs.Add(new($"{server}", Token: "", proxy) { IsFromCatalogue = server != HuggingFaceServerUrl.Public });
+        }
+        hubs.RemoveAll(hub => options.IsLoopbackOnly && !HuggingFaceModelReference.IsLoopback(hub.Server));
+        return hubs;
+    }
+
+    private static ProxyEnvironmentVariables ToVariables(V1.ProxyEnvironment? proxy) =>
+        proxy is null ? ProxyEnvironmentVariables.None : new(proxy.Https, proxy.Http, proxy.NoProxy);
+}
