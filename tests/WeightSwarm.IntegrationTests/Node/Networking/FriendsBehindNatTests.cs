@@ -25,10 +25,7 @@ public sealed class FriendsBehindNatTests
         // The homes donate one after another, so that each copy has only one place to go.
         await swarm.DonateAsync(First, "100MB");
         await friends.WaitUntilHeldAsync(First);
-        await swarm.UntilAsync(
-            async () => (await friends[Owner].AskAsync("status")).GetProperty("audits").GetProperty("copies_passed")
-                .GetInt32() > 0,
-            "the owner to audit the copy", Model);
+        await WaitForAuditByOwnerAsync(friends);
 
         await swarm.DonateAsync(Second, "100MB");
         await friends[First].KillAsync();
@@ -49,5 +46,20 @@ public sealed class FriendsBehindNatTests
         await friends[Owner].AskAsync("unshare", Model);
         await friends.RestoreAsync(Owner);
         Assert.Equal(0, await Swarm.CountSlicesAsync(friends[Server]));
+    }
+
+    /// <summary>
+    /// Auditors are drawn at random, and one pass is enough for a period, so the owner may not have a turn for minutes.
+    /// While the other nodes share the holder's operator, every turn is the owner's.
+    /// </summary>
+    private static async Task WaitForAuditByOwnerAsync(FriendsNetwork friends)
+    {
+        int[] others = [Server, First, Second, Third];
+        foreach (var site in others) await friends[site].AskAsync("labels", "set", "--operator", "shared");
+        await friends.Swarm.UntilAsync(
+            async () => (await friends[Owner].AskAsync("status")).GetProperty("audits").GetProperty("copies_passed")
+                .GetInt32() > 0,
+            "the owner to audit the copy", Model);
+        foreach (var site in others) await friends[site].AskAsync("labels", "set", "--operator", "");
     }
 }
