@@ -3,7 +3,7 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Export.Endpoint;
 
-/// <summary>The ways in which download programs react to a delay; see docs/internals/serving.md.</summary>
+/// <summary>The ways in which download programs react to a delay; see docs/internals/traffic.md.</summary>
 internal static class DownloadClients
 {
     // The first stays below hf's timeout of 10 s even after a reader's last wait, and the second below nginx's 60 s.

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Import.Sites;
 
-/// <summary>The public base URL of a gateway, and the paths below it; see docs/internals/site.md.</summary>
+/// <summary>The public base URL of a gateway, and the paths below it; see docs/spec/site.md.</summary>
 public sealed record GatewayUrl
 {
     // Leaves space for a model's id and folder in an OriginUrl.

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Import.Sites;
 
-/// <summary>The paths of a published site that programs read; see docs/internals/site.md.</summary>
+/// <summary>The paths of a published site that programs read; see docs/spec/site.md.</summary>
 public static class SiteLayout
 {
     /// <summary>The signed list of models, relative to the site's root.</summary>

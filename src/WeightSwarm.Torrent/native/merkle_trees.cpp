@@ -1,4 +1,4 @@
-// Keeps the Merkle trees of every torrent small. See docs/internals/memory.md.
+// Keeps the Merkle trees of every torrent small. See docs/internals/storage.md.
 //
 // libtorrent has no API for its trees, so this file is compiled without access control. It only moves a tree between
 // states that libtorrent produces itself. Everything here runs on the network thread.

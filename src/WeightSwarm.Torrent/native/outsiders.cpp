@@ -1,5 +1,5 @@
 // Separates members from outsiders by address, so that outsiders' uploads can be counted, limited and refused. See
-// docs/internals/outsiders.md. Peers on loopback are also counted apart, because their data crosses no network.
+// docs/internals/traffic.md. Peers on loopback are also counted apart, because their data crosses no network.
 #include "internal.hpp"
 
 #include <atomic>

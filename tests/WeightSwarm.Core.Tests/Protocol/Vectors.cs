@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Repository;
 namespace WeightSwarm.Tests.Protocol;
 
 /// <summary>
-/// The test vectors for docs/internals/protocol.md. They are frozen, because another implementation is built against
+/// The test vectors for docs/spec/protocol.md. They are frozen, because another implementation is built against
 /// them. Bytes are hexadecimal, split into several strings if long; numbers above 2^53 are strings.
 /// </summary>
 internal static class Vectors

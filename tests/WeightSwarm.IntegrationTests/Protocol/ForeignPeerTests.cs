@@ -14,7 +14,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Protocol;
 
 /// <summary>
-/// Tests a daemon against a Python peer written from docs/internals/protocol.md, using Debian's grpcio.
+/// Tests a daemon against a Python peer written from docs/spec/protocol.md, using Debian's grpcio.
 /// </summary>
 public sealed class ForeignPeerTests : IDisposable
 {

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Protocol;
 
 /// <summary>
-/// Checks that an independent implementation of docs/internals/protocol.md, using only Python's standard library,
+/// Checks that an independent implementation of docs/spec/protocol.md, using only Python's standard library,
 /// reproduces the test vectors byte for byte.
 /// </summary>
 public sealed class VectorScriptTests : IDisposable

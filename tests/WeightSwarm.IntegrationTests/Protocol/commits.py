@@ -1,5 +1,5 @@
 """A commit as git makes it, and the proof that leads from it to a model's files: section 11 of
-docs/internals/protocol-content.md."""
+docs/spec/protocol-content.md."""
 import hashlib
 
 import wire

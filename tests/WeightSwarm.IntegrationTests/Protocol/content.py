@@ -1,4 +1,4 @@
-"""Trees, torrents, slices, scores and draws, from docs/internals/protocol.md alone."""
+"""Trees, torrents, slices, scores and draws, from docs/spec/protocol.md alone."""
 import hashlib
 import struct
 

@@ -1,4 +1,4 @@
-"""How long records live, from docs/internals/protocol.md alone: rules 2 and 5 of acceptance, expiry and renewals."""
+"""How long records live, from docs/spec/protocol.md alone: rules 2 and 5 of acceptance, expiry and renewals."""
 import struct
 
 import wire

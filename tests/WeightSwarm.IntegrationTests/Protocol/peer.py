@@ -1,4 +1,4 @@
-"""A peer written from docs/internals/protocol.md and grpcio alone: joins a network, gossips and reconciles with a
+"""A peer written from docs/spec/protocol.md and grpcio alone: joins a network, gossips and reconciles with a
 daemon.
 
     peer.py PORT NETWORK_ID_HEX SERVER_CERTIFICATE SERVER_NAME OWN_CERTIFICATE OWN_KEY     (PEM files)

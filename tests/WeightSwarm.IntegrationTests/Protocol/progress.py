@@ -1,4 +1,4 @@
-"""Progress of claims, sections 1 to 3 of docs/internals/protocol-claims.md: which leaf, and the signed answer."""
+"""Progress of claims, sections 1 to 3 of docs/spec/protocol-claims.md: which leaf, and the signed answer."""
 import struct
 
 import content

@@ -1,4 +1,4 @@
-"""Range-based set reconciliation, from docs/internals/protocol.md alone. An item is (day, id); a bound is an item or
+"""Range-based set reconciliation, from docs/spec/protocol.md alone. An item is (day, id); a bound is an item or
 None."""
 import bisect
 import struct

@@ -1,4 +1,4 @@
-"""Makes the test vectors of docs/internals/protocol.md without the product's code: compares them with those kept, or
+"""Makes the test vectors of docs/spec/protocol.md without the product's code: compares them with those kept, or
 writes them.
 
     vectors.py FOLDER           exit code 0 when every file in the folder is what this script makes

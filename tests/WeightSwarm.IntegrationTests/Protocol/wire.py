@@ -1,4 +1,4 @@
-"""Bytes of the protocol, from docs/internals/protocol.md alone: protobuf, keys, signatures, base32. Standard library
+"""Bytes of the protocol, from docs/spec/protocol.md alone: protobuf, keys, signatures, base32. Standard library
 only."""
 import hashlib
 import hmac

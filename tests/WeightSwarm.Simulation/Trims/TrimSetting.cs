@@ -11,7 +11,7 @@ internal enum TrimRule
     Ticketed,
     /// <summary>
     /// The product's rule without the holder's own ticket in responses: only what the theorem in
-    /// docs/internals/releases.md assumes.
+    /// docs/internals/deletion.md assumes.
     /// </summary>
     TicketedByGossipAlone,
 }

@@ -63,12 +63,12 @@ public sealed record TimingProfile
     public required long SilentFetchMs { get; init; }
     /// <summary>
     /// Delay between announcing the intent to delete a replica and asking the other nodes to prove that they store
-    /// theirs (W in the safety proof in docs/internals/releases.md).
+    /// theirs (W in the safety proof in docs/internals/deletion.md).
     /// </summary>
     public required long ReleaseWaitMs { get; init; }
     /// <summary>
     /// How long another node's proof that it stores a model slice stays valid. This node may delete its own replica
-    /// only while it has valid proofs (R in docs/internals/releases.md).
+    /// only while it has valid proofs (R in docs/internals/deletion.md).
     /// </summary>
     public required long ProofValidityMs { get; init; }
     /// <summary>

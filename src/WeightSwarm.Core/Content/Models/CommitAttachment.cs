@@ -5,7 +5,7 @@ namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
 /// A commit that takes its weights from an entry's torrent, and so needs no entry of its own. Its other files are
-/// stored by hash; see docs/internals/commits.md.
+/// stored by hash; see docs/internals/catalogue.md.
 /// </summary>
 /// <param name="Model">ORG/MODEL, which differs from the entry's after a rename.</param>
 /// <param name="Revision">The commit, with a suffix if only some of its files were selected.</param>

@@ -5,7 +5,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
 /// Divides the catalogue of a large network into buckets, so that a node does not need the records of every model.
-/// These are pure functions, identical on every node; see docs/internals/protocol-buckets.md.
+/// These are pure functions, identical on every node; see docs/spec/protocol-buckets.md.
 /// </summary>
 internal static class CatalogueBucket
 {

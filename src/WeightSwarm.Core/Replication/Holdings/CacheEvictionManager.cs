@@ -17,7 +17,7 @@ public readonly record struct CacheSpaceBreakdown(long SpareBytes, long BusyByte
 /// <summary>
 /// Decides when slices leave the <see cref="ReadThroughCache"/>. An under-replicated slice is kept as a replica. The
 /// others are evicted in batches (rounds) when a fetch needs disk space or the owner reclaims some. A slice is evicted
-/// only after another node has proved that it stores it. See docs/internals/releases.md.
+/// only after another node has proved that it stores it. See docs/internals/deletion.md.
 /// </summary>
 internal sealed class CacheEvictionManager(
     CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret)

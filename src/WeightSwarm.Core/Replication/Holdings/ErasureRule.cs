@@ -49,7 +49,7 @@ public readonly record struct ErasureFacts
     public bool IsOrdered { get; init; }
 }
 
-/// <summary>The one rule that decides whether weights may be erased. See docs/internals/storage.md.</summary>
+/// <summary>The one rule that decides whether weights may be erased. See docs/internals/deletion.md.</summary>
 public static class ErasureRule
 {
     /// <summary>Whether the facts support the caller's reason. Facts that support another reason do not help.</summary>

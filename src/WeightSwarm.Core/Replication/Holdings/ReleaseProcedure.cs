@@ -33,7 +33,7 @@ internal sealed record ReleaseStep(ReleaseAttempt Attempt, ReleaseAction Action)
 /// <summary>
 /// The procedure for safely deleting a replica: announce the intent, wait, then collect fresh proofs that other nodes
 /// store the same model slice. It is the only way in which this node gives up verified data. Deterministic for the same
-/// inputs, time and random numbers. See docs/internals/releases.md for the safety proof.
+/// inputs, time and random numbers. See docs/internals/deletion.md for the safety proof.
 /// </summary>
 internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, SplitMix64 random)
 {

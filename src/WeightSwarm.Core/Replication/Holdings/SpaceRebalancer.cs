@@ -14,7 +14,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// <summary>
 /// Frees space for an under-replicated model when all nodes are full, in one round (<see cref="SpaceRebalancePlan"/>)
 /// at a time. First, other nodes prove that they can supply the needed slices. Then this node safely deletes
-/// slices that are at less risk, and fetches the needed ones into the freed space. See docs/internals/releases.md.
+/// slices that are at less risk, and fetches the needed ones into the freed space. See docs/internals/deletion.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
     CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random)

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <summary>
 /// Makes every change to the network rules and member lists, so that none drops a model or undoes a rule that this node
 /// has not seen. A founder that may be behind signs records that lose to any later version, and keeps its changes
-/// pending to apply them to that version too. See docs/internals/networks.md.
+/// pending to apply them to that version too. See docs/internals/catalogue.md.
 /// </summary>
 public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, SwarmHandle swarm, Clock clock)
 {

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>A model's signed catalogue entry, and the network that it was signed for.</summary>
 public sealed record SignedCatalogueEntry(Record Record, NetworkId Network, bool IsPrivate);
 
-/// <summary>The names and contents of the files in a model's metadata folder; see docs/internals/recovery.md.</summary>
+/// <summary>The names and contents of the files in a model's metadata folder; see docs/spec/disk-layout.md.</summary>
 public static class RecoveryMetadataFiles
 {
     internal const string Torrent = DonationStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Durability;
 
 /// <summary>
 /// Estimates the probability that a model is lost within a year. Another replica or another node with room never raises
-/// the estimate. See docs/internals/durability.md for the limitations. Valid for one snapshot of the network; not
+/// the estimate. See docs/durability.md for the limitations. Valid for one snapshot of the network; not
 /// thread-safe.
 /// </summary>
 public sealed class ModelDurabilityEstimator(
