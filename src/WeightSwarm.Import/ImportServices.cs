@@ -38,6 +38,7 @@ public static class ImportServices
             .AddSingleton<CommitFetcher>()
             .AddSingleton<MissingProofFetcher>()
             .AddSingleton<ProofHubSelector>()
+            .AddSingleton<PublicCommitRecorder>()
             .AddSingleton<CommitAttacher>()
             .AddSingleton<FolderCommitAttacher>()
             .AddSingleton<HubCommitAttacher>()

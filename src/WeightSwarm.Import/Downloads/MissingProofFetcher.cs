@@ -16,7 +16,7 @@ public sealed class MissingProofFetcher(
     IStoredModelSource storedModels, ContentAddressedStore store)
 {
     /// <summary>Whether an entry names a commit, has no proof, and is this node's to change.</summary>
-    internal async Task<bool> IsMissingAsync(CatalogueEntry entry, CancellationToken cancellation) =>
+    private async Task<bool> IsMissingAsync(CatalogueEntry entry, CancellationToken cancellation) =>
         entry.ProofHash is null && GitCommitProofVerifier.GetCommitId(entry.Revision) is not null
         && await catalogue.IsAuthorAsync(entry, cancellation);
 

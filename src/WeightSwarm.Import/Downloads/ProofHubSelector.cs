@@ -29,7 +29,8 @@ public sealed class ProofHubSelector(
     public AddModelResult OnAdopted(AddModelResult result, V1.AdoptRequest request)
     {
         var entry = result.Entry;
-        if (entry.ProofHash is not null || !OriginLocation.NamesHubCommit(entry)) return result;
+        if (entry.ProofHash is not null && entry.IsKnownPublic()) return result;
+        if (!OriginLocation.NamesHubCommit(entry)) return result;
         var proxy = ToVariables(request.Hub?.Proxy).WithoutCredentials();
         var saved = new V1.HubEnvironment
         {
@@ -40,6 +41,7 @@ public sealed class ProofHubSelector(
         if (request.Hub is null || result.Proposed || result.Existing
             || List(entry, swarm.RequireCharter().Policy) is not [var first, ..]) return result;
         Adopted.Set();
+        if (entry.ProofHash is not null) return result;
         return result with { Notes = [.. result.Notes, $"this node will ask {first} for the commit proof"] };
     }
 

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -10,11 +11,13 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>
 /// Fetches the commit proofs that this node's entries lack, while a hub still has them. Asks the hub of a rule or job
-/// that lists the repository, and for a model that this node holds, those of <see cref="ProofHubSelector"/>.
+/// that lists the repository, and for a model that this node holds, those of <see cref="ProofHubSelector"/>. The same
+/// hubs are asked whether a commit is public.
 /// </summary>
 internal sealed partial class ProofRetryLoop(
     FollowStore rules, DownloadJobManager jobs, MissingProofFetcher proofs, WorkPauseGate gate, SwarmHandle swarm,
-    ProofHubSelector hubs, Clock clock, ILogger<ProofRetryLoop> log) : PeriodicLoop(clock)
+    ProofHubSelector hubs, PublicCommitRecorder publicCommits, CatalogueService catalogue, Clock clock,
+    ILogger<ProofRetryLoop> log) : PeriodicLoop(clock)
 {
     private const long MaxRetryMs = 7 * 86_400_000L;
 
@@ -43,10 +46,11 @@ internal sealed partial class ProofRetryLoop(
             var candidates = sources[entry.Model].Take(1).ToList();
             if (snapshot.Held.ContainsKey(entry.ModelId) && !leftToJobs.Contains((entry.Model, entry.Revision)))
                 candidates.AddRange(hubs.List(entry, view.Policy));
-            var usable = candidates.DistinctBy(access => access.Hub).Where(MayAsk).ToList();
+            var usable = candidates.DistinctBy(access => access.Hub).Where(MayAsk)
+                .Where(access => entry.ProofHash is null || publicCommits.ShouldAsk(entry, access)).ToList();
             if (usable.Count == 0) continue;
             Postpone(entry);
-            if (!await proofs.IsMissingAsync(entry, stopping)) continue;
+            if (!await catalogue.IsAuthorAsync(entry, stopping)) continue;
             foreach (var access in usable)
             {
                 var isProved = await TryAddAsync(entry, access, stopping);
@@ -60,13 +64,14 @@ internal sealed partial class ProofRetryLoop(
             asked.GetValueOrDefault(access.Hub) is { Fetches: < MaxFetches, Failures: < MaxFailures };
     }
 
-    /// <summary>Lists the unproved commits that may be tried now: the least tried first, and then the newest.</summary>
+    /// <summary>Lists the commits that may be tried now: the least tried first, then the unproved and newest.</summary>
     private List<CatalogueEntry> ListDue(SwarmView view) =>
     [
         .. view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
-            .Where(entry => entry.ProofHash is null && GitCommitProofVerifier.GetCommitId(entry.Revision) is not null)
+            .Where(entry => entry.ProofHash is null || !entry.IsKnownPublic())
+            .Where(entry => GitCommitProofVerifier.GetCommitId(entry.Revision) is not null)
             .Where(entry => GetAttempts(entry).DueMs <= Clock.Now.MonotonicMs)
-            .OrderBy(entry => GetAttempts(entry).Count),
+            .OrderBy(entry => (GetAttempts(entry).Count, entry.ProofHash is not null)),
     ];
 
     private (int Count, long DueMs) GetAttempts(CatalogueEntry entry) =>
@@ -89,15 +94,19 @@ internal sealed partial class ProofRetryLoop(
                 yield return (job.Stored.Model, job.Access with { Token = "" });
     }
 
-    /// <summary>Returns false if this node's entry still lacks its proof.</summary>
+    /// <summary>Returns false if this node's entry still lacks its proof, or the hub fails.</summary>
     private async Task<bool> TryAddAsync(CatalogueEntry entry, HuggingFaceConnection access, CancellationToken stopping)
     {
         try
         {
-            if (await proofs.AddAsync(entry, access, stopping) is not { Length: > 0 } note) return true;
-            LogResult(entry.Model, note);
-            var updated = (await swarm.GetViewAsync(stopping))?.Find(entry.ModelId)?.Entry;
-            return updated?.FindCommit(entry.Model, entry.Revision)?.ProofHash is not null;
+            if (await proofs.AddAsync(entry, access, stopping) is { Length: > 0 } note)
+            {
+                LogResult(entry.Model, note);
+                var updated = (await swarm.GetViewAsync(stopping))?.Find(entry.ModelId)?.Entry;
+                if (updated?.FindCommit(entry.Model, entry.Revision)?.ProofHash is null) return false;
+            }
+            if (publicCommits.ShouldAsk(entry, access)) await publicCommits.RecordAsync(entry, access, stopping);
+            return true;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {

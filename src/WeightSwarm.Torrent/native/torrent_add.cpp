@@ -65,7 +65,7 @@ void set_flags(lt::add_torrent_params& params, bool read_only, bool is_private)
 {
     // Neither paused nor queued by libtorrent: the planner decides what runs.
     params.flags = lt::torrent_flags::duplicate_is_error | lt::torrent_flags::override_trackers
-        | lt::torrent_flags::override_web_seeds;
+        | lt::torrent_flags::override_web_seeds | lt::torrent_flags::apply_ip_filter;
     if (is_private)
         params.flags |= lt::torrent_flags::disable_dht | lt::torrent_flags::disable_pex
             | lt::torrent_flags::disable_lsd;
