@@ -150,8 +150,7 @@ public sealed class StandaloneDownloader
         return TorrentEngineHost.CreateTemporaryOptions(_network) with
         {
             PrivateDht = IsLoopbackOnly && _network.DhtNodes.Count > 0 && _network.DhtNodes.All(IsLoopback),
-            Blocked = [.. OutboundAddressPolicy.LocalRanges
-                .Where(range => AvoidsPrivatePeers && !_seeders.Any(seeder => range.Contains(seeder.Address)))],
+            Blocked = AvoidsPrivatePeers ? TorrentEngineHost.ListBlocked(_network, _seeders) : [],
             Settings = [.. settings, "dht_announce_interval=30", "stop_tracker_timeout=0"],
         };
     }

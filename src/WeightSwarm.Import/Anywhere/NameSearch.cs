@@ -118,6 +118,7 @@ public sealed class NameSearch(NameQuery query, DaemonOptions network, TimeProvi
         var found = new ConcurrentQueue<T>();
         var engine = TorrentEngineHost.CreateTemporaryOptions(network) with
         {
+            Blocked = TorrentEngineHost.ListBlocked(network, []),
             Settings = ["enable_upnp=0", "enable_natpmp=0", "enable_lsd=0"],
         };
         var asked = await HolderSearch.RunAsync(engine, query.Repository, AskInTimeAsync, time, cancellation);

@@ -45,7 +45,8 @@ internal sealed class TorrentDownloader(
         try
         {
             var settings = CreateEngineOptions(options, rules is { IsPrivate: true });
-            if (torrent.Found is not null) settings = settings with { Blocked = OutboundAddressPolicy.LocalRanges };
+            if (torrent.Found is not null)
+                settings = settings with { Blocked = TorrentEngineHost.ListBlocked(options, []) };
             await using var engine = await Task.Run(() => engines.Create(settings), cancellation);
             using var membership = await bandwidth.JoinAsync(engine, cancellation);
             using var origin = new WebSeedAttacher(origins, proxy, engine);

@@ -80,6 +80,17 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
     public static TorrentEngineOptions CreateTemporaryOptions(DaemonOptions options) =>
         CreateOptions(options, port: 0, FileDescriptorBudget.Current.TemporaryEngine) with { DialsTcp = true };
 
+    /// <summary>
+    /// Lists the ranges into which strangers must not direct an engine: the local ones, except for those in which the
+    /// owner has named a seeder or the address of a DHT node.
+    /// </summary>
+    public static IReadOnlyList<IPNetwork> ListBlocked(DaemonOptions options, IEnumerable<IPEndPoint> seeders)
+    {
+        var named = options.DhtNodes.Select(node => HostAndPort.Parse(node)?.EndPoint).OfType<IPEndPoint>()
+            .Concat(seeders).Select(one => one.Address).ToList();
+        return [.. OutboundAddressPolicy.LocalRanges.Where(range => !named.Exists(range.Contains))];
+    }
+
     /// <summary>Saves the DHT's routing table, a few hundred addresses, for the next start.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
     internal async Task SaveDhtStateAsync(CancellationToken cancellation) => AtomicFile.Write(

@@ -22,6 +22,7 @@ public sealed class LyingHolderTests
     [NamespaceFact]
     public async Task Commit_AmongLiars_ComesFromTheHonestHolderOrNotAtAll()
     {
+        Prerequisites.RequirePatchedEngine();
         await using var nodes = new LoneNodes();
         await nodes.StartAsync();
         var work = nodes.Work;
@@ -45,10 +46,12 @@ public sealed class LyingHolderTests
         await nodes.AnnounceAsync(key, Enumerable.Range(1, 60).Select(subnet => $"47.{subnet}.1.1:6890"));
         await nodes.AnnounceAsync(key, ["10.1.1.1:6890"]);
         await nodes.AnnounceAsync(Convert.ToHexStringLower(forged.InfoHashV1.AsSpan()), ["10.2.1.1:6891"]);
+        // A daemon's own engine serves its LAN too, so its DHT traffic and its torrents' peers are not counted.
         await nodes.Internet.RunAsync(NatInternet.Backbone, $$"""
-            nft 'table ip lan { chain in {
+            nft 'table ip lan { chain sent { counter; }; chain in {
               type filter hook prerouting priority 0
-              ip saddr != {{NatInternet.GetPublicAddress(Forger)}} ip daddr 10.0.0.0/8 th dport 6890-6891 counter
+              ip saddr != {{NatInternet.GetPublicAddress(Forger)}} ip daddr 10.0.0.0/8 th dport 6890-6891 goto sent
+              ip saddr {{NatInternet.GetPublicAddress(Stranger)}} ip daddr 10.0.0.0/8 goto sent
             }; }'
             """);
         foreach (var site in new[] { Honest, Partial }) await nodes.WaitForAnnounceAsync(site, key);
