@@ -94,6 +94,10 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<StartupNetworkJoiner>())
         .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
         .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
+        .AddSingleton<IDiagnosticSource, WithdrawalDiagnostics>()
+        .AddSingleton<IDiagnosticSource, FounderDiagnostics>()
+        .AddSingleton<OutsiderReachDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OutsiderReachDiagnostics>())
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
         .AddSingleton<IDiagnosticSource, BackgroundFailureDiagnostics>()
@@ -155,6 +159,7 @@ public static class NodeServices
             .AddHosted<RecoveryMetadataImportLoop>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)
             .AddHosted<PendingRuleLoop>(StartupOrder.Upkeep)
+            .AddHosted<ImportedKeyLoop>(StartupOrder.Upkeep)
             .AddHosted<CatalogueRecordRenewer>(StartupOrder.Upkeep);
         if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>(StartupOrder.Upkeep);
         return services

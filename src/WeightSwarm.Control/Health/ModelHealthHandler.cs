@@ -92,11 +92,13 @@ public sealed class ModelHealthHandler(
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = reports.FindDependencies(report, requested.Watched);
         var gettingRoom = ListBeneficiariesOfHostedModels(view);
+        var moved = new Lazy<IReadOnlySet<Hash256>>(store.Membership.ListRecentlyMoved);
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         foreach (var (model, health) in requested.Watched.Zip(ModelHealthReport.Enumerate(reach.WithView(requested))))
         {
             var info = Map(health, view);
+            info.AwaitsHolders = health.Risk == ModelLossRisk.Lost && moved.Value.Contains(health.Entry.ModelId);
             info.Verified = (uint)audits.CountMinVerified(model);
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
             info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target

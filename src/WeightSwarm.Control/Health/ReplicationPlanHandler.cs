@@ -10,6 +10,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -18,8 +19,8 @@ namespace WeightSwarm.Control.Health;
 
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 public sealed class ReplicationPlanHandler(
-    SwarmHandle swarm, ModelReportReader reports, Clock clock, OriginRegistry webSeeds, PortForwardingAdvice ports)
-    : IControlHandler
+    SwarmHandle swarm, ModelReportReader reports, Clock clock, OriginRegistry webSeeds, PortForwardingAdvice ports,
+    NodeStore store) : IControlHandler
 {
     private const string NoTaker = "no node will take a copy: ";
 
@@ -59,6 +60,7 @@ public sealed class ReplicationPlanHandler(
             Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",
+            AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(id),
         };
         if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);

@@ -4,6 +4,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Control.Models;
 /// <summary>Handles <c>show</c> and <c>proposals show</c>. Unlike the dashboard, they also find proposals.</summary>
 public sealed class ShowHandler(
     ModelCommandHandler models, ModelFileLookup files, ProposalHandler proposals, ProposalReviews reviews,
-    RestoreMetadataSource metadata, SwarmHandle swarm) : IControlHandler
+    RestoreMetadataSource metadata, SwarmHandle swarm, OutsiderReachDiagnostics outsiders) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Show", ShowAsync)];
@@ -37,6 +38,7 @@ public sealed class ShowHandler(
     private async Task<ShowReply> ShowModelAsync(ShowRequest request, CancellationToken cancellation)
     {
         var reply = await models.ShowAsync(request, cancellation);
+        reply.LinkNote = outsiders.Find(swarm.Current)?.ToString() ?? "";
         var name = reply.Model.Name;
         if (reply.Model.GetState() != ModelState.Proposed && await reviews.MayResolveAsync(name, cancellation))
             reply.Notes.Add("warning: this is not the open proposal of the same name; " +

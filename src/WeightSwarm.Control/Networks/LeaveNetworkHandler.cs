@@ -17,6 +17,8 @@ internal sealed class LeaveNetworkHandler(
     NetworkMembershipService network, NetworkMembershipManager membership, SwarmHandle swarm, NodeStore store,
     InviteBuilder invites, DownloadJobManager jobs) : IControlHandler
 {
+    private const int RecentDays = 30, MaxListed = 20;
+
     public IEnumerable<Rpc> Rpcs => [new("PreviewLeave", PreviewAsync), new("LeaveNetwork", LeaveAsync)];
 
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
@@ -29,6 +31,7 @@ internal sealed class LeaveNetworkHandler(
     {
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var lastCopies = snapshot.View?.FindLastCopies(snapshot.Held) ?? [];
+        var withdrawals = await swarm.QueryNetworkAsync(core => core.ListWithdrawals(), cancellation);
         return new LeavePreview
         {
             NetworkId = snapshot.Network.ToString(),
@@ -37,9 +40,29 @@ internal sealed class LeaveNetworkHandler(
             Warnings = { GetNetworkWarnings(snapshot), GetLocalWarnings() },
             Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
             CaughtUp = snapshot.HasReconciled || network.IsFounder && !KnowsOthers(snapshot),
+            Inherited = { DescribeInherited(snapshot, withdrawals) },
             Private = snapshot.Charter?.Policy.IsPrivate ?? false,
             Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),
         };
+    }
+
+    /// <summary>Lists what a thief of the founder's key may have left for a successor.</summary>
+    private static IEnumerable<string> DescribeInherited(SwarmSnapshot snapshot, IReadOnlyList<ModelWithdrawal> all)
+    {
+        var recent = WithdrawalSelector.SelectRecent(all, RecentDays * 86_400, snapshot.Now)
+            .ConvertAll(ModelReferenceResolver.FormatShortName);
+        if (recent.Count > 0)
+            yield return $"The new network inherits {Plural.Format(recent.Count, "withdrawal")} from the last " +
+                $"{RecentDays} days: {SentenceFormatter.JoinFirst(recent, MaxListed)}. To undo all of them there: " +
+                $"`weightswarm network offer --withdrawn-since {RecentDays}d`";
+        if (all.Count > recent.Count)
+            yield return $"The new network inherits {Plural.Format(all.Count - recent.Count, "withdrawal")} dated " +
+                $"over {RecentDays} days ago. To undo one there: `weightswarm network offer MODEL`";
+        var blocked = snapshot.Roster.Listed.Blocked.Select(snapshot.Describe).ToList();
+        if (blocked.Count > 0)
+            yield return $"The new network inherits {Plural.Format(blocked.Count, "block")}: " +
+                $"{SentenceFormatter.JoinFirst(blocked, MaxListed)}. To count a node's copies there: " +
+                "`weightswarm network unblock NODE`";
     }
 
     private static bool KnowsOthers(SwarmSnapshot snapshot) => snapshot.Nodes.Keys.Any(node => node != snapshot.Self);
@@ -62,8 +85,8 @@ internal sealed class LeaveNetworkHandler(
     private IEnumerable<string> GetLocalWarnings()
     {
         if (network.IsFounder)
-            yield return "This node founded the network and keeps the founder's key. Unless it rejoins, nobody can "
-                + "change the network rules or who may add models.";
+            yield return "This node keeps the founder's key. Unless it rejoins, nobody can change the network rules "
+                + "or who may add models. To pass the key on first: `weightswarm keys backup FILE --founder`.";
         var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
         if (offered.Count > 0)
             yield return $"This node will stop offering {SentenceFormatter.JoinFirst(offered)} to the network.";

@@ -51,8 +51,8 @@ public sealed class MemberHandler(
         var nodes = Resolve(request, isBlock: true);
         // The remedy gives full ids, because a prefix only resolves for a known node.
         if (!network.IsFounder)
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NoFounder,
+            throw keys.CreateRefusal(
+                ErrorCode.NoFounder,
                 "only the founder can change the blocks of the whole network. For this node alone, run " +
                 $"`weightswarm peers {(request.Undo ? "unblock" : "block")} {string.Join(' ', nodes)}`");
         var curators = rules.Preview(swarm.RequireCharter()).Curators;
@@ -72,8 +72,8 @@ public sealed class MemberHandler(
         using var membership = await network.LockAsync(cancellation);
         var (nodes, charter) = (Resolve(request, isBlock: false), swarm.RequireCharter());
         // A scope limits a curator's models, not its approvals.
-        using var key = keys.FindForModel(charter.FindCurator(network.Self)?.Scope ?? "") ?? throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.NoCurator,
+        using var key = keys.FindForModel(charter.FindCurator(network.Self)?.Scope ?? "") ?? throw keys.CreateRefusal(
+            ErrorCode.NoCurator,
             "only the founder and curators can approve nodes; `weightswarm network curator list` shows them");
         await rules.ChangeMembersAsync(key, nodes, isBlock: false, isListed: !request.Undo, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);

@@ -4,7 +4,9 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
@@ -12,17 +14,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Networks;
 
-/// <summary>Handles <c>network offer</c>, which submits local models to the network's catalogue.</summary>
+/// <summary>Handles <c>network offer</c>, which submits local models and undoes withdrawals.</summary>
 public sealed class OfferHandler(
-    NetworkMembershipService network, OfferQueue queue, ReplicaWorkQueue replicas,
-    SwarmHandle swarm, OfferReporter reporter, Clock clock) : IControlHandler
+    NetworkMembershipService network, OfferQueue queue, ReplicaWorkQueue replicas, CatalogueService catalogue,
+    SigningKeySelector keys, SwarmHandle swarm, OfferReporter reporter, Clock clock) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("OfferModels", OfferAsync)];
 
     /// <summary>
     /// Queues the selected local models for submission to the network's catalogue. The reply lists them, and the other
-    /// local models that could be submitted.
+    /// local models that could be submitted. Withdrawn models that the founder selects are listed again at once.
     /// </summary>
     /// <exception cref="CommandException">A named model cannot be offered; nothing was queued.</exception>
     internal async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
@@ -30,27 +32,57 @@ public sealed class OfferHandler(
         using var membership = await network.LockAsync(cancellation);
         var models = reporter.LoadCandidates();
         var offers = reporter.LoadOffers();
-        var named = OfferSelector.SelectNamed(models, selection);
+        var (relisted, rest) = await SelectWithdrawnAsync(selection, models, cancellation);
+        var named = OfferSelector.SelectNamed(models, rest);
         // A refused model is offered again only if it is named explicitly.
         var others = OfferSelector.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
         var added = await swarm.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
-        if (added.Count > 0)
-        {
-            await queue.AddAsync(added, cancellation);
-            await replicas.ReconcileAsync();
-        }
-        return await reporter.DescribeAsync(models, [.. added.Select(offer => offer.Entry.ModelId)], cancellation);
+        if (relisted.Count > 0) await catalogue.UndoWithdrawalsAsync(relisted.Select(e => e.ModelId), cancellation);
+        if (added.Count > 0) await queue.AddAsync(added, cancellation);
+        if (added.Count + relisted.Count > 0) await replicas.ReconcileAsync();
+        var shown = models.UnionBy(
+            relisted.Select(entry => new OfferCandidate(entry, Slices: 0, OfferRestriction.None, IsUnshared: false)),
+            model => model.Entry.ModelId);
+        var selected = added.Select(offer => offer.Entry).Concat(relisted).Select(entry => entry.ModelId);
+        return await reporter.DescribeAsync([.. shown], [.. selected], cancellation);
     }
+
+    /// <summary>Separates the models to list again from the names of local models.</summary>
+    private async Task<(List<CatalogueEntry> Relisted, OfferSelection Local)> SelectWithdrawnAsync(
+        OfferSelection selection, IReadOnlyList<OfferCandidate> models, CancellationToken cancellation)
+    {
+        var isFounder = network.IsFounder;
+        if (selection.WithdrawnWithinSeconds > 0 && !isFounder)
+            throw keys.CreateRefusal(
+                ErrorCode.NoFounder, "only the founder can undo withdrawals: run this on the founder's node");
+        var (withdrawals, view) =
+            await swarm.QueryNetworkAsync(core => (core.ListWithdrawals(), core.View), cancellation);
+        var known = withdrawals.Select(one => one.Entry).Concat((view?.Models ?? []).Select(model => model.Entry))
+            .ToDictionary(entry => entry.ModelId);
+        var relisted = WithdrawalSelector.SelectRecent(withdrawals, selection.WithdrawnWithinSeconds, clock.Now);
+        var local = new OfferSelection();
+        foreach (var name in selection.Models)
+        {
+            var entry = WithdrawalSelector.FindNamed(name, known, models);
+            // A model that is already back is accepted, so that the command can be repeated.
+            if (isFounder && entry is not null) relisted.Add(entry);
+            else if (entry is { Active: false }) throw CreateWithdrawnError(entry);
+            else local.Models.Add(name);
+        }
+        return ([.. relisted.DistinctBy(entry => entry.ModelId)], local);
+    }
+
+    private CommandException CreateWithdrawnError(CatalogueEntry entry) => keys.CreateRefusal(
+        ErrorCode.Withdrawn,
+        $"{entry.Model} was withdrawn from this network; to bring it back, ask the founder to run " +
+        $"\"{WithdrawalDiagnostics.FormatUndo(entry)}\"");
 
     private List<PendingOffer> CreateOffers(
         SwarmCore core, IReadOnlyList<CatalogueEntry> named, IEnumerable<CatalogueEntry> others)
     {
         if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Withdrawn,
-                $"{withdrawn.Model} was withdrawn from this network; to bring it back, get its files with "
-                    + "`weightswarm restore MODEL DIR`, then 'add' that folder");
+            throw CreateWithdrawnError(withdrawn);
         var nowMs = clock.Now.UnixMs;
         return
         [

@@ -319,12 +319,11 @@ public sealed class SwarmCore
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
     /// <summary>Lists the entries of the models that are currently withdrawn.</summary>
-    public IReadOnlyList<CatalogueEntry> ListWithdrawn() => [.. _parts.Views.ListWithdrawn()];
+    public IReadOnlyList<CatalogueEntry> ListWithdrawn() => [.. _parts.Views.ListWithdrawals().Select(w => w.Entry)];
     /// <summary>Returns a model's withdrawal from the catalogue; null if it is not currently withdrawn.</summary>
-    public ModelWithdrawal? FindWithdrawal(Hash256 model) =>
-        _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
-            ? new ModelWithdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited)
-            : null;
+    public ModelWithdrawal? FindWithdrawal(Hash256 model) => _parts.Views.FindWithdrawal(model);
+    /// <summary>Lists the withdrawals that are in effect.</summary>
+    public IReadOnlyList<ModelWithdrawal> ListWithdrawals() => [.. _parts.Views.ListWithdrawals()];
     /// <summary>
     /// Pending proposals to add a model to the catalogue, oldest first. Excludes models that are already listed or were
     /// withdrawn after being proposed, and proposals of blocked members.

@@ -160,6 +160,7 @@ private:
         values.resize(named);
         values.push_back(session_.loopback_sent);
         values.push_back(session_.loopback_received);
+        values.push_back(session_.public_callers);
         plain(WS_ALERT_COUNTERS).data =
             keep(std::string_view(reinterpret_cast<char const*>(values.data()), values.size() * sizeof(std::int64_t)));
     }

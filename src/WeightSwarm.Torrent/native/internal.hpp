@@ -44,6 +44,8 @@ struct ws_session {
     std::shared_ptr<ws::volume_monitor> volumes = std::make_shared<ws::volume_monitor>();
     // Payload exchanged over loopback: with tunnels, the web seed proxy and local clients.
     std::atomic<std::int64_t> loopback_sent{0}, loopback_received{0};
+    // Peers that connected from a public address and asked for data.
+    std::atomic<std::int64_t> public_callers{0};
     // Whether a WS_ALERT_UPLOADING is due.
     std::atomic<bool> has_uploaded{false};
     std::unique_ptr<lt::session> session;

@@ -163,12 +163,41 @@ private:
     ws_session& owner_;
 };
 
-class loopback_counting_torrent final : public lt::torrent_plugin {
+static bool is_public(lt::address const& address)
+{
+    if (address.is_v6())
+        return (address.to_v6().to_bytes()[0] & 0xe0) == 0x20;
+    auto const b = address.to_v4().to_bytes();
+    return !(b[0] == 10 || b[0] == 127 || (b[0] == 100 && (b[1] & 0xc0) == 64) || (b[0] == 169 && b[1] == 254)
+        || (b[0] == 172 && (b[1] & 0xf0) == 16) || (b[0] == 192 && b[1] == 168));
+}
+
+// Counts a peer when it asks for data. A router can loop the node's own connection back, but that never asks.
+class public_caller final : public lt::peer_plugin {
 public:
-    explicit loopback_counting_torrent(ws_session& owner) : owner_(owner) {}
+    explicit public_caller(ws_session& owner) : owner_(owner) {}
+
+    bool on_request(lt::peer_request const&) override
+    {
+        if (!is_counted_)
+            ++owner_.public_callers;
+        is_counted_ = true;
+        return false;
+    }
+
+private:
+    ws_session& owner_;
+    bool is_counted_ = false;
+};
+
+class counting_torrent final : public lt::torrent_plugin {
+public:
+    explicit counting_torrent(ws_session& owner) : owner_(owner) {}
 
     std::shared_ptr<lt::peer_plugin> new_connection(lt::peer_connection_handle const& peer) override
     {
+        if (!peer.is_outgoing() && is_public(peer.remote().address()))
+            return std::make_shared<public_caller>(owner_);
         return peer.remote().address().is_loopback() ? std::make_shared<loopback_peer>(owner_) : nullptr;
     }
 
@@ -195,7 +224,7 @@ std::shared_ptr<peer_classes> add_peer_classes(ws_session& owner)
 {
     auto& session = *owner.session;
     session.add_extension([&owner](lt::torrent_handle const&, lt::client_data_t) {
-        return std::make_shared<loopback_counting_torrent>(owner);
+        return std::make_shared<counting_torrent>(owner);
     });
     auto classes = std::make_shared<peer_classes>(session, owner);
     session.add_extension([classes](lt::torrent_handle const&, lt::client_data_t) {

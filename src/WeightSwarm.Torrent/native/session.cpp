@@ -167,6 +167,7 @@ int32_t ws_counter_names(ws_buffer* out, ws_error* error) noexcept
         for (auto const& name : names)
             joined += name + "\n";
         joined += "net.sent_loopback_payload_bytes\nnet.recv_loopback_payload_bytes\n";
+        joined += "peer.incoming_public_connections\n";
         *out = ws::to_buffer(joined.data(), joined.size());
         return 0;
     });

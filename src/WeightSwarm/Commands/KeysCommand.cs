@@ -19,41 +19,48 @@ internal static class KeysCommand
         {
             Description = "Set aside the key and the settings that this node has now",
         };
+        var founder = new Option<bool>("--founder")
+        {
+            Description = "Save only the founder's key, for someone you trust to restore on their own node",
+        };
         return new Command("keys", "Back up or restore this node: its keys, network and settings")
         {
             commandLine.Bind(
                 new Command("backup", "Save the keys, network and settings in a private file, or update that file")
                 {
-                    file,
+                    file, founder,
                 },
-                (parsed, session) => BackUpAsync(BackupPath.Resolve(parsed.GetRequiredValue(file)), session)),
+                (parsed, session) => ExplainInvalidKeyAsync(() => parsed.GetValue(founder)
+                    ? Task.FromResult(FounderKeyTransfer.Export(parsed.GetRequiredValue(file), session))
+                    : BackUpAsync(BackupPath.Resolve(parsed.GetRequiredValue(file)), session))),
             commandLine.Bind(
-                new Command("restore", "Bring back a node from its backup and its surviving disks") { file, replace },
-                (parsed, session) => new NodeRecovery(session)
-                    .RunAsync(BackupPath.FindNewest(parsed.GetRequiredValue(file)), parsed.GetValue(replace))),
+                new Command("restore", "Bring back a node from its backup and disks, or import a founder's key")
+                {
+                    file, replace,
+                },
+                (parsed, session) => RestoreAsync(
+                    BackupPath.FindNewest(parsed.GetRequiredValue(file)), parsed.GetValue(replace), session)),
         };
+    }
+
+    private static Task<ExitCode> RestoreAsync(string path, bool replace, CliSession session)
+    {
+        var text = BackupFile.ReadText(path);
+        return FounderKeyFile.Parse(text) is { } key
+            ? ExplainInvalidKeyAsync(() => FounderKeyTransfer.ImportAsync(key, path, session))
+            : new NodeRecovery(session).RunAsync(BackupFile.Read(path, text), path, replace);
     }
 
     private static async Task<ExitCode> BackUpAsync(string path, CliSession session)
     {
         var output = new KeysOutput { File = path };
-        BackupFile backup;
-        try
-        {
-            backup = new NodeBackupBuilder(session.DaemonFolder, session.Terminal.Clock, output.Warnings.Add)
-                .Build(path);
-        }
-        catch (DaemonSetupException e)
-        {
-            throw new CliException(ExitCode.Refused, ErrorCode.Keys, e.Message.TrimEnd('.'));
-        }
+        var backup = new NodeBackupBuilder(session.DaemonFolder, session.Terminal.Clock, output.Warnings.Add)
+            .Build(path);
         if (backup.Node is { } node)
             new ConfigurationBackup(session, output.Warnings.Add).Collect(node, await FindConfigurationAsync(session));
         backup.Write(path, session.SudoUser?.Id);
-        if (ContainerEnvironment.ExplainNotPersistent(Posix.RealPath(Path.GetDirectoryName(path)!)) is { } reason)
-            output.Warnings.Add($"{reason}. To keep a backup, run `{ContainerEnvironment.BackupCommand}` on the host");
-        else BackedUpKeyList.Add(session.DaemonFolder, backup);
-        if (SecretFiles.IsOpen(path)) output.Warnings.Add($"the mode of {path} lets every user read it");
+        output.Warnings.AddRange(
+            BackupPath.RecordSaved(session.DaemonFolder, path, backup.Keys, ContainerEnvironment.BackupCommand));
 
         output.NodeId = $"{backup.NodeId}";
         output.FounderKeys = (uint)backup.Keys.Count - 1;
@@ -80,6 +87,18 @@ internal static class KeysCommand
         catch (Exception e) when (e is CliException or Grpc.Core.RpcException)
         {
             return null;
+        }
+    }
+
+    private static async Task<ExitCode> ExplainInvalidKeyAsync(Func<Task<ExitCode>> run)
+    {
+        try
+        {
+            return await run();
+        }
+        catch (DaemonSetupException e)
+        {
+            throw new CliException(ExitCode.Refused, ErrorCode.Keys, e.Message.TrimEnd('.'));
         }
     }
 }

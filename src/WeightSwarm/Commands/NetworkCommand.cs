@@ -68,6 +68,7 @@ internal static class NetworkCommand
             yield return "The current network's curators (nodes allowed to add models) are " +
                 $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. To reappoint one after " +
                 "it joins the new network: weightswarm network curator add NODE";
+        foreach (var inherited in current.Inherited) yield return inherited;
         if (!current.CaughtUp)
             yield return "This node has not finished syncing with another node, so its catalogue may be out of date.";
     }

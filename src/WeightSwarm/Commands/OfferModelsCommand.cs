@@ -16,16 +16,30 @@ internal static class OfferModelsCommand
         var models = new Argument<string[]>("MODEL")
         {
             Description = "Models to offer to the catalogue; omit to list the candidates and, on a terminal, choose " +
-                "among them",
+                "among them. The founder can name withdrawn models, even without their files",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (all, includePrivate) = CreateAllOptions("--all");
-        var command = new Command("offer", "Submit models stored on this node to the network's catalogue")
+        var since = new Option<ulong>("--withdrawn-since")
         {
-            models, all, includePrivate,
+            Description = "Undo every withdrawal of the last DURATION, such as 7d (requires the founder's key)",
+            HelpName = "DURATION",
+            CustomParser = CommonOptions.ParseDuration,
         };
-        return commandLine.Bind(
-            command, parsed => ReadSelection(parsed, parsed.GetValue(models), all, includePrivate), RunAsync);
+        var command = new Command("offer", "Submit this node's models to the catalogue, or undo withdrawals")
+        {
+            models, all, includePrivate, since,
+        };
+        return commandLine.Bind(command, Read, RunAsync);
+
+        OfferSelection? Read(ParseResult parsed)
+        {
+            var selection = ReadSelection(parsed, parsed.GetValue(models), all, includePrivate);
+            if (parsed.GetValue(since) == 0) return selection;
+            selection ??= new OfferSelection();
+            selection.WithdrawnWithinSeconds = parsed.GetValue(since);
+            return selection;
+        }
     }
 
     public static (Option<bool> All, Option<bool> IncludePrivate) CreateAllOptions(string name)
@@ -85,7 +99,9 @@ internal static class OfferModelsCommand
         return session.Print(reply, text =>
         {
             if (!shouldAsk && reply.Models.Count > 0) WriteTable(text, reply.Models);
-            WriteSummary(text, reply, network);
+            if (selection is { WithdrawnWithinSeconds: > 0 } && reply.Models.Count == 0)
+                text.Line("No withdrawal from that period is left to undo.");
+            else WriteSummary(text, reply, network);
         });
     }
 

@@ -76,6 +76,8 @@ internal static class ShowModelCommand
         if ((magnetOnly || torrentFile is not null) && reply.Commits is [var first, ..]
             && first.Revision != reply.Model.Revision)
             session.PrintHint($"The torrent has the same weights, with the small files of commit {first.Revision}.");
+        if ((magnetOnly || torrentFile is not null) && reply.LinkNote.Length > 0)
+            session.PrintHint($"Note: {reply.LinkNote}.");
         if (request.WithProof && reply.Proof is null) throw DaemonErrorMapper.NoResult("show --proof");
         if (objectsFolder is { } folder)
         {

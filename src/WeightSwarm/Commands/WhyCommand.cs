@@ -43,7 +43,7 @@ internal static class WhyCommand
         }
         if (reply.Slices.All(slice => slice.Durable > 0 || slice.Restorable)) return;
         text.Line();
-        text.Line($"{LostModelRemedy.Format(model.InfoHashV2)}.");
+        text.Line($"{LostModelRemedy.Format(model.InfoHashV2, reply.AwaitsHolders)}.");
     }
 
     /// <summary>Returns the first item and last index of each run of model slices with the same status.</summary>

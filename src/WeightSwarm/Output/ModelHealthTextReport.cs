@@ -233,7 +233,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
         if (model.GetRisk() == ModelLossRisk.Checking) return "found on a node's disks, and not verified yet";
         if (model.GetRisk() == ModelLossRisk.Lost)
-            return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2)}";
+            return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2, model.AwaitsHolders)}";
         if (model.Counted == 0 && model.NextCopy is null)
             return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";
         if (model.NextCopy is { } next) copies += $", {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";

@@ -27,12 +27,10 @@ internal sealed class NodeRecovery(CliSession session)
     public static string DescribeKeys(BackupFile backup) => $"the key of node {backup.NodeId.ShortId}" +
         (backup.Keys.Count == 1 ? "" : $" and {Plural.Format(backup.Keys.Count - 1, "founder's key")}");
 
-    /// <summary>Restores the backup at an absolute path, and prints the result.</summary>
-    /// <exception cref="CommandException">The backup is invalid. Nothing has changed.</exception>
+    /// <summary>Restores the backup that was read from an absolute path, and prints the result.</summary>
     /// <exception cref="CliException">The node has another key, or its daemon runs. Nothing has changed.</exception>
-    public async Task<ExitCode> RunAsync(string path, bool replace)
+    public async Task<ExitCode> RunAsync(BackupFile backup, string path, bool replace)
     {
-        var backup = BackupFile.Read(path);
         var restorer = new NodeRestorer(session.DaemonFolder, backup, session.Terminal.Clock);
         if (ManagesService && !replace) RejectOtherKey(restorer, path);
         var wasRunning = ManagesService && await _service.StopAsync();
@@ -46,7 +44,7 @@ internal sealed class NodeRecovery(CliSession session)
             keepsSettings = hasDatabase && (!replace || restorer.HasOtherKey || backup.Node is null);
             if (!keepsSettings) await RestoreStateAsync(restorer, backup, state, hasDatabase);
             using (BecomeDaemonUser()) restorer.InstallKeys(state);
-            BackedUpKeyList.Add(session.DaemonFolder, backup);
+            BackedUpKeyList.Add(session.DaemonFolder, backup.Keys);
         }
         catch when (wasRunning)
         {

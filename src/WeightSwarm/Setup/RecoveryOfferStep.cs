@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Recovery;
+using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -48,7 +49,7 @@ internal sealed class RecoveryOfferStep(CliSession session, SetupPrompt prompt)
         var path = BackupPath.FindNewest(await prompt.AskAsync("Path of the backup, or of its folder"));
         try
         {
-            await new NodeRecovery(session).RunAsync(path, replace: true);
+            await new NodeRecovery(session).RunAsync(BackupFile.Read(path), path, replace: true);
         }
         catch (Exception e) when (e is FileNotFoundException or CommandException)
         {

@@ -48,4 +48,19 @@ internal static class NodeActions
 
     public static bool IsComplete(JsonElement model) =>
         model.GetProperty("slices_held").GetInt32() == model.GetProperty("slices").GetInt32();
+
+    /// <summary>Returns the problem of this name as <c>doctor</c> reports it; null if it does not.</summary>
+    public static async Task<JsonElement?> FindProblemAsync(this DaemonProcess node, string name) =>
+        (await node.RunAsync("doctor")).Json.GetProperty("troubles").EnumerateArray()
+            .Where(problem => problem.GetProperty("name").GetString() == name).Cast<JsonElement?>().FirstOrDefault();
+
+    public static async Task<JsonElement> WaitForProblemAsync(
+        this Swarm swarm, DaemonProcess node, string name, string gravity)
+    {
+        JsonElement? found = null;
+        await swarm.UntilAsync(
+            async () => (found = await node.FindProblemAsync(name))?.GetProperty("gravity").GetString() == gravity,
+            $"{name} as {gravity}");
+        return found!.Value;
+    }
 }

@@ -230,9 +230,26 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             || SliceSet.FromBitmap(holding.Releasing.Span, 8 * holding.Releasing.Length).Contains(copy.Slice)
             || SliceSet.FromBitmap(holding.Trash.Span, 8 * holding.Trash.Length).Contains(copy.Slice));
 
-    internal IEnumerable<CatalogueEntry> ListWithdrawn() => _models.Keys
+    internal IEnumerable<ModelWithdrawal> ListWithdrawals() => _models.Keys
         .Where(model => GetEntries(model).Any(authored => !authored.Entry.Active))
-        .Select(model => FindDecidingEntry(model)?.Entry).OfType<CatalogueEntry>().Where(entry => !entry.Active);
+        .Select(FindWithdrawal).OfType<ModelWithdrawal>();
+
+    internal ModelWithdrawal? FindWithdrawal(Hash256 model)
+    {
+        if (FindDecidingEntry(model) is not { Entry: { Active: false } entry } signed) return null;
+        // The founder may sign this entry again, which would validate names outside the curator's scope.
+        if (_charter?.FindCurator(signed.Author) is { Scope: { Length: > 0 } scope })
+            entry = entry with
+            {
+                Aliases = entry.Aliases.LimitToScope(scope),
+                Attachments = entry.ListAttachmentsIn(scope),
+            };
+        return new ModelWithdrawal(entry, signed.Author == _founder && !signed.IsInherited)
+        {
+            Author = signed.Author,
+            WithdrawnMs = signed.Dates.ChangedMs,
+        };
+    }
 
     /// <summary>
     /// Finds the catalogue entry that is in effect for a model. If the model is no longer listed, returns the entry

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// </summary>
 internal sealed partial class CatalogueRecordRenewer(
     NetworkMembershipService network, CatalogueService catalogue, CuratorPermissionService curators, SwarmHandle swarm,
-    RuleSigner rules, Clock clock, ILogger<CatalogueRecordRenewer> log) : PeriodicLoop(clock)
+    RuleSigner rules, SigningKeySelector keys, Clock clock, ILogger<CatalogueRecordRenewer> log) : PeriodicLoop(clock)
 {
     protected override long IntervalMs => swarm.PollTimings.PlanMs;
 
@@ -31,7 +31,10 @@ internal sealed partial class CatalogueRecordRenewer(
             await RenewAsync(curator: null);
             // An older daemon signed the rules, or the key has moved to this node.
             if (charter.FounderNode is not { } node || node != snapshot.Self && !snapshot.Nodes.ContainsKey(node))
-                await catalogue.SetFounderNodeAsync(stopping);
+            {
+                using var founder = keys.LoadFounder();
+                await rules.BecomeFounderNodeAsync(founder, charter, stopping);
+            }
             // A key that stays in the network rules could backdate entries into its term forever.
             var endedMs = nowMs - swarm.Timings.ClockSkewMs;
             foreach (var curator in rules.Preview(charter).Curators.Where(c => c.IsExpiredAt(endedMs)))

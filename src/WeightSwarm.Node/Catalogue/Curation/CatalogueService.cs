@@ -1,22 +1,26 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Signs and publishes catalogue entries and the network rules. Writes are durable on return.</summary>
-public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, Clock clock) : IDisposable
+public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, NodeStore store, Clock clock)
+    : IDisposable
 {
     // Leaves room in the record for the new commit, and for the proofs and tags that earlier ones may gain.
     private const int MaxBytesBeforeAttaching = 12 << 10;
 
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
+    private readonly ConcurrentDictionary<RecordKey, Record> _signedRules = [];
     private long _renewedMs;
 
     /// <inheritdoc/>
@@ -146,20 +150,20 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
 
     /// <summary>
     /// Names this node in the network rules as the founder's. It is signed like a renewal, so that a node that was
-    /// restored from a backup cannot undo later changes.
+    /// restored from a backup cannot undo later changes. Only for <see cref="RuleSigner"/>, which first approves the
+    /// node that <paramref name="before"/> names. Does nothing if those rules are no longer current.
     /// </summary>
-    internal async Task SetFounderNodeAsync(CancellationToken cancellation)
-    {
-        using var key = keys.LoadFounder();
-        await PublishAsync(
-            () => swarm.QueryNetworkAsync<Record?>(
-                core => key.Author.Renew(
+    internal Task SetFounderNodeAsync(CatalogueSigningKey key, Charter before, CancellationToken cancellation) =>
+        PublishAsync(
+            () => swarm.QueryNetworkAsync(
+                core => !ReferenceEquals(core.Charter, before) ? null : key.Author.Renew(
                     core.FindRecord(RecordKey.Create(key.Author.Id, RecordKind.Charter, []))!, core.Now.UnixMs,
-                    swarm.Timings.ClockSkewMs,
-                    RecordBodyCodec.MapCharter(core.Charter! with { FounderNode = core.Self })),
+                    swarm.Timings.ClockSkewMs, RecordBodyCodec.MapCharter(before with { FounderNode = core.Self })),
                 cancellation),
             cancellation);
-    }
+
+    /// <summary>Whether rules or a page of members are the last version that this process signed.</summary>
+    internal bool HasSigned(Record record) => _signedRules.GetValueOrDefault(record.Key)?.Id == record.Id;
 
     /// <summary>
     /// Changes a key's list of members, and signs the pages of <paramref name="nodes"/>. <paramref name="change"/> is
@@ -241,12 +245,17 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         ? view?.Models.Where(other => other.Entry.Model == added.Model).Max(other => (long?)other.AddedMs + 1) ?? 0
         : 0;
 
-    private async Task PublishAsync(Func<Task<Record?>> sign, CancellationToken cancellation)
+    private Task PublishAsync(Func<Task<Record?>> sign, CancellationToken cancellation) =>
+        PublishAllAsync(async () => await sign() is { } record ? [record] : [], cancellation);
+
+    private async Task PublishAllAsync(Func<Task<List<Record>>> sign, CancellationToken cancellation)
     {
         await _writing.WaitAsync(cancellation);
         try
         {
-            if (await sign() is { } record) await swarm.PublishAsync(record, cancellation);
+            var records = await sign();
+            foreach (var record in records.Where(r => r.Kind != RecordKind.Entry)) _signedRules[record.Key] = record;
+            await Task.WhenAll(records.Select(record => swarm.PublishAsync(record, cancellation)));
         }
         finally
         {
@@ -278,7 +287,37 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
         if (!isFounder) await WithdrawTakenOverAsync(key, cancellation);
         await WriteAsync(key, entry with { Active = false }, cancellation);
+        store.Values.WithdrawnHere(entry.ModelId).Save(clock.Now.UnixMs);
         return (entry, isFounder ? 0 : authors.Count - 1);
+    }
+
+    /// <summary>
+    /// Lists withdrawn models again with the founder's key, and skips any others. It needs none of their data. They
+    /// keep the dates on which they were added, so that an old revision does not become the latest.
+    /// </summary>
+    /// <exception cref="CommandException">This node does not have the founder's key.</exception>
+    public async Task UndoWithdrawalsAsync(IEnumerable<Hash256> models, CancellationToken cancellation)
+    {
+        using var key = keys.LoadFounder();
+        foreach (var batch in models.Chunk(ExpiringCatalogueRecordSelector.BatchSize))
+            await PublishAllAsync(async () =>
+            {
+                var drafts = await swarm.QueryNetworkAsync(core => Draft(core, batch).ToList(), cancellation);
+                return drafts.ConvertAll(draft => key.Author.CreatePermanent(
+                    RecordKind.Entry, draft.Body.InfoHashV2.Span, draft.Body, draft.Current, clock.Now));
+            }, cancellation);
+
+        IEnumerable<(V1.Entry Body, Record? Current)> Draft(SwarmCore core, Hash256[] batch)
+        {
+            foreach (var (entry, _) in batch.Select(core.FindWithdrawal).OfType<ModelWithdrawal>())
+            {
+                var first = core.GetEntries(entry.ModelId).MinBy(signed => signed.Dates.AddedMs)!;
+                var dates = first.Dates with { ChangedMs = clock.Now.UnixMs };
+                yield return (
+                    RecordBodyCodec.MapEntry(entry with { Active = true }, dates),
+                    core.FindRecord(RecordKey.Create(key.Author.Id, RecordKind.Entry, entry.ModelId.ToArray())));
+            }
+        }
     }
 
     /// <summary>

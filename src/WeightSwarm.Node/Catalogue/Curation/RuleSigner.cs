@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -71,9 +72,10 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
             var ofCharter = changes.FindAll(change => change.Member.IsEmpty);
             var after = ofCharter.Aggregate(charter, RuleChanges.Apply);
             var result = await TakeOverAsync(key, charter, after, changes, cancellation);
+            var signsCharter = AreDifferent(charter, after) || ofCharter.Exists(change => change.Step < step);
+            if (signsCharter) changes.AddRange(ApprovePreviousNode(charter));
             await SignMembersAsync(key, changes.FindAll(change => !change.Member.IsEmpty), step, cancellation);
-            if (after.Policy != charter.Policy || !after.Curators.SequenceEqual(charter.Curators)
-                || ofCharter.Exists(change => change.Step < step))
+            if (signsCharter)
             {
                 if (!await catalogue.TryReplaceCharterAsync(key, charter, after, cancellation)) continue;
                 foreach (var change in ofCharter) change.Step = step;
@@ -84,10 +86,27 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
         }
     }
 
+    /// <summary>Names this node in the rules as the founder's, unless they have changed meanwhile.</summary>
+    internal async Task BecomeFounderNodeAsync(
+        CatalogueSigningKey founder, Charter charter, CancellationToken cancellation)
+    {
+        await ChangeAsync(founder, ApprovePreviousNode(charter), cancellation);
+        await catalogue.SetFounderNodeAsync(founder, charter, cancellation);
+    }
+
     /// <summary>Starts the period after which a restored node expects no more unseen rules.</summary>
     internal void OnCaughtUp()
     {
         if (store.Values.CaughtUpAfterRestore.Get() == 0) store.Values.CaughtUpAfterRestore.Save(clock.Now.UnixMs);
+    }
+
+    // The founder's node needs no approval, so its copies would stop counting when this node takes its place.
+    private List<RuleChange> ApprovePreviousNode(Charter charter)
+    {
+        if (charter.FounderNode is not { } previous || previous == swarm.Current?.Self) return [];
+        var approval = RuleChanges.ForMember(previous, isBlock: false, isListed: true);
+        approval.UntilSeq = (ulong)clock.Now.UnixMs + SeqMargin;
+        return [approval];
     }
 
     /// <summary>Waits briefly for the records of the peers that are connected.</summary>
@@ -115,7 +134,8 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
     {
         if (core.Charter is not { } charter || core.Network.Hash != founder.Hash) throw SwarmHandle.NoNetwork();
         var changes = stored
-            .Where(change => change.Curator is { IsDeferred: true } || GetSeq(change) <= change.UntilSeq)
+            .Where(change => change.Curator is { IsDeferred: true }
+                || GetSeq(change) <= change.UntilSeq && !IsOverruled(core, founder, change))
             .Select(change => change.Clone()).ToList();
         foreach (var change in added)
         {
@@ -132,6 +152,23 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
 
         ulong GetSeq(RuleChange change) => core.FindRecord(RuleChanges.GetRecordKey(change, founder))?.Seq ?? 0;
     }
+
+    /// <summary>
+    /// Whether another holder of the key has undone a change since it was made. If both take small steps, the sequence
+    /// number does not show that, and they would undo each other's changes endlessly.
+    /// </summary>
+    private bool IsOverruled(SwarmCore core, NodeId founder, RuleChange change)
+    {
+        var record = core.FindRecord(RuleChanges.GetRecordKey(change, founder));
+        if (record is null || (ulong)record.IssuedMs <= change.UntilSeq || catalogue.HasSigned(record)) return false;
+        if (change.Member.IsEmpty) return AreDifferent(core.Charter!, RuleChanges.Apply(core.Charter!, change));
+        var (page, node) = (MemberList.Read([record], founder), RuleChanges.GetMember(change));
+        return change.HasBlocked
+            ? page.Blocked.Contains(node) != change.Blocked : page.Approved.Contains(node) != change.Approved;
+    }
+
+    private static bool AreDifferent(Charter before, Charter after) =>
+        after.Policy != before.Policy || !after.Curators.SequenceEqual(before.Curators);
 
     private uint ChooseStep(bool isSynchronised)
     {

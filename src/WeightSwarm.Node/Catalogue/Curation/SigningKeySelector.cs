@@ -40,9 +40,17 @@ public sealed class SigningKeySelector(
     }
 
     /// <exception cref="CommandException">This node has no key that may sign the model's catalogue entry.</exception>
-    internal CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw new CommandException(
-        CommandExitCode.Refused, ErrorCode.NoCurator,
+    internal CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw CreateRefusal(
+        ErrorCode.NoCurator,
         $"this node is not authorised to catalogue {model}; `weightswarm network curator list` shows who can");
+
+    /// <summary>Creates the error for a missing key. If an imported one is waiting, it says that instead.</summary>
+    public CommandException CreateRefusal(ErrorCode code, string message) => new(
+        CommandExitCode.Refused, code,
+        network.HasWaitingKey
+            ? "this node does not use the imported founder's key until it has caught up: try again a few minutes " +
+                "after `weightswarm status` shows another node online"
+            : message);
 
     /// <summary>Returns this node's own key, with its permissions to add models.</summary>
     internal CatalogueSigningKey AsCurator(Curator curator) => new(CreateOwnSigner(), curator);
@@ -83,10 +91,11 @@ public sealed class SigningKeySelector(
     public CatalogueSigningKey LoadFounder()
     {
         if (network.Network is not { } id) throw SwarmHandle.NoNetwork();
-        if (!network.IsFounder) throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.NoFounder,
+        if (!network.IsFounder) throw CreateRefusal(
+            ErrorCode.NoFounder,
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
-            "key: ask the founder. Only if that key is lost and has no backup, leave this network for a successor, " +
+            "key: ask the founder, or import it with `weightswarm keys restore FILE`. " +
+            "Only if that key is lost and has no backup, leave this network for a successor, " +
             "which every node must then join: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));
         return new(new RecordSigner(founder, id, store.Sequence), Curator: null) { Founder = founder };

@@ -14,14 +14,14 @@ public sealed class BackedUpKeyList(StateFolder state, NetworkMembershipService 
     private const string FileName = "backed-up-keys";
 
     /// <summary>Adds the keys of a backup that has been written or restored.</summary>
-    public static void Add(string stateFolder, BackupFile backup)
+    public static void Add(string stateFolder, IEnumerable<BackedUpKey> keys)
     {
         var path = Path.Combine(stateFolder, FileName);
         try
         {
             using var user = UnixUserImpersonation.Become(
                 FileOwner.FindWriter(Path.Combine(stateFolder, StateFolder.NodeKeyName)));
-            var lines = BoundedFileReader.ReadLines(path).Union(backup.Keys.Select(key => $"{key.Id.Hash}"));
+            var lines = BoundedFileReader.ReadLines(path).Union(keys.Select(key => $"{key.Id.Hash}"));
             AtomicFile.Write(
                 path, Encoding.ASCII.GetBytes(string.Join('\n', lines)), UnixFileMode.UserRead | UnixFileMode.UserWrite,
                 replace: true);

@@ -16,7 +16,9 @@ public sealed record BackedUpKey(NodeId Id, string Pem);
 /// <param name="Node">Null if the file has only keys, as those of version 0.3 do.</param>
 public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? Node)
 {
-    private const string Header = "WeightSwarm keys: ", NodeLabel = "WEIGHTSWARM NODE";
+    internal const string Header = "WeightSwarm keys: ";
+
+    private const string NodeLabel = "WEIGHTSWARM NODE";
     private const string NodeStart = $"-----BEGIN {NodeLabel}";
     private const int MaxChars = 512 << 20;
 
@@ -25,9 +27,18 @@ public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? 
 
     /// <summary>Reads and verifies a backup from a file or a pipe.</summary>
     /// <exception cref="CommandException">The file is damaged, or is not a backup.</exception>
-    public static BackupFile Read(string path)
+    public static BackupFile Read(string path) => Read(path, ReadText(path));
+
+    /// <summary>Reads a file or a pipe; empty if it is too large for a backup.</summary>
+    public static string ReadText(string path) => BoundedFileReader.ReadText(path, MaxChars, mayWait: true) ?? "";
+
+    /// <summary>Verifies the text that was read from a path.</summary>
+    /// <exception cref="CommandException">The text is damaged, or is not a node's backup.</exception>
+    public static BackupFile Read(string path, string text)
     {
-        var text = BoundedFileReader.ReadText(path, MaxChars, mayWait: true) ?? "";
+        if (FounderKeyFile.Parse(text) is not null)
+            throw CommandException.Usage(
+                ErrorCode.BadBackup, $"{path} has only a founder's key, not a node: use the node's own backup");
         if (Parse(text) is { } backup) return backup;
         var problem = $"{path} is damaged, or is not a file from `weightswarm keys backup`: use another copy";
         if (Parse(text.Split(NodeStart, 2)[0]) is not null)
@@ -52,8 +63,13 @@ public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? 
                 CommandExitCode.Refused, ErrorCode.Exists,
                 $"{path} exists and was kept, because {reason}. To use another name: " +
                 $"`weightswarm keys backup {ShellQuoting.Quote(FindOtherName(path))}`");
+        WritePrivate(path, Format(), owner, replace: exists);
+    }
+
+    internal static void WritePrivate(string path, string text, uint? owner, bool replace)
+    {
         var mode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        AtomicFile.Write(path, Encoding.ASCII.GetBytes(Format()), mode, replace: exists, file =>
+        AtomicFile.Write(path, Encoding.ASCII.GetBytes(text), mode, replace, file =>
         {
             // This fails on FAT, whose owner is a mount option.
             if (owner is { } user) _ = LinuxFileSyscalls.ChangeOwner(file, user, FileOwner.SameGroup);

@@ -41,7 +41,7 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
         }
     }
 
-    private static BackedUpKey ReadKey(string path)
+    internal static BackedUpKey ReadKey(string path)
     {
         using var key = NodeKey.Load(path);
         return new(key.Id, key.Use(secret => secret.ExportPkcs8PrivateKeyPem()));

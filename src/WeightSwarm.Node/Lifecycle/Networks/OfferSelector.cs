@@ -68,6 +68,13 @@ public static class OfferSelector
                 || model.Restriction == OfferRestriction.Private && selection.IncludePrivate))
         .Select(model => model.Entry);
 
+    /// <summary>Creates the error for a name that matches several models.</summary>
+    public static CommandException CreateAmbiguousError(string name, ImmutableArray<CatalogueEntry> found) =>
+        CommandException.Usage(
+            ErrorCode.Ambiguous,
+            $"'{name}' is ambiguous and matches " +
+            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
+
     private static OfferCandidate Find(IReadOnlyList<OfferCandidate> models, string name)
     {
         var entries = models.Select(model => model.Entry).ToList();
@@ -78,11 +85,7 @@ public static class OfferSelector
                 $"this node holds no model '{name}'; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
                     + "`weightswarm ls` lists its models");
-        if (found.Length > 1)
-            throw CommandException.Usage(
-                ErrorCode.Ambiguous,
-                $"'{name}' is ambiguous and matches " +
-                $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
+        if (found.Length > 1) throw CreateAmbiguousError(name, found);
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new CommandException(

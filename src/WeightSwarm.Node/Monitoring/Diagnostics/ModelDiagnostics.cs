@@ -23,16 +23,18 @@ internal sealed class ModelDiagnostics(
         reach = reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger));
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),
-            isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self), store.Unshared.List());
+            isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self), store.Unshared.List(),
+            model => store.Membership.ListRecentlyMoved().Contains(model));
     }
 
     /// <summary>
     /// Checks a snapshot. <paramref name="isNew"/> is whether this node has never had a peer, and
-    /// <paramref name="unshared"/> lists the models that its owner has removed.
+    /// <paramref name="unshared"/> lists the models that its owner has removed. <paramref name="hasMoved"/> tells
+    /// whether a model recently came from another network.
     /// </summary>
     internal static IEnumerable<Diagnostic> CheckModels(
         PeerReachability reach, bool isFounder = false, string portAdvice = "", AcceptedCopies? accepted = null,
-        bool isNew = false, IReadOnlySet<Hash256>? unshared = null)
+        bool isNew = false, IReadOnlySet<Hash256>? unshared = null, Func<Hash256, bool>? hasMoved = null)
     {
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var atRisk = alerts.FindModelsAtRisk();
@@ -41,7 +43,7 @@ internal sealed class ModelDiagnostics(
         if (atRisk.Count > 0)
             yield return DescribeAtRisk(
                 [.. atRisk.OrderByDescending(m => m.Health.Risk == ModelLossRisk.Lost).ThenByDescending(m => m.State)],
-                reach, isFounder, portAdvice, isNew, unshared);
+                reach, isFounder, portAdvice, isNew, unshared, hasMoved);
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
     }
@@ -69,7 +71,7 @@ internal sealed class ModelDiagnostics(
 
     private static Diagnostic DescribeAtRisk(
         List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew,
-        IReadOnlySet<Hash256>? unshared)
+        IReadOnlySet<Hash256>? unshared, Func<Hash256, bool>? hasMoved)
     {
         var (view, isLost) = (reach.View, models[0].Health.Risk == ModelLossRisk.Lost);
         var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
@@ -77,8 +79,9 @@ internal sealed class ModelDiagnostics(
         text += NetworkDiagnostics.FormatMembers("Offline", view, models
             .SelectMany(model => view.Find(model.Health.Entry.ModelId)!.Holders).Select(holder => holder.Node)
             .Where(node => node != view.Self && !reach.IsOnline(node)));
-        var remedy = SuggestRemedy(models[0], reach, isFounder, portAdvice);
-        if (unshared?.Contains(models[0].Health.Entry.ModelId) == true)
+        var awaitsHolders = isLost && hasMoved?.Invoke(models[0].Health.Entry.ModelId) == true;
+        var remedy = SuggestRemedy(models[0], reach, isFounder, portAdvice, awaitsHolders);
+        if (!awaitsHolders && unshared?.Contains(models[0].Health.Entry.ModelId) == true)
             remedy = AddWithdrawal(remedy, models[0].Health, isFounder);
         var kind = isNextStep
             ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Attention, Brief = "get a second copy" }
@@ -110,12 +113,13 @@ internal sealed class ModelDiagnostics(
         return $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, {NoRepair}";
     }
 
-    private static string SuggestRemedy(ModelAtRisk worst, PeerReachability reach, bool isFounder, string portAdvice)
+    private static string SuggestRemedy(
+        ModelAtRisk worst, PeerReachability reach, bool isFounder, string portAdvice, bool awaitsHolders)
     {
         var (health, _, why) = worst;
         var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(health.Entry.Model)}`";
         if (health.Risk == ModelLossRisk.Lost)
-            return $"{LostModelRemedy.Format($"{health.Entry.ModelId}")}. {findOutWhy}";
+            return $"{LostModelRemedy.Format($"{health.Entry.ModelId}", awaitsHolders)}. {findOutWhy}";
         if (new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
             return NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy;
         if (why is { LacksPath: true }) return UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice);

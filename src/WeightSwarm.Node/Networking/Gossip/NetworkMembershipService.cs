@@ -20,6 +20,10 @@ public sealed class NetworkMembershipService(
     /// <summary>Whether this node holds the founder's key of its network.</summary>
     public bool IsFounder => Network is { } network && File.Exists(state.GetFounderKeyPath(network));
 
+    /// <summary>Whether an imported founder's key waits for this node to catch up.</summary>
+    internal bool HasWaitingKey =>
+        Network is { } network && File.Exists(StateFolder.GetImportedKeyPath(state.FolderPath, network));
+
     /// <summary>
     /// Keeps the node in its current network until the result is disposed of, so that nothing meant for one network is
     /// published in the next. Exclusive, and not re-entrant.

@@ -49,6 +49,7 @@ public sealed class SwarmCoreLauncher(
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
         var records = store.Records.LoadAll().Select(record => record.Envelope);
         if (store.Values.LocatingSince.Get() is null) store.Values.LocatingSince.Save(clock.Now.UnixMs);
+        StartRecordingWithdrawals();
         var peers = store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now) with
         {
             LocatingSinceMs = store.Values.LocatingSince.Get(),
@@ -68,5 +69,18 @@ public sealed class SwarmCoreLauncher(
             new CoreInput.BootstrapRequested(
                 [.. membership.InvitePeers.Select(p => p.EndPoint).Concat(known).Distinct()]),
         ]);
+    }
+
+    private void StartRecordingWithdrawals()
+    {
+        var since = store.Values.WithdrawalsRecordedSince;
+        try
+        {
+            if (since.Get() is null) since.Save(clock.Now.UnixMs);
+        }
+        catch (NodeStoreException)
+        {
+            // A full disk must not stop the start. Until the next one, this key's withdrawals count as the owner's.
+        }
     }
 }

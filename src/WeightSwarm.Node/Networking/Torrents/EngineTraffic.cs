@@ -13,6 +13,10 @@ internal sealed class EngineTraffic
     private readonly Lock _lock = new();
     private readonly ConditionalWeakTable<object, Counted> _counted = [];
     private WireBytes _all, _dht;
+    private volatile bool _hasCallerFromInternet;
+
+    /// <summary>Whether a BitTorrent peer has connected from a public address, as of the last update.</summary>
+    public bool HasCallerFromInternet => _hasCallerFromInternet;
 
     /// <summary>Returns all traffic, and the DHT's part of it.</summary>
     public (WireBytes All, WireBytes Dht) GetTotals()
@@ -23,6 +27,7 @@ internal sealed class EngineTraffic
     /// <summary>Adds the growth of an engine's counters since its last update.</summary>
     public void Update(object engine, IReadOnlyDictionary<string, long> counters)
     {
+        if (Read("peer.incoming_public_connections") > 0) _hasCallerFromInternet = true;
         var loopbackPayload = Read("net.sent_loopback_payload_bytes") + Read("net.recv_loopback_payload_bytes");
         var loopbackHeaders = loopbackPayload * TcpHeaderBytes / SegmentBytes;
         lock (_lock)

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 
@@ -14,6 +15,10 @@ public sealed class DiagnosticSnapshot(SwarmCore core, Instant now) : SwarmStatu
     /// <summary>Which holders this node can reach; null without the network's rules.</summary>
     public PeerReachability? Reach { get; } = core.GetReachability(now);
     internal IReadOnlyList<CatalogueProposal> Proposals { get; } = core.Proposals;
+    internal IReadOnlyList<ModelWithdrawal> Withdrawals { get; } = core.ListWithdrawals();
+    internal CuratorStorageBudgetChecker Curation { get; } = core.Curation;
+    internal Record? SignedCharter { get; } =
+        core.FindRecord(RecordKey.Create(new NodeId(core.Network.Hash), RecordKind.Charter, []));
     internal IEnumerable<ReplicaKey> FailedAudits { get; } = core.Audits.Failed.Keys;
     internal IReadOnlyList<NodeId> LanPeers { get; } = core.ListLanPeers();
     internal long PeersAheadMs { get; } = core.PeersAheadMs;

@@ -6,7 +6,11 @@ namespace WeightSwarm.Node.State.Diagnostics;
 public static class LostModelRemedy
 {
     /// <summary>Returns sentences without a final full stop, given the model's id in hex.</summary>
-    public static string Format(string modelId) => $"{FormatRecovery(modelId)}. {RiskyRemedy.Withdraw(modelId)}";
+    /// <remarks><paramref name="awaitsHolders"/> is whether the model recently came from another network.</remarks>
+    public static string Format(string modelId, bool awaitsHolders) => awaitsHolders
+        ? "Its holders may still be in the previous network. Invite them with `weightswarm invite`; their copies " +
+            "count again when they join"
+        : $"{FormatRecovery(modelId)}. {RiskyRemedy.Withdraw(modelId)}";
 
     /// <summary>Like <see cref="Format"/>, but starts with the withdrawal: the loss was intended.</summary>
     internal static string FormatRemoved(string modelId) =>

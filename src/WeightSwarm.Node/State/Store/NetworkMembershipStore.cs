@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Platform.Runtime;
 
@@ -84,6 +85,15 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         session.SetMeta(RestoredKey, null);
         if (change.Network is { } network) Enter(session, network, change);
     });
+
+    /// <summary>
+    /// Lists the models whose holders may still be in a network that this node has left. Empty once it has been in the
+    /// current one for 30 days.
+    /// </summary>
+    public IReadOnlySet<Hash256> ListRecentlyMoved() => database.Read(session => session.Query(
+        "SELECT subject FROM membership, former_record WHERE joined_ms > $since AND kind = $entry",
+        row => row.ReadHash(0), ("$entry", (int)RecordKind.Entry),
+        ("$since", time.GetUtcNow().ToUnixTimeMilliseconds() - TimingProfile.Real.LostMs))).ToHashSet();
 
     /// <summary>Replaces the stored signed charter (network rules) with a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>

@@ -23,6 +23,10 @@ internal sealed class PeerReputationStore(Database database)
         "ON CONFLICT DO UPDATE SET first_ms = min(first_ms, $ms), last_ms = $ms",
         unixMs < EarliestMs ? [] : nodes, node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]);
 
+    /// <summary>Returns when a node's records last arrived, in Unix milliseconds; null if never or long ago.</summary>
+    public long? GetLastContactMs(NodeId node) => database.Read(session =>
+        session.Scalar("SELECT last_ms FROM acquaintance WHERE node = $node", ("$node", node.Hash.ToArray())));
+
     /// <summary>Records that these nodes were dialled successfully.</summary>
     public void RecordReached(IEnumerable<RememberedPeer> peers, long unixMs) => WriteEach(
         "INSERT OR REPLACE INTO reached_peer (node, endpoint, reached_ms) VALUES ($node, $endpoint, $ms)",

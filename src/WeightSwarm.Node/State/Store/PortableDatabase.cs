@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Store;
 
@@ -44,6 +45,24 @@ internal static class PortableDatabase
         catch (SqliteException e)
         {
             throw new NodeStoreException($"the database {database} cannot be copied: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Reads the node's network, even while a daemon uses the database; null if it has none.</summary>
+    /// <exception cref="DaemonSetupException">The database cannot be read.</exception>
+    public static NetworkId? ReadNetwork(string database)
+    {
+        try
+        {
+            using var connection = new SqliteConnection(Database.ConnectionString(database, SqliteOpenMode.ReadOnly));
+            connection.Open();
+            var id = new SqlSession(connection).QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
+            return id is null ? null : new NetworkId(new Hash256(id));
+        }
+        catch (SqliteException e)
+        {
+            throw new DaemonSetupException(
+                $"the database {database} cannot be read ({e.Message}): see `weightswarm doctor`", e);
         }
     }
 

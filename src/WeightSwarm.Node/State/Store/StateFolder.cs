@@ -39,11 +39,17 @@ public sealed class StateFolder : IDisposable
     /// Returns the path of the founder's private key for a network that this node created. The name contains the
     /// network's id, which may be secret, or a hash of it if every user can list the folder.
     /// </summary>
-    public string GetFounderKeyPath(NetworkId network)
+    public string GetFounderKeyPath(NetworkId network) => GetFounderKeyPath(FolderPath, network);
+
+    internal static string GetFounderKeyPath(string folder, NetworkId network)
     {
-        var (plain, hashed) = (Path.Combine(FolderPath, $"{FounderPrefix}{network}.key"), GetHashedKeyPath(network));
-        return !File.Exists(plain) && (File.Exists(hashed) || SecretFiles.IsOpen(FolderPath)) ? hashed : plain;
+        var (plain, hashed) = (Path.Combine(folder, $"{FounderPrefix}{network}.key"), GetHashedPath(folder, network));
+        return !File.Exists(plain) && (File.Exists(hashed) || SecretFiles.IsOpen(folder)) ? hashed : plain;
     }
+
+    /// <summary>Returns the path of an imported founder's key that may not sign yet. No signer reads it.</summary>
+    internal static string GetImportedKeyPath(string folder, NetworkId network) =>
+        GetHashedPath(folder, network, "imported-");
 
     /// <summary>Lists the founder's keys of all the networks that this node created, even if it left them.</summary>
     internal string[] ListFounderKeys() => Directory.GetFiles(FolderPath, $"{FounderPrefix}*.key");
@@ -125,9 +131,8 @@ public sealed class StateFolder : IDisposable
     /// </summary>
     public void Dispose() => _lock.Dispose();
 
-    private string GetHashedKeyPath(NetworkId network) => Path.Combine(
-        FolderPath,
-        $"{FounderPrefix}{Hash256.Compute(Encoding.ASCII.GetBytes(FounderPrefix + network)).ToString()[..16]}.key");
+    private static string GetHashedPath(string folder, NetworkId network, string start = FounderPrefix) => Path.Combine(
+        folder, $"{start}{Hash256.Compute(Encoding.ASCII.GetBytes(FounderPrefix + network)).ToString()[..16]}.key");
 
     // The folder itself stays open if it belongs to another user, as a container's volume or a NAS share does.
     private void CloseToOthers()
@@ -141,7 +146,8 @@ public sealed class StateFolder : IDisposable
             foreach (var file in Directory.GetFiles(FolderPath))
                 if (Path.GetExtension(file) is ".key" or ".hash")
                     SecretFiles.Close(file, ownerOnly: true);
-            foreach (var (key, network) in ListRevealingKeys(FolderPath)) File.Move(key, GetHashedKeyPath(network));
+            foreach (var (key, network) in ListRevealingKeys(FolderPath))
+                File.Move(key, GetHashedPath(FolderPath, network));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -140,6 +140,12 @@ public sealed class StoredValues(Database database)
     /// </summary>
     internal StoredValue<long?> CaughtUpAfterRestore => Number("caught_up_after_restore_ms");
 
+    /// <summary>When this node's owner last withdrew a model, in Unix milliseconds; null if never.</summary>
+    internal StoredValue<long?> WithdrawnHere(Hash256 model) => Number($"withdrawn_here_ms:{model}");
+
+    /// <summary>Since when this database has recorded <see cref="WithdrawnHere"/>, in Unix milliseconds.</summary>
+    internal StoredValue<long?> WithdrawalsRecordedSince => Number("withdrawals_recorded_since_ms");
+
     internal StoredValue<V1.PendingRules?> PendingRules(NetworkId network) => Text<V1.PendingRules>(
         $"pending_rules:{network}", text => V1.PendingRules.Parser.ParseFrom(Convert.FromBase64String(text)),
         rules => $"{Convert.ToBase64String(rules.ToByteArray())}");

@@ -26,7 +26,8 @@ internal static class ModelStatusHeadline
             {(health?.NextCopy is not { Running: true } copy ? Html.None
                 : Html.Of($"<p>Next copy: {CopyProgressFormatter.Format(copy, now)}.</p>"))}
             {(health?.GetRisk() != ModelLossRisk.Lost ? Html.None
-                : Html.Of($"<p>{ShellCommandMarkup.Inline(LostModelRemedy.Format(health.InfoHashV2))}.</p>"))}
+                : Html.Of($"<p>{ShellCommandMarkup.Inline(
+                    LostModelRemedy.Format(health.InfoHashV2, health.AwaitsHolders))}.</p>"))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
                 health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
             </section>
