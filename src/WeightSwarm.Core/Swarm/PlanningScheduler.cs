@@ -32,6 +32,9 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private long _earliestPassMs = long.MinValue;
 
+    // When a new model is planned even if no holding has followed its entry.
+    private long? _newModelDueMs;
+
     public bool HasLivenessChanged => _livenessSeen != parts.Liveness.Version;
 
     private TimingProfile Timings => parts.Records.Timings;
@@ -57,12 +60,17 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         or CoreInput.WantedModelsChanged or CoreInput.TimedAuditEnded or CoreInput.DownloadProofChallengeEnded
         or CoreInput.OriginChecked);
 
-    /// <summary>Requests an extra pass if a record adds a model, or may offer a slice that nobody had.</summary>
-    public void OnRecord(Record record)
+    /// <summary>
+    /// Requests an extra pass if a record adds a model, or may offer a slice that nobody had. A new entry waits briefly
+    /// for its holding, because a pass without a source would only delay the next one.
+    /// </summary>
+    public void OnRecord(Record record, Instant now)
     {
         if (_hasNewSource || record.Kind is not (RecordKind.Entry or RecordKind.Holding)) return;
-        _hasNewSource = _plannedView?.Find(RecordBodyCodec.GetModel(record)) is { } model
-            ? record.Kind == RecordKind.Holding && LacksHolder(model) : record.Kind == RecordKind.Entry;
+        var model = _plannedView?.Find(RecordBodyCodec.GetModel(record));
+        if (record.Kind == RecordKind.Holding)
+            _hasNewSource = model is null ? _newModelDueMs is not null : LacksHolder(model);
+        else if (model is null) _newModelDueMs ??= now.MonotonicMs + Timings.GraftMs;
     }
 
     /// <summary>
@@ -84,6 +92,13 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     /// <summary>Returns the monotonic time at which the replication planner is next due to run.</summary>
     public long GetNextDueMs(Instant now) =>
         Math.Max(GetPassDueMs(now), MayDiffer(now) ? long.MinValue : _validUntilMs);
+
+    /// <summary>Returns the monotonic time from which a tick runs an extra pass, or long.MaxValue.</summary>
+    public long GetExtraPassMs(Instant now)
+    {
+        var dueMs = GetRequestedPassMs(now);
+        return dueMs != long.MaxValue && MayDiffer(now) ? dueMs : long.MaxValue;
+    }
 
     /// <summary>Returns the local conditions that determine whether this node may delete replicas.</summary>
     public ReleaseConditions GetReleaseConditions(Instant now)
@@ -114,12 +129,15 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         !model.Holders.Any(holder => holder.Verified.Count == model.Entry.Slices)
         && Enumerable.Range(0, model.Entry.Slices).Any(slice => !model.Holders.Any(h => h.Verified.Contains(slice)));
 
-    private long GetPassDueMs(Instant now)
+    private long GetPassDueMs(Instant now) => Math.Min(GetRequestedPassMs(now), parts.Replication.PlanDueMs);
+
+    private long GetRequestedPassMs(Instant now)
     {
         var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch
             || _wasDegraded && !parts.Health.IsDegraded(now);
-        return (mayStartFetch || _hasNewDemand) && parts.FetchGate.IsOpen(now)
-            ? Math.Min(_earliestPassMs, parts.Replication.PlanDueMs) : parts.Replication.PlanDueMs;
+        var wantedMs = mayStartFetch || _hasNewDemand ? long.MinValue : _newModelDueMs;
+        return wantedMs is { } fromMs && parts.FetchGate.IsOpen(now)
+            ? Math.Max(fromMs, _earliestPassMs) : long.MaxValue;
     }
 
     private bool MayDiffer(Instant now) =>
@@ -135,7 +153,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         (_ownChanged, _wasQuiet, _wasDegraded) = (false, parts.Health.IsRecovering(now), parts.Health.IsDegraded(now));
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
         (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
-        _hasNewDemand = false;
+        (_hasNewDemand, _newModelDueMs) = (false, null);
         ReviewCache(view, now);
         parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
         _earliestPassMs = now.MonotonicMs + PlannerCpuThrottle.GetMinGapMs(view, parts.Replication.Plan);

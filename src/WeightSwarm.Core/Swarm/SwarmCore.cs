@@ -193,7 +193,7 @@ public sealed class SwarmCore
     private void OnNewRecord(NewlyAcceptedRecord received, Instant now)
     {
         _ticks.OnRecord(received.Record);
-        _plan.OnRecord(received.Record);
+        _plan.OnRecord(received.Record, now);
         _parts.FetchGate.OnRecord(received.Record, now);
         if (_incoming.Apply(received, now)) _parts.Republish();
     }
@@ -265,6 +265,12 @@ public sealed class SwarmCore
     /// the wall clock goes unnoticed until the next input, which is at most one ping period away while there are peers.
     /// </summary>
     public long NextWakeMs => _ticks.NextMs;
+
+    /// <summary>
+    /// The monotonic time at which a tick would run an extra planner pass; <see cref="long.MaxValue"/> for never. Such
+    /// passes have their own rate limit, so this tick need not wait for <see cref="TimingProfile.TickMs"/>.
+    /// </summary>
+    public long NextExtraPassMs => Charter is null ? long.MaxValue : _plan.GetExtraPassMs(Now);
 
     /// <summary>
     /// The monotonic time at which to deliver a <see cref="CoreInput.BroadcastDue"/>; <see cref="long.MaxValue"/> for

@@ -67,7 +67,8 @@ internal sealed class SwarmEventLoop(
             core = ProcessBatch(core);
             if (core is null) continue;
             broadcast.Set(core.NextBroadcastMs);
-            tick.Set(Math.Max(core.NextWakeMs, _tickedMs + GetTickMs(core)));
+            var regularMs = Math.Max(core.NextWakeMs, _tickedMs + GetTickMs(core));
+            tick.Set(Math.Min(regularMs, core.NextExtraPassMs));
         }
     }
 

@@ -46,6 +46,25 @@ public sealed class FetchTimingTests
     }
 
     [Fact]
+    public void NewModel_IsFetchedWhenItsHoldingArrives_ButPassesKeepTheirGap()
+    {
+        _bench.Handle(new CoreInput.StartupLoadCompleted());
+        Advance(12 * Second);
+        PushEntry(slices: 1);
+        Answer(_bench.Handle(new CoreInput.Tick()));
+        Assert.Equal(_bench.Now.MonotonicMs + _timings.GraftMs, _bench.Core.NextExtraPassMs);
+
+        PushHolding();
+        Assert.True(_bench.Core.NextExtraPassMs <= _bench.Now.MonotonicMs);
+        Answer(_bench.Handle(new CoreInput.Tick()));
+
+        var fetch = Assert.Single(_running);
+        Assert.Equal(long.MaxValue, _bench.Core.NextExtraPassMs);
+        _bench.Handle(new CoreInput.SliceVerified(fetch.Model, fetch.Slice));
+        Assert.Equal(_bench.Now.MonotonicMs + Second, _bench.Core.NextExtraPassMs);
+    }
+
+    [Fact]
     public void Drain_IsAnnouncedAtOnce()
     {
         StartWithModel(slices: 1);
