@@ -123,6 +123,8 @@ lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
 void add_merkle_tree_plugin(lt::session_handle session);
 void add_reconnect_plugin(lt::session_handle session);
+// Dials a peer that was just added to a torrent, without waiting for libtorrent's next round of dials.
+void hasten_dial(lt::session_handle session, lt::torrent_handle torrent, lt::tcp::endpoint peer);
 
 // Puts every peer in the members' class, until ws_session_set_members is called.
 std::shared_ptr<peer_classes> add_peer_classes(ws_session& owner);

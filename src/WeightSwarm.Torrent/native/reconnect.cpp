@@ -8,9 +8,11 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <libtorrent/aux_/lsd.hpp>
 #include <libtorrent/bdecode.hpp>
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
+#include <libtorrent/torrent.hpp>
 #include <libtorrent/torrent_status.hpp>
 
 namespace ws {
@@ -251,6 +253,26 @@ private:
 
     std::list<lt::peer_connection_handle> dials_;
 };
+
+// libtorrent dials once a second, but at once if it has discovered the peer itself. The callback of local discovery is
+// the only way into that code. Bans, connection limits and the wait before a second attempt still apply.
+void hasten_dial(lt::session_handle session, lt::torrent_handle torrent, lt::tcp::endpoint peer)
+{
+    boost::asio::post(session.get_context(), [session, torrent, peer] {
+        guarded(nullptr, [&] {
+            auto const status = torrent.status({});
+            if (status.state != lt::torrent_status::downloading || status.connect_candidates == 0)
+                return 0;
+            // Hole punching is timed for the regular rounds.
+            if (session.get_settings().get_bool(lt::settings_pack::enable_outgoing_utp))
+                return 0;
+            auto const& hashes = status.info_hashes;
+            if (auto* const discovery = dynamic_cast<lt::aux::lsd_callback*>(&torrent.native_handle()->session()))
+                discovery->on_lsd_peer(peer, hashes.has_v1() ? hashes.v1 : hashes.get_best());
+            return 0;
+        });
+    });
+}
 
 void add_reconnect_plugin(lt::session_handle session)
 {

@@ -6,6 +6,19 @@ namespace WeightSwarm.Tests.Torrent;
 public sealed class ReconnectTests : EngineContract<LibtorrentTestFactory>
 {
     [Fact]
+    public async Task NewPeer_IsDialled_WithoutATickOfTheEngine()
+    {
+        var options = LibtorrentTestFactory.Options with { Settings = ["tick_interval=3600000"] };
+        var seeder = await StartSeederAsync();
+        await using var one = new EngineProbe(await LibtorrentEngine.CreateAsync(options));
+        await one.AddAndCheckAsync(Spec("one") with { PiecePriorities = Priorities(0) });
+
+        await one.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
+
+        await one.WaitForPiecesAsync(Torrent.Key, 1);
+    }
+
+    [Fact]
     public async Task TwoDownloaders_ThatFinishDifferentPieces_StayConnectedForEachOthers()
     {
         var options = LibtorrentTestFactory.Options with { Settings = ["min_reconnect_time=3600"] };
