@@ -16,7 +16,7 @@ internal sealed class SliceFlusher(
     ExportedFileWriteProtector exported, DiskErrorHandler diskErrors)
 {
     // Pieces arrive in any order, so smaller batches would cost a hard disk more seeks.
-    private const long WriteBackBytes = 256 << 20;
+    private const long WriteBackBytes = 256 << 20, MinWriteBackBytes = 16 << 20;
 
     /// <summary>
     /// Counts downloaded bytes, and has the kernel write them in batches. It would otherwise leave gigabytes from a
@@ -25,7 +25,7 @@ internal sealed class SliceFlusher(
     public static void StartWriteBack(LocalReplica replica, long newBytes)
     {
         var (job, bytes) = (replica.WriteBack.Job, replica.WriteBack.BytesSince + newBytes);
-        replica.WriteBack = bytes < WriteBackBytes || !job.IsCompleted ? (job, bytes)
+        replica.WriteBack = !job.IsCompleted || !IsBatchFull(replica, bytes) ? (job, bytes)
             : (Task.WhenAll(replica.Fetching.Slices.GroupBy(replica.GetFolder)
                 .Select(slices => WriteBackAsync(replica, slices.Key, slices))), 0);
     }
@@ -44,6 +44,15 @@ internal sealed class SliceFlusher(
             queue.Watch(replica.Entry.ModelId, job, problem => replica.IsLoaded && slice.Job == job
                 ? OnFlushedAsync(replica, slice.Index, problem, stopping) : Task.CompletedTask);
         }
+    }
+
+    // Batches shrink towards the end of a download, because its last one is left for the fsync.
+    private static bool IsBatchFull(LocalReplica replica, long bytes)
+    {
+        if (bytes < MinWriteBackBytes) return false;
+        var missingBytes = replica.Fetching.Slices
+            .Sum(slice => replica.Entry.GetSliceBytes(slice) * (100 - replica.Pieces.GetPercent(slice)) / 100);
+        return bytes >= Math.Min(WriteBackBytes, missingBytes);
     }
 
     private static async Task WriteBackAsync(LocalReplica replica, ReplicaFolder folder, IEnumerable<int> slices)
