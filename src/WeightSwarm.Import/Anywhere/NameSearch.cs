@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Grpc.Net.Client;
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Node.Networking.Finding;

@@ -10,6 +10,7 @@ using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Tests.Support;
 using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
 
 namespace WeightSwarm.IntegrationTests.Import.Anywhere;

@@ -109,11 +109,12 @@ public sealed class NodeBackupTests
         await swarm.DonateAsync(0, "50MB");
         await node.AskAsync("donate", "50KB", swarm.At("asleep"));
         var other = DonationStructure.GetCataloguePath(swarm.At("asleep"));
-        await swarm.UntilAsync(() => Task.FromResult(File.Exists(other)), "the second disk's catalogue");
-        // After a restart, only one backup is due.
+        // After a restart, only one backup is due. The first pass brings every disk up to date, so it must be over.
         await node.StopAsync();
         File.Delete($"{database}.copy");
+        File.Delete(other);
         await node.RestartAsync();
+        await swarm.UntilAsync(() => Task.FromResult(File.Exists(other)), "the second disk's catalogue");
         await swarm.UntilAsync(() => Task.FromResult(File.Exists($"{database}.copy")), "the backup");
         var before = (File.GetLastWriteTimeUtc(other), File.GetLastWriteTimeUtc($"{database}.copy"));
 
