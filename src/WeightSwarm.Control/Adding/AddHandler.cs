@@ -6,6 +6,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;

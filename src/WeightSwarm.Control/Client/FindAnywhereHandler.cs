@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Client;

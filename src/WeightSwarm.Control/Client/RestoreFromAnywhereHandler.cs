@@ -1,5 +1,6 @@
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;

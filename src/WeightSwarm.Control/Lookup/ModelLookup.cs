@@ -4,7 +4,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;

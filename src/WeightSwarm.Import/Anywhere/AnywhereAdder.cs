@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;

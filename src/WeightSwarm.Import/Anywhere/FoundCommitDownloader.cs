@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -11,18 +12,6 @@ using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Anywhere;
-
-/// <summary>A copy from <c>add --anywhere</c>, saved with its download.</summary>
-/// <param name="Repository">The name that was searched for.</param>
-/// <param name="Holder">The ADDRESS:PORT that has the files that are not in the torrent.</param>
-/// <param name="Manifest">The commit's files.</param>
-/// <param name="Proof">The commit proof.</param>
-/// <param name="Attached">The paths of the commit's files that the torrent lacks, or has in another version.</param>
-/// <param name="Extent">Whether the files are the whole commit.</param>
-/// <param name="Licence">The licence that the holder claims; empty if it is invalid.</param>
-public sealed record SavedFoundCommit(
-    string Repository, string Holder, byte[] Manifest, byte[] Proof, ImmutableArray<string> Attached,
-    ModelFileSetCompleteness Extent, string Licence);
 
 /// <summary>
 /// Downloads a commit from strangers, and hands on only the files that match its proof. They are added like any other

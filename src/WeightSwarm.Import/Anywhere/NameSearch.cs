@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Net.Client;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;

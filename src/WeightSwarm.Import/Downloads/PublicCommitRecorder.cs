@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Origins;

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
-using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Pausing;

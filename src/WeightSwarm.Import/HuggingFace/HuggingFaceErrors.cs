@@ -1,4 +1,3 @@
-using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 

@@ -40,7 +40,7 @@ internal static class NetworkingServices
         .AddSingleton<FindableSetting>()
         .AddSingleton<FindableModels>()
         .AddSingleton<FinderLimiter>()
-        .AddSingleton<FinderService>()
+        .AddSingleton<V1.Finder.FinderBase, FinderService>()
         // The endpoints depend on the gossip server, which hosts the service that needs them.
         .AddSingleton<Func<AdvertisedEndpoints>>(s => s.GetRequiredService<AdvertisedEndpoints>)
         .AddSingleton<GossipDialer>()

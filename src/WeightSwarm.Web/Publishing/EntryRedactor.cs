@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
 
 namespace WeightSwarm.Web.Publishing;
 

@@ -76,7 +76,7 @@ public sealed record CatalogueEntry
     /// <see cref="Provenance.GitCommitProof"/>.
     /// </summary>
     public Hash256? ProofHash { get; init; }
-    /// <summary>Whether a public hub was seen to offer this commit. See <see cref="PublicCommits"/>.</summary>
+    /// <summary>Whether a public hub was seen to offer this commit. False if unknown.</summary>
     public bool WasPublic { get; init; }
 
     /// <summary>Target number of replicas; 0 means the network's default.</summary>

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Networking.Finding;
 /// The one place that decides what strangers learn by name, from the DHT or by asking this node. Thread-safe.
 /// </summary>
 public sealed class FindableModels(
-    FindableSetting setting, SwarmHandle swarm, CommitProofProvider proofs, DeclinedHashMatcher declined,
-    WorkPauseGate gate, MonthlyTrafficCounter monthly)
+    FindableSetting setting, SwarmHandle swarm, DeclinedHashMatcher declined, WorkPauseGate gate,
+    MonthlyTrafficCounter monthly)
 {
     private volatile NameIndex _index = new([]);
 
@@ -72,7 +72,7 @@ public sealed class FindableModels(
     private static bool IsPublic(CatalogueEntry commit) => commit.ProofHash is not null && commit.IsKnownPublic();
 
     private bool IsServed(SwarmSnapshot snapshot, CatalogueEntry entry) =>
-        snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 } && proofs.FindRejection(entry) is null
+        snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 }
         && snapshot.Declines.FindMatchingRule(entry) is null && !declined.MayMatch(entry);
 
     // A view has no proposed or withdrawn models.

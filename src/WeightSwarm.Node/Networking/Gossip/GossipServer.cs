@@ -10,7 +10,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
-using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -30,7 +29,7 @@ public interface ITunnelListener
 /// <summary>Serves the gossip port: gossip, searches by name, and tunnels, over mutual TLS 1.3.</summary>
 public sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, GossipStreamTable streams, GossipAdmissionControl admission,
-    ITunnelListener tunnels, FinderService finder, ReachabilityTracker reachability, Clock clock)
+    ITunnelListener tunnels, Finder.FinderBase finder, ReachabilityTracker reachability, Clock clock)
     : KestrelHostedService("gossip")
 {
     // A relay at its rate limit fills this buffer on every connection, and the default is 1 MiB.

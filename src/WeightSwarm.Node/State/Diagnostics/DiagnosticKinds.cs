@@ -70,7 +70,7 @@ public static class DiagnosticKinds
         ModelIncomplete = new("model-incomplete", Attention, "one of your models is missing files"),
         FilesOmitted = new("files-omitted", Note, "a model lacks its hidden files"),
         TaskFailing = new("task-failing", Attention, "a background task is failing") { IsWarning = true },
-        NotFindable = new("not-findable", Note, "others cannot find this node's models by name"),
+        NotFindable = new("not-findable", Note, "models here are not findable by name"),
         Paused = new("paused", Note, "copying is paused"),
         Draining = new("draining", Note, "this node is handing its copies over") { IsWarning = true };
 

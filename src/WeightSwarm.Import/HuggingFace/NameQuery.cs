@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
-namespace WeightSwarm.Import.Anywhere;
+namespace WeightSwarm.Import.HuggingFace;
 
 /// <summary>What <c>--anywhere</c> searches for.</summary>
 /// <param name="Repository">ORG/MODEL or datasets/ORG/NAME.</param>

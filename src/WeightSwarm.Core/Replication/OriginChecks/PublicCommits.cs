@@ -1,8 +1,9 @@
 using System.Net;
 using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 
-namespace WeightSwarm.Core.Content.Models;
+namespace WeightSwarm.Core.Replication.OriginChecks;
 
 /// <summary>Tells public commits from those that are gated, internal or their owner's work.</summary>
 public static class PublicCommits
