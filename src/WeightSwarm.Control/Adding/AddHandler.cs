@@ -48,15 +48,9 @@ public sealed class AddHandler(
         AddResult result;
         if (request.FromAnywhere is not null)
         {
-            var query = ToQuery(request.FromAnywhere);
-            var known = await anywhere.FindPreservedAsync(query, cancellation);
-            DownloadJob? job = null;
-            if (known is null)
-            {
-                var (tried, added) = await anywhere.StartAsync(query, options, cancellation);
-                await replies.WatchAsync(() => tried.Current, added, client, cancellation);
-                job = await added;
-            }
+            var (job, known) = await anywhere.AddAsync(
+                ToQuery(request.FromAnywhere), options,
+                (tried, done) => replies.WatchAsync(() => tried.Current, done, client, cancellation), cancellation);
             result = await replies.MapDownloadAsync(job, known, options, [], cancellation);
         }
         else if (request.FromTorrent is null)
@@ -102,9 +96,8 @@ public sealed class AddHandler(
         if (request.FromAnywhere is not null)
         {
             var query = ToQuery(request.FromAnywhere);
-            var known = await anywhere.FindPreservedAsync(query, cancellation);
-            var commit = known ?? await anywhere.PreviewAsync(query, ToOptions(request), cancellation);
-            preview = (AddModelPreviewMapper.Map(commit, request.Licence, isPreserved: known is not null), null);
+            var (commit, isPreserved) = await anywhere.PreviewAsync(query, ToOptions(request), cancellation);
+            preview = (AddModelPreviewMapper.Map(commit, request.Licence, isPreserved), null);
         }
         else if (request.FromTorrent is null)
         {

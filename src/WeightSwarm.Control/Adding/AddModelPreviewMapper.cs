@@ -101,7 +101,6 @@ public static class AddModelPreviewMapper
     /// <summary>Previews a commit that was searched for by name. <paramref name="licence"/> may be empty.</summary>
     internal static PreviewInfo Map(CatalogueEntry commit, string licence, bool isPreserved) => new()
     {
-        Path = $"{commit.Repository}@{commit.Revision}",
         Name = commit.Model,
         Revision = commit.Revision,
         Licence = licence.Length > 0 ? licence : commit.Licence,

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
@@ -21,42 +22,36 @@ public sealed class AnywhereAdder(
     // Each search has an engine and 32 connections, and one command may name hundreds of models.
     private readonly AsyncLock _searching = new();
 
-    /// <summary>Returns the whole, proved commit if this network has it already; otherwise null.</summary>
-    public async Task<CatalogueEntry?> FindPreservedAsync(NameQuery query, CancellationToken cancellation)
+    /// <summary>Describes the files that would be added, or this network's commit if it has them already.</summary>
+    public async Task<(CatalogueEntry Commit, bool IsPreserved)> PreviewAsync(
+        NameQuery query, AddOptions options, CancellationToken cancellation)
     {
-        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
-        return (await swarm.ListEntriesAsync(cancellation)).ListCommits().FirstOrDefault(commit =>
-            commit is { Completeness: ModelFileSetCompleteness.Commit, ProofHash: not null }
-            && commit.Revision == query.Commit
-            && commit.Repository.Equals(query.Repository, StringComparison.OrdinalIgnoreCase)
-            && ModelSourceFinder.GetSlicesWithoutSource(snapshot, commit.ModelId).IsEmpty);
-    }
-
-    /// <summary>Describes the wanted files of the copy that would be tried first.</summary>
-    public async Task<CatalogueEntry> PreviewAsync(NameQuery query, AddOptions options, CancellationToken cancellation)
-    {
-        using var search = new NameSearch(query, network, clock.Time);
-        var copy = (await SearchAsync(search, options, cancellation))[0];
-        return copy.Commit with { Files = copy.Coverage.Wanted.Files, Bytes = copy.Coverage.Wanted.Bytes };
+        var (known, copies) = await SearchAsync(query, options, cancellation);
+        if (known is not null) return (known, true);
+        var (files, bytes) = copies[0].Coverage.Wanted;
+        return (copies[0].Commit with { Files = files, Bytes = bytes }, false);
     }
 
     /// <summary>
-    /// Searches for the commit, and starts to download it. From then on, the daemon goes through the copies even if the
-    /// caller leaves. Returns the jobs, and a task that gives the one that added the model.
+    /// Returns the job that added the files, or this network's commit if it has them already. Once the search is over,
+    /// the daemon goes through the copies even if the caller leaves. <paramref name="watch"/> gets the jobs and the
+    /// task that ends with the last one.
     /// </summary>
-    public async Task<(FoundCommitJobs Jobs, Task<DownloadJob> Added)> StartAsync(
-        NameQuery query, AddOptions options, CancellationToken cancellation)
+    public async Task<(DownloadJob? Job, CatalogueEntry? Known)> AddAsync(
+        NameQuery query, AddOptions options, Func<FoundCommitJobs, Task, Task> watch, CancellationToken cancellation)
     {
         var startedIn = swarm.Network;
-        using var search = new NameSearch(query, network, clock.Time);
-        var copies = await SearchAsync(search, options, cancellation);
+        var (known, copies) = await SearchAsync(query, options, cancellation);
+        if (known is not null) return (null, known);
         var reader = new NameSearch(query, network, clock.Time);
         var download = new FoundCommitJobs(reader, options, jobs)
         {
             Stopping = lifetime.ApplicationStopping,
             IsInSameNetwork = () => swarm.Network == startedIn,
         };
-        return (download, DownloadAsync());
+        var added = DownloadAsync();
+        await watch(download, added);
+        return (await added, null);
 
         async Task<DownloadJob> DownloadAsync()
         {
@@ -66,14 +61,29 @@ public sealed class AnywhereAdder(
         }
     }
 
-    private async Task<List<FoundCopy>> SearchAsync(
-        NameSearch search, AddOptions options, CancellationToken cancellation)
+    private async Task<(CatalogueEntry? Known, List<FoundCopy> Copies)> SearchAsync(
+        NameQuery query, AddOptions options, CancellationToken cancellation)
     {
         options.Validate();
         swarm.RequireCharter();
+        var preserved = await ListPreservedAsync(query, cancellation);
+        if (preserved.Find(one => one.Completeness == ModelFileSetCompleteness.Commit) is { } whole) return (whole, []);
         using var turn = await _searching.EnterAsync(cancellation);
+        using var search = new NameSearch(query, network, clock.Time);
         var copies = await search.ListUsableAsync(cancellation);
-        await catalogue.CheckBudgetAsync(copies[0].Commit.Model, copies[0].Coverage.ProvedBytes, cancellation);
-        return copies;
+        var best = copies[0].Coverage;
+        if (preserved.Find(one => FoundCopy.GetManifestHash(one) == best.WantedManifest) is { } same) return (same, []);
+        await catalogue.CheckBudgetAsync(copies[0].Commit.Model, best.ProvedBytes, cancellation);
+        return (null, copies);
+    }
+
+    /// <summary>Lists this network's proved and available copies of the commit, whole or partial.</summary>
+    private async Task<List<CatalogueEntry>> ListPreservedAsync(NameQuery query, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        return [.. (await swarm.ListEntriesAsync(cancellation)).ListCommits().Where(commit =>
+            commit.ProofHash is not null && GitCommitProofVerifier.GetCommitId(commit.Revision) == query.Commit
+            && commit.Repository.Equals(query.Repository, StringComparison.OrdinalIgnoreCase)
+            && ModelSourceFinder.GetSlicesWithoutSource(snapshot, commit.ModelId).IsEmpty)];
     }
 }

@@ -18,6 +18,9 @@ public sealed record CommitCoverage(
     /// <summary>The wanted files that the copy has. The sizes of small files are claims until they arrive.</summary>
     public (int Files, long Bytes) Wanted { get; init; }
 
+    /// <summary>The hash of the manifest of just those files; null if there are none.</summary>
+    internal Hash256? WantedManifest { get; init; }
+
     /// <summary>Returns null unless the proof is for the query's commit, and covers every file of the list.</summary>
     internal static CommitCoverage? Compute(NameQuery query, Manifest manifest, byte[] proofBytes)
     {
@@ -33,6 +36,7 @@ public sealed record CommitCoverage(
             missing.Count == 0 ? [] : [.. ListPatterns(paths, missing).Take(MaxPatterns)])
         {
             Wanted = (wanted.Length, wanted.Sum(match => match.File.Bytes)),
+            WantedManifest = wanted.IsEmpty ? null : Manifest.FromFiles(wanted.Select(match => match.File)).Hash,
         };
 
         // The proof does not list the contents of a folder of which the copy has nothing.

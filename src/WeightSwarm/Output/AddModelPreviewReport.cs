@@ -57,7 +57,8 @@ internal static class AddModelPreviewReport
         {
             text.Line(GetHeadline(model));
             if (model.Problem is not null) continue;
-            text.Field(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
+            if (model.Path.Length > 0)
+                text.Field(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
             text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
             text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))

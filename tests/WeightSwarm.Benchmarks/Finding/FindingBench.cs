@@ -75,7 +75,7 @@ internal sealed class FindingBench(string work, ShapedInternet internet, BenchDh
         Command.GetOutput("/usr/sbin/ip",
         [
             "netns", "exec", machine, DaemonProcess.Executable, "--state", "/nonexistent", "restore", model, target,
-            "--dht-node", BenchDht.Bootstrap, "--timeout", "5m", .. options,
+            "--dht-node", BenchDht.Bootstrap, "--timeout", "5min", .. options,
         ]);
         var seconds = watch.Elapsed.TotalSeconds;
         Directory.Delete(target, recursive: true);

@@ -24,7 +24,9 @@ internal static class GettingStartedSection
             {DashboardActionControls.Field("name", "Network name")}
             {DashboardActionControls.Checkbox("private", "Private")}
             """))}
-        </details></li>
+        </details>
+        <p class="small">In a public network, anyone can find a new node by the name of a public model that it holds.
+        The setting <code>network.findable</code> turns that off.</p></li>
         <li class="card"><h2>2. Donate disk space</h2>
         <p>The network stores copies in it. You can stop donating at any time.</p>
         {(donations.Count == 0

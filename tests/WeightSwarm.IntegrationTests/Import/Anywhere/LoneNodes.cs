@@ -108,8 +108,8 @@ internal sealed class LoneNodes : IAsyncDisposable
     ], within: _timeout);
 
     /// <summary>Adds a commit to a node's network with --anywhere.</summary>
-    public static Task<RunResult> RescueAsync(DaemonProcess node, string commit) => RunResult.RunAsync(
-        ProgramUnderTest.Path, ["--state", node.State, "--json", "add", commit, "--anywhere"], within: _timeout);
+    public static Task<RunResult> RescueAsync(DaemonProcess node, params string[] arguments) => RunResult.RunAsync(
+        ProgramUnderTest.Path, ["--state", node.State, "--json", "add", .. arguments, "--anywhere"], within: _timeout);
 
     /// <summary>Announces addresses of a site's machine, as ADDRESS:PORT. Site 0 has the dropped ranges.</summary>
     public Task AnnounceAsync(string key, IEnumerable<string> addresses, int site = Services) => Internet.RunAsync(

@@ -40,7 +40,8 @@ public sealed class VanishedModelTests
         var restored = nodes.RunAsync(Stranger, "restore", pinned, work.At("got"), "--anywhere");
         var restoredEdit = nodes.RunAsync(Stranger, "restore", pinnedEdit, work.At("got-edit"), "--anywhere");
         var added = LoneNodes.RescueAsync(rescuer, pinned);
-        await Task.WhenAll(listed, unpinned, restored, restoredEdit, added);
+        var held = LoneNodes.RescueAsync(cache, pinned, "--files=*.bin", "--files=*.json");
+        await Task.WhenAll(listed, unpinned, restored, restoredEdit, added, held);
 
         var found = (await listed).Succeeded().Json.GetProperty("found").EnumerateArray().ToDictionary(
             one => GetText(one, "commit"), one => string.Join(' ', one.GetProperty("addresses").EnumerateArray()));
@@ -50,6 +51,7 @@ public sealed class VanishedModelTests
         Assert.False(Directory.Exists(work.At("none")));
         AssertRestored(await restored, first, work.At("got"));
         AssertRestored(await restoredEdit, edited, work.At("got-edit"));
+        Assert.True((await held).Succeeded().Json.GetProperty("preserved").GetBoolean());
         var id = GetText(original, "info_hash_v2");
         Assert.Equal(id, GetText((await added).Succeeded().Json.GetProperty("model"), "info_hash_v2"));
 

@@ -36,6 +36,7 @@ public sealed class StoredDownloadJobTests
     [InlineData("https://hub.example", ""","Lookup":{"Model":"o/m","Revision":"","Files":[]}""", typeof(HubLookupJob))]
     [InlineData("magnet:?xt=urn:btih:0123", "", typeof(ThirdPartyTorrentJob))]
     [InlineData("magnet:?xt=urn:btih:0123", ""","ModelId":"ab","Trigger":1""", typeof(CataloguedTorrentJob))]
+    [InlineData("magnet:?xt=urn:btih:0123", ""","Anywhere":true""", typeof(FoundCommitJob))]
     public void EachKind_LoadsAsItsType_AndSurvivesSaving(string source, string fields, Type kind)
     {
         var job = Parse(Released.Replace("SOURCE", source, StringComparison.Ordinal) + fields + "}");
