@@ -14,7 +14,7 @@ using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Seeding;
 using WeightSwarm.Benchmarks.Speed;
 using WeightSwarm.Benchmarks.Terabytes;
-using WeightSwarm.IntegrationTests.Support.Hostile;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks;
 

@@ -3,10 +3,9 @@ using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.Benchmarks.Terabytes;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Finding;
 

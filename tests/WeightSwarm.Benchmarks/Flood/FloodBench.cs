@@ -3,7 +3,7 @@ using System.Diagnostics;
 using Google.Protobuf;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.IntegrationTests.Support.Hostile;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Flood;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Follow;
 

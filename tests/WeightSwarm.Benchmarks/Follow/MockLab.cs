@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Follow;
 

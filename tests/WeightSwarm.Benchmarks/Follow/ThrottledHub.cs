@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Follow;
 

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.Benchmarks.Terabytes;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Gateway;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Idle;
 

@@ -5,6 +5,7 @@ using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Speed;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Terabytes;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Terabytes;
 

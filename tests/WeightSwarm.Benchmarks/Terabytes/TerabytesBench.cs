@@ -1,6 +1,7 @@
 using WeightSwarm.Benchmarks.Speed;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Terabytes;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Terabytes;
 

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace WeightSwarm.Tests.Repository;
 
 /// <summary>The repository's files, without build output.</summary>
-internal static class RepositoryFiles
+public static class RepositoryFiles
 {
     /// <summary>Absolute path of the repository.</summary>
     public static string Root { get; } = FindRoot();

@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.IntegrationTests.Support.Hostile;
 using WeightSwarm.Tests.Support;
 using Xunit.Abstractions;
 

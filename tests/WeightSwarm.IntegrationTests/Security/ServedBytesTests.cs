@@ -1,7 +1,7 @@
 using System.Net;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Security;
 

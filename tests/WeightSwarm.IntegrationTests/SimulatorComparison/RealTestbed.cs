@@ -6,7 +6,6 @@ using Grpc.Net.Client;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.IntegrationTests.Support.Hostile;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 

@@ -1,7 +1,7 @@
 using Microsoft.Playwright;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

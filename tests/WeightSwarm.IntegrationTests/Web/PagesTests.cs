@@ -1,6 +1,6 @@
 using Microsoft.Playwright;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.Tests.Repository;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Playwright;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Node.Replication;
 using WeightSwarm.IntegrationTests.Support;

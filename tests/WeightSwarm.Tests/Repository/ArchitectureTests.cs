@@ -106,7 +106,8 @@ public class ArchitectureTests
     public void Internals_AreVisibleOnlyToTests() => RepositoryFiles.AssertNone(
         "make public what another project needs",
         RepositoryFiles.Matches(
-            RepositoryFiles.Below("src", ""), new Regex("InternalsVisibleTo(?!.*(Tests|Benchmarks|Simulation)\")")));
+            RepositoryFiles.Below("src", ""),
+            new Regex("InternalsVisibleTo(?!.*(Tests|TestSupport|Benchmarks|Simulation)\")")));
 
     [Fact]
     public void MutableReplicas_StayInStorage() => RepositoryFiles.AssertNone(

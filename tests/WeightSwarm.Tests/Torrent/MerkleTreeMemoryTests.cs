@@ -1,5 +1,4 @@
 using System.Globalization;
-using WeightSwarm.Benchmarks.Terabytes;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 

@@ -8,7 +8,6 @@ using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.IntegrationTests.Node.Clocks;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Tests.Node.State.Store.Released;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 

@@ -4,6 +4,7 @@ using WeightSwarm.IntegrationTests.Node.Clocks;
 using WeightSwarm.IntegrationTests.Node.FileSystems;
 using WeightSwarm.IntegrationTests.Node.Upgrades;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 using static WeightSwarm.IntegrationTests.Export.Endpoint.PartialModelFixture;
 
 namespace WeightSwarm.IntegrationTests.Export.Endpoint;

@@ -1,4 +1,3 @@
-using WeightSwarm.Benchmarks.Terabytes;
 using WeightSwarm.IntegrationTests.Export.Gateway;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Web;

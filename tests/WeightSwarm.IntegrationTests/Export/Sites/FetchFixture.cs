@@ -4,11 +4,11 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Sites;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Export.Sites;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
 
 namespace WeightSwarm.IntegrationTests.Import.Anywhere;

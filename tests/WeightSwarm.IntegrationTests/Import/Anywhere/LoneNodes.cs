@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Support.Clients;
 using WeightSwarm.IntegrationTests.Torrent;

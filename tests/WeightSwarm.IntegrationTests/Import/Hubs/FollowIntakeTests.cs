@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

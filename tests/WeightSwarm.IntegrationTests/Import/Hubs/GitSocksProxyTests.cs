@@ -2,6 +2,7 @@ using System.Net;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

@@ -11,6 +11,7 @@ using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

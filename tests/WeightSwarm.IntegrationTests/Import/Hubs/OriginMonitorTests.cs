@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Node.Origins;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

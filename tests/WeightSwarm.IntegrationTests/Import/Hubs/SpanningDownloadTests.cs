@@ -2,6 +2,7 @@ using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Web;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Bandwidth;
 

@@ -2,6 +2,7 @@ using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 

@@ -1,6 +1,6 @@
 using WeightSwarm.IntegrationTests.Cli.Remedies;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Recovery;
 

@@ -1,5 +1,4 @@
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Tests.Node.State.Store.Released;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;

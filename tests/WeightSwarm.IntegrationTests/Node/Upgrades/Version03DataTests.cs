@@ -3,10 +3,8 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Node.Clocks;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Tests.Node.State.Store.Released;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;

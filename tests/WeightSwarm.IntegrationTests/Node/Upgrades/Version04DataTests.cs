@@ -1,6 +1,5 @@
 using WeightSwarm.IntegrationTests.Node.Clocks;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Tests.Node.State.Store.Released;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;

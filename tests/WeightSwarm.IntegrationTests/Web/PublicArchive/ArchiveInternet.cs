@@ -1,7 +1,7 @@
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Support.Clients;
 using WeightSwarm.IntegrationTests.Torrent;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web.PublicArchive;
 

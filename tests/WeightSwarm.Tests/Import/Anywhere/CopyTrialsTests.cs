@@ -1,8 +1,8 @@
 using System.Net;
-using WeightSwarm.Benchmarks.Terabytes;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Import.Anywhere;
 

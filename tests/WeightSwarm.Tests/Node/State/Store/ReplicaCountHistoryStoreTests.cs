@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Tests.Node.State.Store.Released;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 

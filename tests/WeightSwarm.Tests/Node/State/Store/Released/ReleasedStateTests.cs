@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.State.Store.Released;
 

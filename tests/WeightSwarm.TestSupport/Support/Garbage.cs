@@ -3,7 +3,7 @@ using Google.Protobuf;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.V1;
 
-namespace WeightSwarm.IntegrationTests.Support.Hostile;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>The kinds of traffic a hostile peer sends.</summary>
 internal enum Garbage

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Net.Http.Headers;
 using WeightSwarm.Core.Common.Names;
 
-namespace WeightSwarm.IntegrationTests.Import.Hubs;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>One request to the test hub.</summary>
 /// <param name="Context">The server's context.</param>

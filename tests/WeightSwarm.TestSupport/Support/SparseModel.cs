@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 
-namespace WeightSwarm.Benchmarks.Terabytes;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>
 /// A model whose files contain a unique label followed by zeros, so that only the first piece of each file has to be

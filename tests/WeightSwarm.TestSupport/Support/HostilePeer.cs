@@ -7,7 +7,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 
-namespace WeightSwarm.IntegrationTests.Support.Hostile;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>
 /// A peer with its own key that sends garbage at up to a given rate and redials as soon as it is disconnected. It only

@@ -3,7 +3,7 @@ using System.IO.Compression;
 using Microsoft.Data.Sqlite;
 using WeightSwarm.Platform.Linux;
 
-namespace WeightSwarm.Tests.Node.State.Store.Released;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>
 /// Fixtures written by released versions: <c>state</c> is a founder's state folder containing a donation, and

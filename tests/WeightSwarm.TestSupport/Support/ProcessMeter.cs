@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace WeightSwarm.IntegrationTests.Support;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>The resources that a process and its machine have used. Network bytes include IP headers.</summary>
 internal readonly record struct ProcessUsage(

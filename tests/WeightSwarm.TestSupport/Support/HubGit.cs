@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 
-namespace WeightSwarm.IntegrationTests.Import.Hubs;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>The git repository behind a model on the test hub. Large files are stored as LFS pointers.</summary>
 internal static class HubGit

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 
-namespace WeightSwarm.Benchmarks.Terabytes;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>A model in a node's donation, with the paths of its .torrent and its save folder.</summary>
 internal sealed record PlantedModel(CatalogueEntry Entry, string Torrent, string Folder);

@@ -4,7 +4,7 @@ using System.Text;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Torrents;
 
-namespace WeightSwarm.IntegrationTests.Import.Hubs;
+namespace WeightSwarm.Tests.Support;
 
 /// <summary>A model on the test hub: a folder of files and the metadata that the hub reports for it.</summary>
 internal sealed record HubRepository(string Name, string Folder)
