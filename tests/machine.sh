@@ -2,8 +2,8 @@
 # stays. Source it after deploy/common.sh.
 # shellcheck shell=bash disable=SC2154
 
-# shellcheck source=deploy/debian-root.sh
-. "$root/deploy/debian-root.sh"
+# shellcheck source=deploy/lib/debian-root.sh
+. "$root/deploy/lib/debian-root.sh"
 
 # start_machine PUBLISHED: boots one that is made of this machine's /usr and a new everything else. In the guest the
 # program lies in /opt/weightswarm; /disks/second is a disk that waits to be mounted; and the state folder has a small

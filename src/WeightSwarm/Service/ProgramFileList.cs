@@ -14,7 +14,7 @@ internal static class ProgramFileList
 
     private static readonly string[] _required = ["weightswarm", "libweightswarm_torrent.so", "libe_sqlite3.so"];
 
-    // tests/archive compares an installation with the archive.
+    // tests/packaging/archive compares an installation with the archive.
     private static readonly string[] _optional =
     [
         Libtorrent, "libstdc++.so.6", "libgcc_s.so.1", "libssl.so.3", "libcrypto.so.3",

@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
 
-/// <summary><c>setup</c> with options, against real daemons. tests/readme answers its questions.</summary>
+/// <summary><c>setup</c> with options, against real daemons. tests/packaging/readme answers its questions.</summary>
 public sealed class SetupTests
 {
     [Fact]

@@ -28,7 +28,8 @@ public sealed class DependencyScriptTests : IDisposable
     {
         var links = installed.Append((Name: "basename", Program: "basename"))
             .Select(link => $"ln -s \"$(PATH=/usr/bin:$PATH type -P {link.Program})\" \"$1/{link.Name}\"");
-        var script = $"{string.Join('\n', links)}\n. deploy/common.sh; . deploy/package-manager.sh; PATH=$1; need $2";
+        var script =
+            $"{string.Join('\n', links)}\n. deploy/common.sh; . deploy/lib/package-manager.sh; PATH=$1; need $2";
         using var shell = Process.Start(new ProcessStartInfo("bash", ["-euc", script, "packages", _bin, needs])
         {
             WorkingDirectory = RepositoryFiles.Root,

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>README is short, and its scripts exist. tests/readme types its other commands.</summary>
+/// <summary>README is short, and its scripts exist. tests/packaging/readme types its other commands.</summary>
 public class ReadmeTests
 {
     [Fact]

@@ -28,7 +28,7 @@ public sealed class RemedyCoverageTests
         ["old-version"] = "apt needs a repository with a newer release",
         ["old-daemon"] = "needs a daemon with a lower version number than the command-line program",
         ["too-many-open-files"] = "no fixing command: the owner must raise the limit where the daemon is started",
-        ["not-enabled"] = "needs systemd: tests/service runs the printed command",
+        ["not-enabled"] = "needs systemd: tests/packaging/service runs the printed command",
     };
 
     [Fact]

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Cli.Service;
 
 /// <summary>
-/// Commands grant the sandboxed service access to a folder. tests/service tests the same under systemd.
+/// Commands grant the sandboxed service access to a folder. tests/packaging/service tests the same under systemd.
 /// </summary>
 public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
 {

@@ -1,4 +1,4 @@
-# A podman with its own storage, in the closed network of tests/transfer.sh. Source it after that file.
+# A podman with its own storage, in the closed network of tests/lib/transfer.sh. Source it after that file.
 # shellcheck shell=bash disable=SC2154
 
 # Writes the command $scratch/bin/podman.

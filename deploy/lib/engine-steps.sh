@@ -7,9 +7,10 @@ libtorrent_version=2.0.11
 libtorrent_sha256=78ab1f98874be1a10438734f7870d8bc3bd5289e1af527d68170ed055c1f56b2
 
 libtorrent_archive=$build_cache/libtorrent-rasterbar_$libtorrent_version.orig.tar.xz
-libtorrent_patch=$root/deploy/libtorrent-$libtorrent_version.patch
+libtorrent_patch=$root/deploy/engine/libtorrent-$libtorrent_version.patch
+libtorrent_cmake=$root/deploy/engine/libtorrent.cmake
 # Checkouts share the cache, and one must never get the library of another's patch.
-libtorrent_name=$libtorrent_version-$(cat "$libtorrent_patch" "$root/deploy/libtorrent.cmake" | sha256sum | cut -c 1-8)
+libtorrent_name=$libtorrent_version-$(cat "$libtorrent_patch" "$libtorrent_cmake" | sha256sum | cut -c 1-8)
 libtorrent_source=$build_cache/$libtorrent_name/source
 
 # logged COMMAND...: shows the command's output only if it fails.
@@ -43,7 +44,7 @@ unpack_libtorrent() {
   tar --extract --file "$libtorrent_archive" --directory "$fresh" --strip-components 1 --no-same-owner
   logged patch --directory "$fresh" --strip 1 --fuzz 0 --force --input "$libtorrent_patch" ||
     fail "$libtorrent_patch does not apply"
-  cp "$root/deploy/libtorrent.cmake" "$fresh/weightswarm.cmake"
+  cp "$libtorrent_cmake" "$fresh/weightswarm.cmake"
   mv "$fresh" "$libtorrent_source"
 }
 

@@ -1,4 +1,4 @@
-"""Does what the manual asks of two NAS owners, in Chromium. For tests/nas: FOUNDER-LINK FRIEND-LINK WEBHOOK."""
+"""Does what the manual asks of two NAS owners, in Chromium. Arguments: FOUNDER-LINK FRIEND-LINK WEBHOOK."""
 import json
 import subprocess
 import sys

@@ -22,7 +22,7 @@ compile_without_engine() {
   need_dotnet
   if is_portable; then
     export LINKER=${tools}gcc LINKER_LIBRARIES=$target_libraries/lib
-    options+=(-p:CppCompilerAndLinker="$root/deploy/linker" -p:ObjCopyName="${tools}objcopy" -p:SysRoot="$sysroot")
+    options+=(-p:CppCompilerAndLinker="$root/deploy/lib/linker" -p:ObjCopyName="${tools}objcopy" -p:SysRoot="$sysroot")
   fi
   # The SDK would not link again for another toolchain.
   rm -f "$quick_build/bin/WeightSwarm/release_$runtime/native/weightswarm"

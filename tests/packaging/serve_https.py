@@ -1,4 +1,4 @@
-"""Serves a folder at https://127.0.0.1:8443/, for tests/archive. Arguments: FOLDER CERTIFICATE KEY."""
+"""Serves a folder at https://127.0.0.1:8443/, for tests/packaging/archive. Arguments: FOLDER CERTIFICATE KEY."""
 import functools
 import http.server
 import ssl

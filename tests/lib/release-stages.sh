@@ -1,7 +1,7 @@
 # The stages of tests/run --long, which a release must pass. Sourced by tests/run, which has built the package.
 # shellcheck shell=bash disable=SC2154
 
-# Stages without a function here are the script tests/STAGE.
+# Stages without a function here are the script tests/packaging/STAGE.
 release_stages=(simulations daemons versions clients comparison chaos defaults service packages debian readme container
   nas archive arm64 kernels)
 
@@ -34,8 +34,8 @@ stage_clients() {
 stage_comparison() { run Comparison "$integration" 'takes=long&FullyQualifiedName~.SimulatorComparison.'; }
 
 stage_chaos() { run_script chaos --program "$PROGRAM_UNDER_TEST" --seeds 1-2; }
-stage_service() { run_script service "$packaged"; }
-stage_arm64() { run_script arm64 --only-arm64; }
+stage_service() { run_script packaging/service "$packaged"; }
+stage_arm64() { run_script packaging/arm64 --only-arm64; }
 
 # run_release_check [STAGE...]: runs those stages, or all. A failed stage does not stop the others.
 run_release_check() {
@@ -48,6 +48,6 @@ run_release_check() {
   prepare_packaged "$unit" "$integration"
   for stage in "${release_stages[@]}"; do
     [[ " $* " == *" $stage "* ]] || continue
-    if declare -F "stage_$stage" >/dev/null; then "stage_$stage"; else run_script "$stage" --no-build; fi
+    if declare -F "stage_$stage" >/dev/null; then "stage_$stage"; else run_script "packaging/$stage" --no-build; fi
   done
 }
