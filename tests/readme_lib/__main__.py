@@ -3,7 +3,8 @@
 import pathlib
 import sys
 
-from . import hub
+from lib import hub
+
 from .checks import ANSWERS, check, failures, finish, follow_link, read_commands, strip_comment
 from .terminal import Terminal
 
@@ -60,7 +61,7 @@ def main() -> None:
         sys.exit(f"README and EXPECTED in {__file__} differ in: {sorted(different)}")
     terminal = Terminal(login, ANSWERS)
     # The model has the name of README's placeholder, so that nothing has to be substituted.
-    check(terminal, f"export HF_ENDPOINT={hub.start('ORG/MODEL', pathlib.Path(model))}")
+    check(terminal, f"export HF_ENDPOINT={hub.serve_folder('ORG/MODEL', pathlib.Path(model))}")
     for line in lines:
         command = strip_comment(line)
         output = check(terminal, line, *EXPECTED[command], code=EXIT_CODES.get(command, 0))

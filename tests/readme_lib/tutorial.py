@@ -5,7 +5,8 @@ import re
 import sys
 import textwrap
 
-from . import hub
+from lib import hub
+
 from .checks import ANSWERS, check, failures, finish, read_commands, strip_comment, wait_for
 from .terminal import Terminal
 
@@ -52,7 +53,7 @@ def main() -> None:
     run_without_root(pathlib.Path(root, "README.md"), founders_process)
 
     founder = log_in(founders_process, ANSWERS)
-    check(founder, f"export HF_ENDPOINT={hub.start('ORG/MODEL', pathlib.Path(model))}")
+    check(founder, f"export HF_ENDPOINT={hub.serve_folder('ORG/MODEL', pathlib.Path(model))}")
     outputs = {command: check(founder, command, pattern) for command, pattern in EXPECTED.items()}
     check(founder, "diff --recursive /srv/hub ~/models/ORG/MODEL")
     check(founder, "weightswarm health", r"1 of 2 +critical", code=10)

@@ -3,11 +3,12 @@ import math
 import shutil
 import time
 
+from lib import hub
+
 from ..disks import erase
 from ..models import SLICE_BYTES, Model
 from ..node import PROCESS_TIMEOUT, Reply, Violation
-from . import hub
-from .homes import Machine
+from .homes import HARNESS_ADDRESS, Machine
 from .oracle import Oracle, Order, Subject
 from .world import World, get_own_folder, measure_data
 
@@ -130,7 +131,7 @@ class Commands:
             return str(machine.home / word.removeprefix("~/"))
         if word == "INVITE":
             return str((self._world.founder.query("invite") or {})["invite"])
-        return hub.URL if word == "HUB" else word
+        return f"http://{HARNESS_ADDRESS}:{hub.PORT}" if word == "HUB" else word
 
 
 def parse_size(text: str) -> int:

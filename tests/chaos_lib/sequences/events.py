@@ -6,13 +6,14 @@ import shutil
 import signal
 from pathlib import Path
 
+from lib.hub import Hub
+
 from ..disks import Disk, create_volume, erase, list_files
 from ..models import SLICE_BYTES, Model, make_safetensors
 from ..sandbox import shell
 from . import homes
 from .backups import Backups
 from .commands import Commands
-from .hub import Hub
 from .oracle import Oracle
 from .world import World, get_own_folder
 
@@ -29,7 +30,7 @@ class Events:
         self._commands = commands
         self._backups = Backups(world, oracle, commands)
         homes.create_internet()
-        self._hub = Hub()
+        self._hub = Hub(homes.HARNESS_ADDRESS)
         self._unused_homes = itertools.count(10)
         self._clones: list[homes.Machine] = []
 
@@ -155,7 +156,7 @@ class Events:
         names = [f"{name.replace('/', '-')}-{letter}.safetensors" for letter in "ab"[:int(files)]]
         self._world.models[name] = Model(name, {file: make_safetensors(rng, size) for file in names})
         if not name.startswith("own/"):
-            self._hub.models[name] = self._world.models[name]
+            self._hub.release(name, self._world.models[name].files)
 
     def write(self, machine: str, name: str) -> None:
         """Puts a model in the owner's folder ~/NAME."""

@@ -4,26 +4,46 @@ import json
 import re
 import threading
 from contextlib import suppress
+from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler
+from pathlib import Path
 from socketserver import ThreadingTCPServer
-from urllib.parse import parse_qs, urlsplit
-
-from ..models import Model
-from .homes import HARNESS_ADDRESS
+from urllib.parse import parse_qs, unquote, urlsplit
 
 PORT = 8000
-URL = f"http://{HARNESS_ADDRESS}:{PORT}"
 RELEASED_AT = "2024-01-01T00:00:00.000Z"
+WEIGHTS = (".safetensors", ".gguf")
+# docs/getting-started.md shows this commit.
+MANUAL_COMMIT = "89abcdef" * 5
+
+
+@dataclass(frozen=True)
+class Repository:
+    name: str
+    commit: str
+    files: dict[str, bytes]
 
 
 class Hub(ThreadingTCPServer):
+    """Serves until this process ends."""
     daemon_threads = True
     request_queue_size = 64
 
-    def __init__(self, address: str = HARNESS_ADDRESS) -> None:
-        super().__init__((address, PORT), Handler)
-        self.models: dict[str, Model] = {}
+    def __init__(self, address: str, port: int = PORT) -> None:
+        super().__init__((address, port), Handler)
+        self.models: dict[str, Repository] = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def release(self, name: str, files: dict[str, bytes], commit: str | None = None) -> None:
+        self.models[name] = Repository(name, commit or hashlib.sha1(name.encode()).hexdigest(), files)
+
+
+def serve_folder(name: str, folder: Path) -> str:
+    """Serves the folder as one model on loopback, and returns the hub's URL."""
+    files = {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+    hub = Hub("127.0.0.1", port=0)
+    hub.release(name, files, MANUAL_COMMIT)
+    return f"http://127.0.0.1:{hub.server_address[1]}"
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -44,14 +64,14 @@ class Handler(BaseHTTPRequestHandler):
             authors = parse_qs(url.query).get("author", [])
             self._send_json([describe(model) for name, model in models.items() if name.split("/")[0] in authors])
             return
-        parts = url.path.removeprefix("/api/models").strip("/").split("/")
-        model, route = models.get("/".join(parts[:2])), parts[2:3]
+        parts = unquote(url.path).removeprefix("/api/models").strip("/").split("/")
+        model, route, file = models.get("/".join(parts[:2])), parts[2:3], "/".join(parts[4:])
         if model and route in ([], ["revision"]):
             self._send_json(describe(model))
         elif model and route == ["tree"]:
             self._send_json([describe_file(name, data) for name, data in model.files.items()])
-        elif model and route == ["resolve"] and parts[-1] in model.files:
-            self._send_file(model.files[parts[-1]])
+        elif model and route == ["resolve"] and file in model.files:
+            self._send_file(model.files[file])
         else:
             self._send(404, b"", {})
 
@@ -73,11 +93,19 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
 
-def describe(model: Model) -> dict[str, object]:
-    return {"id": model.name, "sha": hashlib.sha1(model.name.encode()).hexdigest(), "private": False, "gated": False,
-            "createdAt": RELEASED_AT, "lastModified": RELEASED_AT, "cardData": {"license": "mit"}}
+def describe(model: Repository) -> dict[str, object]:
+    return {"id": model.name, "sha": model.commit, "private": False, "gated": False,
+            "createdAt": RELEASED_AT, "lastModified": RELEASED_AT, "cardData": {"license": "mit"},
+            "siblings": [{"rfilename": path} for path in model.files]}
 
 
-def describe_file(name: str, data: bytes) -> dict[str, object]:
-    return {"type": "file", "path": name, "size": len(data), "oid": hashlib.sha1(name.encode()).hexdigest(),
-            "lfs": {"oid": hashlib.sha256(data).hexdigest(), "size": len(data)}}
+def describe_file(path: str, data: bytes) -> dict[str, object]:
+    """Returns a file's entry in the tree of a commit."""
+    entry: dict[str, object] = {"type": "file", "path": path, "size": len(data)}
+    blob = data
+    if path.endswith(WEIGHTS):
+        digest = hashlib.sha256(data).hexdigest()
+        blob = f"version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize {len(data)}\n".encode()
+        entry["lfs"] = {"oid": digest, "size": len(data), "pointerSize": len(blob)}
+    entry["oid"] = hashlib.sha1(b"blob %d\0" % len(blob) + blob).hexdigest()
+    return entry
