@@ -50,7 +50,7 @@ internal sealed class CrowdBench(ShapedInternet internet, string work, string hf
         await using var fast = await StartHolderAsync(FastSite);
         await using var slow = await StartHolderAsync(SlowSite);
         Ask(SlowSite, "limits", "set", "--up", "20kB/s");
-        ShapedInternet.LimitUplink(FastSite, mbit);
+        internet.LimitUplink(FastSite, mbit);
         await using var nginx = StartNginx();
         await RelayBench.RetryAsync(() => RunOn(_visitors[0], "curl", "-fsS", $"{_url}/api/models/bench/crowd"));
         await WaitForBothCopiesAsync(gateway);

@@ -86,7 +86,7 @@ internal sealed class LongLines : IAsyncDisposable
             _machines[site] = _internet.AddServer(site);
         foreach (var site in new[] { ReaderSite, HomeSite }) _machines[site] = _internet.AddHome(site);
         _link = Start(
-            ShapedInternet.BackboneNamespace, Python, GetScript("long_link.py"),
+            _internet.BackboneNamespace, Python, GetScript("long_link.py"),
             (rttMs / 2).ToString(CultureInfo.InvariantCulture), lossPercent.ToString(CultureInfo.InvariantCulture));
         await _link.WaitForLineAsync("ready");
     }

@@ -14,7 +14,7 @@ internal sealed class BenchDht(string machine, PeerProcess process) : IAsyncDisp
 
     public static async Task<BenchDht> StartAsync(ShapedInternet internet, int site)
     {
-        var (machine, backbone) = (internet.AddServer(site), ShapedInternet.BackboneNamespace);
+        var (machine, backbone) = (internet.AddServer(site), internet.BackboneNamespace);
         // A lookup asks only one node of each subnet.
         string[] addresses = [.. Enumerable.Range(1, Nodes).Select(subnet => $"46.{subnet}.1.1")];
         foreach (var address in addresses)

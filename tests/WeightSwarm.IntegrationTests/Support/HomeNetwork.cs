@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Support;
 
@@ -11,11 +12,11 @@ namespace WeightSwarm.IntegrationTests.Support;
 internal sealed class HomeNetwork : IAsyncDisposable
 {
     /// <summary>The router's public address and the outside machine's address.</summary>
-    public const string Public = "45.7.1.1", Outside = "45.7.1.2";
+    public const string Public = $"{PublicSubnet}.1", Outside = $"{PublicSubnet}.2";
 
-    private static int _count;
+    private const string PublicSubnet = "45.7.1";
 
-    private readonly string _name = Format($"wsh-{Environment.ProcessId:x}-{Interlocked.Increment(ref _count)}");
+    private readonly NetworkNamespaces _network = new();
     private Process? _router;
 
     private HomeNetwork()
@@ -27,13 +28,12 @@ internal sealed class HomeNetwork : IAsyncDisposable
         var home = new HomeNetwork();
         try
         {
-            await home.AddAsync("router");
-            await home.AddAsync("outside", Outside, Public);
+            await home._network.AddRouterAsync("router");
+            await home.AddAsync("outside", PublicSubnet);
+            // The outside machine has no route to the home's private addresses.
+            await home._network.RunAsync("outside", "ip route del default");
             for (var machine = 0; machine < 2; machine++)
-                await home.AddAsync(
-                    Format($"m{machine}"), Format($"192.168.{machine}.2"), Format($"192.168.{machine}.1"));
-            (await RunResult.RunAsync("ip", ["netns", "exec", home.GetNamespace("router"), "sh", "-c",
-                "echo 1 > /proc/sys/net/ipv4/ip_forward"])).Succeeded();
+                await home.AddAsync(Format($"m{machine}"), Format($"192.168.{machine}"));
             await home.StartRouterAsync();
             return home;
         }
@@ -67,8 +67,7 @@ internal sealed class HomeNetwork : IAsyncDisposable
             await _router.WaitForExitAsync();
             _router.Dispose();
         }
-        foreach (var machine in new[] { "outside", "m0", "m1", "router" })
-            await RunResult.RunAsync("ip", ["netns", "del", GetNamespace(machine)]);
+        await _network.DisposeAsync();
     }
 
     private DaemonStart Daemon(string machine) => new()
@@ -77,41 +76,27 @@ internal sealed class HomeNetwork : IAsyncDisposable
         GossipPort = 6890,
         TorrentPort = 6891,
         HttpPort = 6892,
-        Wrapper = ["ip", "netns", "exec", GetNamespace(machine)],
+        Wrapper = _network.GetWrapper(machine),
         DhtNodes = [$"{Outside}:6891"],
     };
 
     private async Task StartRouterAsync()
     {
         _router = Process.Start(ProgramUnderTest.CreateStartInfo(
-            "ip", ["netns", "exec", GetNamespace("router"), "python3", GetScriptPath(), "outside", Public]))!;
+            "ip", ["netns", "exec", _network.GetNamespace("router"), "python3", GetScriptPath(), "outside", Public]))!;
         if (await _router.StandardOutput.ReadLineAsync() != "ready")
             Assert.Fail($"the router failed to start: {await _router.StandardError.ReadToEndAsync()}");
     }
 
-    /// <summary>Creates a machine, and links it to the router if it has an address.</summary>
-    private async Task AddAsync(string machine, string? address = null, string? router = null)
+    private async Task AddAsync(string machine, string subnet)
     {
-        await IpAsync("netns", "add", GetNamespace(machine));
-        await IpAsync("-n", GetNamespace(machine), "link", "set", "lo", "up");
-        if (address is null) return;
-        await IpAsync("-n", GetNamespace("router"), "link", "add", "name", machine, "type", "veth",
-            "peer", "name", "wan", "netns", GetNamespace(machine));
-        await IpAsync("-n", GetNamespace("router"), "addr", "add", $"{router}/24", "dev", machine);
-        await IpAsync("-n", GetNamespace("router"), "link", "set", machine, "up");
-        await IpAsync("-n", GetNamespace(machine), "addr", "add", $"{address}/24", "dev", "wan");
-        await IpAsync("-n", GetNamespace(machine), "link", "set", "wan", "up");
-        // The outside machine has no route to the home's private addresses.
-        if (machine != "outside") await IpAsync("-n", GetNamespace(machine), "route", "add", "default", "via", router!);
+        await _network.AddMachineAsync(machine);
+        await _network.LinkAsync("router", machine);
+        await _network.AssignSubnetAsync("router", machine, subnet);
     }
-
-    private string GetNamespace(string machine) => $"{_name}-{machine}";
 
     private static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     private static string GetScriptPath([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "home_router.py");
-
-    private static async Task IpAsync(params string[] arguments) =>
-        (await RunResult.RunAsync("ip", arguments)).Succeeded();
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Tests.Support;
+
 namespace WeightSwarm.IntegrationTests.Support;
 
 /// <summary>
@@ -12,10 +14,7 @@ internal sealed class NatInternet : IAsyncDisposable
     /// <summary>The machine that routes between all public addresses.</summary>
     public const string Backbone = "backbone";
 
-    private static int _count;
-
-    private readonly string _prefix = $"wsn-{Environment.ProcessId:x}-{Interlocked.Increment(ref _count)}";
-    private readonly List<string> _machines = [];
+    private readonly NetworkNamespaces _network = new();
 
     /// <summary>Returns the public address of a site's server or router.</summary>
     public static string GetPublicAddress(int site) => $"{GetSubnet(site)}.2";
@@ -40,15 +39,7 @@ internal sealed class NatInternet : IAsyncDisposable
     public async Task<DaemonStart> AddHomeAsync(int site, bool symmetric = false)
     {
         await AddLinkedMachineAsync(Backbone, GetRouter(site), GetSubnet(site));
-        await RunAsync(GetRouter(site), $$"""
-            nft 'table ip home {
-              chain out {
-                type nat hook postrouting priority 100; oifname wan masquerade {{(symmetric ? "fully-random" : "")}};
-              }
-              chain forwarded { type nat hook prerouting priority -100; }
-              chain own { type filter hook input priority 0; iifname wan ct state new drop; }
-            }'
-            """);
+        await _network.EnableNatAsync(GetRouter(site), symmetric);
         await AddLinkedMachineAsync(GetRouter(site), GetHost(site), "192.168.1");
         return GetDefaultDaemon(GetHost(site));
     }
@@ -62,26 +53,17 @@ internal sealed class NatInternet : IAsyncDisposable
     /// <summary>Adds a machine with the address SUBNET.2 on its interface "wan", and a default route.</summary>
     public async Task AddLinkedMachineAsync(string upstream, string machine, string subnet)
     {
-        if (!_machines.Contains(upstream)) await AddMachineAsync(upstream);
+        if (!_network.Contains(upstream)) await AddMachineAsync(upstream);
         await AddMachineAsync(machine);
-        await RunAsync(upstream, $"""
-            ip link add name {machine} type veth peer name wan netns {GetNamespace(machine)}
-            ip addr add {subnet}.1/24 dev {machine}; ip link set {machine} up
-            """);
-        await RunAsync(
-            machine, $"ip addr add {subnet}.2/24 dev wan; ip link set wan up; ip route add default via {subnet}.1");
+        await _network.LinkAsync(upstream, machine);
+        await _network.AssignSubnetAsync(upstream, machine, subnet);
     }
 
     /// <summary>Adds a machine that has only loopback.</summary>
     public async Task AddMachineAsync(string machine)
     {
-        (await RunResult.RunAsync("ip", ["netns", "add", GetNamespace(machine)])).Succeeded();
-        _machines.Add(machine);
-        await RunAsync(machine, """
-            ip link set lo up
-            echo 1 >/proc/sys/net/ipv4/ip_forward
-            [ ! -d /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6
-            """);
+        await _network.AddRouterAsync(machine);
+        await RunAsync(machine, "[ ! -d /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6");
     }
 
     /// <summary>Runs a shell script on a machine and returns its output. Fails the test if a command fails.</summary>
@@ -96,16 +78,13 @@ internal sealed class NatInternet : IAsyncDisposable
         GossipPort = 6890,
         TorrentPort = 6891,
         HttpPort = 6892,
-        Wrapper = ["ip", "netns", "exec", GetNamespace(machine)],
+        Wrapper = _network.GetWrapper(machine),
     };
 
-    public string GetNamespace(string machine) => $"{_prefix}-{machine}";
+    public string GetNamespace(string machine) => _network.GetNamespace(machine);
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var machine in _machines) await RunResult.RunAsync("ip", ["netns", "del", GetNamespace(machine)]);
-    }
+    public ValueTask DisposeAsync() => _network.DisposeAsync();
 
     private static string GetSubnet(int site) => $"45.{10 + site}.1";
 }

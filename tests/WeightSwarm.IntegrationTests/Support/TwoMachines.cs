@@ -1,4 +1,5 @@
 using System.Globalization;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Support;
 
@@ -9,7 +10,9 @@ namespace WeightSwarm.IntegrationTests.Support;
 /// </summary>
 internal sealed class TwoMachines : IAsyncDisposable
 {
-    private readonly string _first = $"wsd-{Environment.ProcessId:x}", _second = $"wst-{Environment.ProcessId:x}";
+    private const string FirstName = "first", SecondName = "second";
+
+    private readonly NetworkNamespaces _network = new();
 
     // An interface's name has at most 15 bytes.
     private readonly string _link = $"wsc{Environment.ProcessId:x}";
@@ -30,28 +33,17 @@ internal sealed class TwoMachines : IAsyncDisposable
     private static string Between => GetAddress(10);
 
     /// <summary>The prefix that runs a command on the daemon's machine.</summary>
-    public string[] FirstWrapper => ["ip", "netns", "exec", _first];
+    public string[] FirstWrapper => _network.GetWrapper(FirstName);
 
     /// <summary>The prefix that runs a command on the second machine.</summary>
-    public string[] SecondWrapper => ["ip", "netns", "exec", _second];
+    public string[] SecondWrapper => _network.GetWrapper(SecondName);
 
     public static async Task<TwoMachines> CreateAsync()
     {
         var machines = new TwoMachines();
-        await IpAsync("netns", "add", machines._first);
-        await IpAsync("netns", "add", machines._second);
         try
         {
-            await IpAsync(
-                "link", "add", machines._link, "type", "veth", "peer", "name", "ours", "netns", machines._second);
-            await IpAsync("addr", "add", $"{Host}/30", "dev", machines._link);
-            await IpAsync("link", "set", machines._link, "up");
-            await IpAsync("-n", machines._first, "link", "add", "near", "type", "veth",
-                "peer", "name", "near", "netns", machines._second);
-            await SetUpAsync(machines._second, "ours", Second);
-            await SetUpAsync(machines._first, "near", First);
-            await SetUpAsync(machines._second, "near", Between);
-            await IpAsync("-n", machines._first, "route", "add", $"{Second}/32", "via", Between);
+            await machines.ConnectAsync();
             return machines;
         }
         catch
@@ -66,8 +58,7 @@ internal sealed class TwoMachines : IAsyncDisposable
     {
         // Deleting either end removes the veth pair. A namespace persists while a process is in it.
         await RunResult.RunAsync("ip", ["link", "del", _link]);
-        await RunResult.RunAsync("ip", ["netns", "del", _first]);
-        await IpAsync("netns", "del", _second);
+        await _network.DisposeAsync();
     }
 
     /// <summary>
@@ -80,11 +71,20 @@ internal sealed class TwoMachines : IAsyncDisposable
             CultureInfo.InvariantCulture, $"198.{18 + (address >> 16)}.{(address >> 8) & 255}.{address & 255}");
     }
 
-    private static async Task SetUpAsync(string machine, string link, string address)
+    private async Task ConnectAsync()
     {
-        await IpAsync("-n", machine, "addr", "add", $"{address}/30", "dev", link);
-        await IpAsync("-n", machine, "link", "set", link, "up");
-        await IpAsync("-n", machine, "link", "set", "lo", "up");
+        await _network.AddMachineAsync(FirstName);
+        await _network.AddMachineAsync(SecondName);
+        await IpAsync("link", "add", _link, "type", "veth", "peer", "name", "ours",
+            "netns", _network.GetNamespace(SecondName));
+        await IpAsync("addr", "add", $"{Host}/30", "dev", _link);
+        await IpAsync("link", "set", _link, "up");
+        await _network.LinkAsync(SecondName, FirstName);
+        await _network.RunAsync(SecondName, $"""
+            ip addr add {Second}/30 dev ours; ip link set ours up
+            ip addr add {Between}/30 dev {FirstName}
+            """);
+        await _network.RunAsync(FirstName, $"ip addr add {First}/30 dev wan; ip route add {Second}/32 via {Between}");
     }
 
     private static async Task IpAsync(params string[] arguments) =>
