@@ -9,7 +9,7 @@ internal sealed class HuggingFaceDownloadThrottle(Action<long> onCounted, TimePr
     // Small steps keep the measured rate steady at a low limit, and let the connections take turns.
     private const int StepBytes = 8 << 10;
 
-    private readonly RelayRateLimiter _bucket = new(time);
+    private readonly ByteRateLimiter _bucket = new(time);
     private long _received;
 
     /// <summary>Counts a received block, and returns when the limit allows the next one to be read.</summary>
@@ -22,7 +22,7 @@ internal sealed class HuggingFaceDownloadThrottle(Action<long> onCounted, TimePr
                 var step = _bucket.Rate == 0 ? bytes : Math.Min(bytes, StepBytes);
                 Count(step);
                 bytes -= step;
-                await _bucket.WaitAsync(step, RelayPriority.Gossip, cancellation);
+                await _bucket.WaitAsync(step, TrafficPriority.High, cancellation);
             }
         }
         finally

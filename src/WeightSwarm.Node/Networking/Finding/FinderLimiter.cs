@@ -17,7 +17,7 @@ public sealed class FinderLimiter(
     // With the limit on calls in progress, this bounds the calls per second.
     private static readonly TimeSpan _callDelay = TimeSpan.FromMilliseconds(50);
 
-    private readonly RelayRateLimiter _rate = new(clock.Time);
+    private readonly ByteRateLimiter _rate = new(clock.Time);
     private readonly List<IpAddressPrefix?> _callers = [];
 
     /// <summary>Admits a call until the result is disposed.</summary>
@@ -43,7 +43,7 @@ public sealed class FinderLimiter(
     {
         var limit = bandwidth.GetCurrentDecision().Limits.Up;
         _rate.Rate = limit == 0 ? MaxRate : Math.Clamp(limit / UploadShares, MinRate, MaxRate);
-        await _rate.WaitAsync(bytes, RelayPriority.LastCopy, cancellation);
+        await _rate.WaitAsync(bytes, TrafficPriority.Medium, cancellation);
         store.TrafficHistory.Add(bytes, 0);
         monthly.Add(bytes);
         monthly.AttributeToOutsiders(bytes);

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Streaming;
 /// </summary>
 public sealed class GatewayTraffic(TimeProvider time) : IOutsiderConsumer
 {
-    private readonly RelayRateLimiter _up = new(time), _down = new(time);
+    private readonly ByteRateLimiter _up = new(time), _down = new(time);
     private readonly Lock _lock = new();
     private RateLimits _share, _spare;
     private long _sentBytes, _receivedBytes;
@@ -26,7 +26,7 @@ public sealed class GatewayTraffic(TimeProvider time) : IOutsiderConsumer
     /// <summary>Waits until a chunk may be sent to a visitor, and counts it.</summary>
     public async Task WaitToSendAsync(int bytes, CancellationToken cancellation)
     {
-        await _up.WaitAsync(bytes, RelayPriority.LastCopy, cancellation);
+        await _up.WaitAsync(bytes, TrafficPriority.Medium, cancellation);
         Interlocked.Add(ref _sentBytes, bytes);
     }
 
@@ -45,7 +45,7 @@ public sealed class GatewayTraffic(TimeProvider time) : IOutsiderConsumer
     internal Task OnReceivedAsync(int bytes, CancellationToken cancellation)
     {
         Interlocked.Add(ref _receivedBytes, bytes);
-        return _down.WaitAsync(bytes, RelayPriority.LastCopy, cancellation);
+        return _down.WaitAsync(bytes, TrafficPriority.Medium, cancellation);
     }
 
     /// <inheritdoc/>

@@ -19,7 +19,7 @@ internal sealed class Relay(
     // A circuit has two connections, and half of the gossip port's connections are kept for gossip.
     private readonly TunnelQuota _quota = new(FileDescriptorBudget.Current.GossipConnections / 4, MaxCircuitsPerMember);
     private readonly ConcurrentDictionary<Circuit, bool> _circuits = new();
-    private readonly RelayRateLimiter _limiter = new(clock.Time);
+    private readonly ByteRateLimiter _limiter = new(clock.Time);
     private readonly AsyncLock _joinLock = new();
     private readonly Lock _rateLock = new();
     private IDisposable? _bandwidthShare;
@@ -129,7 +129,7 @@ internal sealed class Relay(
         public NodeId Target => target;
 
         public Hash256? Model => model;
-        public RelayPriority Priority { get; set; }
+        public TrafficPriority Priority { get; set; }
 
         public void Close()
         {

@@ -11,9 +11,10 @@ internal sealed class RelayedModelPolicy(SwarmHandle swarm, DeclinedHashMatcher 
     public bool IsBlocked(NodeId caller) => swarm.Current?.Roster.IsBlocked(caller) == true;
 
     /// <summary>Returns the priority of a model's data, or of gossip; null if the owner declines the model.</summary>
-    public async Task<RelayPriority?> GetPriorityAsync(Hash256? model, CancellationToken cancellation)
+    public async Task<TrafficPriority?> GetPriorityAsync(Hash256? model, CancellationToken cancellation)
     {
-        if (model is not { } id) return RelayPriority.Gossip;
+        // Metadata, audits and proofs of possession are small and have deadlines.
+        if (model is not { } id) return TrafficPriority.High;
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var entry = snapshot?.View?.Find(id)?.Entry;
         // Fetching the manifests of proposals too would let any member fill the state folder.
@@ -23,6 +24,7 @@ internal sealed class RelayedModelPolicy(SwarmHandle swarm, DeclinedHashMatcher 
         var isDeclined = entry is null ? store.Declines.Load().Any(stored => !stored.Rule.AllowsRelay)
             : snapshot?.Declines.ForbidsRelay(entry) == true || hashes.MayMatch(entry);
         if (isDeclined) return null;
-        return ModelSourceFinder.GetScarceSlices(snapshot, id).IsEmpty ? RelayPriority.Normal : RelayPriority.LastCopy;
+        // A model goes first if one of its slices has fewer than two online replicas on other nodes.
+        return ModelSourceFinder.GetScarceSlices(snapshot, id).IsEmpty ? TrafficPriority.Low : TrafficPriority.Medium;
     }
 }

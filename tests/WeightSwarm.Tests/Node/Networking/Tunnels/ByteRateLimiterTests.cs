@@ -3,7 +3,7 @@ using WeightSwarm.Node.Networking.Tunnels;
 
 namespace WeightSwarm.Tests.Node.Networking.Tunnels;
 
-public sealed class RelayRateLimiterTests
+public sealed class ByteRateLimiterTests
 {
     private const int Rate = 2_000_000, Chunk = 16_384, Seconds = 60;
 
@@ -12,38 +12,38 @@ public sealed class RelayRateLimiterTests
     [InlineData(128)]
     public void SaturatingCircuits_OfAnyPriority_TogetherGetTheRate(int circuits)
     {
-        foreach (var priority in Enum.GetValues<RelayPriority>())
+        foreach (var priority in Enum.GetValues<TrafficPriority>())
             Assert.InRange(
                 Saturate([.. Enumerable.Repeat(priority, circuits)]).Sum(), 0.99 * Rate * Seconds,
                 1.01 * Rate * Seconds);
     }
 
     [Fact]
-    public void LastCopy_GoesFirst_ButOthersDoNotStarve()
+    public void MediumPriority_GoesFirst_ButOthersDoNotStarve()
     {
-        var sent = Saturate(RelayPriority.Normal, RelayPriority.LastCopy);
+        var sent = Saturate(TrafficPriority.Low, TrafficPriority.Medium);
 
         Assert.InRange(sent[1], 0.98 * Rate * Seconds, Rate * Seconds);
         Assert.InRange(sent[0], Chunk * Seconds / 5, 0.02 * Rate * Seconds);
     }
 
     [Fact]
-    public void Gossip_DoesNotWaitBehindModelData()
+    public void HighPriority_DoesNotWaitBehindOthers()
     {
-        var limiter = new RelayRateLimiter(new FakeTimeProvider()) { Rate = Rate };
-        while (limiter.TryTake(Chunk, RelayPriority.LastCopy, TimeSpan.Zero) is null)
+        var limiter = new ByteRateLimiter(new FakeTimeProvider()) { Rate = Rate };
+        while (limiter.TryTake(Chunk, TrafficPriority.Medium, TimeSpan.Zero) is null)
         {
         }
 
-        Assert.Null(limiter.TryTake(Chunk, RelayPriority.Gossip, TimeSpan.Zero));
+        Assert.Null(limiter.TryTake(Chunk, TrafficPriority.High, TimeSpan.Zero));
     }
 
     [Fact]
     public async Task RemovingTheLimit_ReleasesAWaitingChunk()
     {
         var time = new FakeTimeProvider();
-        var limiter = new RelayRateLimiter(time) { Rate = 10_000 };
-        var waiting = limiter.WaitAsync(Chunk, RelayPriority.Normal, default);
+        var limiter = new ByteRateLimiter(time) { Rate = 10_000 };
+        var waiting = limiter.WaitAsync(Chunk, TrafficPriority.Low, default);
         Assert.False(waiting.IsCompleted);
 
         limiter.Rate = 0;
@@ -53,10 +53,10 @@ public sealed class RelayRateLimiterTests
     }
 
     /// <summary>Returns the bytes sent by circuits that always have a chunk ready.</summary>
-    private static long[] Saturate(params RelayPriority[] circuits)
+    private static long[] Saturate(params TrafficPriority[] circuits)
     {
         var time = new FakeTimeProvider();
-        var limiter = new RelayRateLimiter(time) { Rate = Rate };
+        var limiter = new ByteRateLimiter(time) { Rate = Rate };
         var (sent, sinceMs) = (new long[circuits.Length], new int[circuits.Length]);
         for (var now = 0; now < Seconds * 1000; now += 5)
         {

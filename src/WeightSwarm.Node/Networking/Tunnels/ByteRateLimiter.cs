@@ -1,23 +1,23 @@
 namespace WeightSwarm.Node.Networking.Tunnels;
 
-/// <summary>The order in which a relay at its rate limit serves traffic.</summary>
-public enum RelayPriority
+/// <summary>The order in which a <see cref="ByteRateLimiter"/> at its limit serves traffic.</summary>
+public enum TrafficPriority
 {
-    /// <summary>Lowest: data of a model whose slices all have at least two online replicas on other nodes.</summary>
-    Normal,
+    /// <summary>Waits until the bucket is half full.</summary>
+    Low,
 
-    /// <summary>Middle: data of a model that has a slice with fewer than two online replicas on other nodes.</summary>
-    LastCopy,
+    /// <summary>Waits until the bucket is not overdrawn.</summary>
+    Medium,
 
-    /// <summary>Highest: metadata, audits and proofs of possession, which are small and have deadlines.</summary>
-    Gossip,
+    /// <summary>Waits only while the bucket is overdrawn by more than half of its size.</summary>
+    High,
 }
 
 /// <summary>
 /// A token bucket with priorities. A lower priority needs a fuller bucket, so it gets only what the higher ones leave.
 /// A chunk that has waited for two seconds is promoted, so that starved connections do not time out. Thread-safe.
 /// </summary>
-public sealed class RelayRateLimiter(TimeProvider time)
+public sealed class ByteRateLimiter(TimeProvider time)
 {
     private const double BurstSeconds = 0.25, MinBurstBytes = 64 * 1024;
 
@@ -32,7 +32,7 @@ public sealed class RelayRateLimiter(TimeProvider time)
     public int Rate { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Waits until a chunk of the given size may be sent.</summary>
-    public async Task WaitAsync(int bytes, RelayPriority priority, CancellationToken cancellation)
+    public async Task WaitAsync(int bytes, TrafficPriority priority, CancellationToken cancellation)
     {
         var started = time.GetTimestamp();
         while (TryTake(bytes, priority, time.GetElapsedTime(started)) is { } wait)
@@ -40,12 +40,12 @@ public sealed class RelayRateLimiter(TimeProvider time)
     }
 
     /// <summary>Takes tokens for a chunk and returns null, or returns how long to wait before trying again.</summary>
-    internal TimeSpan? TryTake(int bytes, RelayPriority priority, TimeSpan waited)
+    internal TimeSpan? TryTake(int bytes, TrafficPriority priority, TimeSpan waited)
     {
         if (Rate is not (> 0 and var rate)) return null;
         var burst = Math.Max(rate * BurstSeconds, MinBurstBytes);
-        var level = Math.Min((int)priority + (int)(waited / _promotionWait), (int)RelayPriority.Gossip);
-        var needed = burst / 2 * ((int)RelayPriority.LastCopy - level);
+        var level = Math.Min((int)priority + (int)(waited / _promotionWait), (int)TrafficPriority.High);
+        var needed = burst / 2 * ((int)TrafficPriority.Medium - level);
         lock (_lock)
         {
             var now = time.GetTimestamp();
