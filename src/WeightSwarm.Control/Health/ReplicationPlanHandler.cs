@@ -65,6 +65,12 @@ public sealed class ReplicationPlanHandler(
         if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         ExplainObstacles(report.Reach, model, reply);
+        foreach (var slice in reply.Slices.Where(HasOwnAction))
+        {
+            slice.OwnReason = slice.Next;
+            // Scripts and older CLIs read the action from this sentence.
+            slice.Next = $"here: {slice.OwnAction}: {slice.OwnReason}";
+        }
         return reply;
     }
 
@@ -106,6 +112,9 @@ public sealed class ReplicationPlanHandler(
             var isHeld = snapshot.Held.GetValueOrDefault(id)?.Contains(slice) == true;
             var isUnchecked = snapshot.View!.IsUnchecked(id, slice);
             var checker = count.IsLost ? snapshot.View.FindChecker(id)?.ToString() : null;
+            var (ownAction, next) = isUnchecked ? ("check", "the data on this node's disk counts once it has been read")
+                : checker is not null ? ("", $"node {checker[..12]} is checking its disks, and may have this part")
+                : DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count);
             yield return new WhySlice
             {
                 Slice = (uint)slice,
@@ -115,9 +124,8 @@ public sealed class ReplicationPlanHandler(
                 Claims = (uint)count.Claims,
                 Need = (uint)count.Need,
                 Restorable = !count.IsLost || isUnchecked || checker is not null,
-                Next = isUnchecked ? "here: check: the data on this node's disk counts once it has been read"
-                    : checker is not null ? $"node {checker[..12]} is checking its disks, and may have this part"
-                    : DescribeNextStep(steps[slice].FirstOrDefault(), isHeld, count),
+                OwnAction = ownAction,
+                Next = next,
                 Copies =
                 {
                     count.Copies.Select(copy => new WhyCopy
@@ -144,12 +152,19 @@ public sealed class ReplicationPlanHandler(
 
     private static string Format(RepairUrgency urgency) => urgency == RepairUrgency.None ? "none" : $"U{(int)urgency}";
 
-    private static string DescribeNextStep(ReplicationPlanStep? step, bool isHeld, SliceReplicaCount count)
+    private static bool HasOwnAction(WhySlice slice) => slice.OwnAction.Length > 0;
+
+    private static (string OwnAction, string Text) DescribeNextStep(
+        ReplicationPlanStep? step, bool isHeld, SliceReplicaCount count)
     {
         // A node that already holds the slice has nothing to do.
         var hasNothingToDo = step?.Action == ReplicationPlanAction.Keep
             || step?.Action == ReplicationPlanAction.Blocked && isHeld;
-        if (step is not null && !hasNothingToDo) return $"here: {step.Action.ToName()}: {step.Reason}";
+        return step is null || hasNothingToDo ? ("", DescribeNeed(count)) : (step.Action.ToName(), step.Reason);
+    }
+
+    private static string DescribeNeed(SliceReplicaCount count)
+    {
         if (count.Need == 0 && count.Claims == 0)
             return count.Durable >= count.Target ? "nothing to do: all copies exist"
                 : "wait: the offline copies may still come back";
@@ -168,8 +183,7 @@ public sealed class ReplicationPlanHandler(
         {
             var failure = unwanted.Find(model, (int)slice.Slice);
             if (failure is not null)
-                slice.Next = slice.Next.StartsWith("here: ", StringComparison.Ordinal)
-                    ? $"{slice.Next}; {NoTaker}{failure.Text}" : NoTaker + failure.Text;
+                slice.Next = HasOwnAction(slice) ? $"{slice.Next}; {NoTaker}{failure.Text}" : NoTaker + failure.Text;
             var copies = slice.Copies.Where(copy => !copy.Claim).ToList();
             // The planner still counts a copy as online for some minutes after its node has gone.
             slice.Online = (uint)model.Holders.Count(holder => reach.IsOnline(holder, (int)slice.Slice)

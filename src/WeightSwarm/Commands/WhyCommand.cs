@@ -39,7 +39,7 @@ internal static class WhyCommand
                     copy.NodeName.Length == 0 ? FormatVerdict(copy)
                     : text.IsTerminal ? $"{copy.NodeName}: {FormatVerdict(copy)}"
                     : $"{FormatVerdict(copy)}   {copy.NodeName}");
-            text.Hanging("  next: ", FormatNextStep(first.Next));
+            text.Hanging("  next: ", FormatNextStep(first));
         }
         if (reply.Slices.All(slice => slice.Durable > 0 || slice.Restorable)) return;
         text.Line();
@@ -76,15 +76,22 @@ internal static class WhyCommand
             + (slice.Need > 0 ? $"; {slice.Need} more needed" : "");
     }
 
-    private static string FormatNextStep(string next) => next.Split(": ", 3) switch
+    private static string FormatNextStep(WhySlice slice) => GetOwnStep(slice) switch
     {
-        ["here", "take", var reason] => $"this node will make a copy: {reason}",
-        ["here", "fetch", var reason] => $"this node is making a copy: {reason}",
-        ["here", "cancel", var reason] => $"this node will stop copying: {reason}",
-        ["here", "wait", var reason] => $"this node is waiting: {reason}",
-        ["here", "blocked", var reason] => $"this node cannot make a copy: {reason}",
-        _ => next,
+        ("take", var reason) => $"this node will make a copy: {reason}",
+        ("fetch", var reason) => $"this node is making a copy: {reason}",
+        ("cancel", var reason) => $"this node will stop copying: {reason}",
+        ("wait", var reason) => $"this node is waiting: {reason}",
+        ("blocked", var reason) => $"this node cannot make a copy: {reason}",
+        _ => slice.Next,
     };
+
+    private static (string Action, string Reason)? GetOwnStep(WhySlice slice)
+    {
+        if (slice.OwnAction.Length > 0) return (slice.OwnAction, slice.OwnReason);
+        // An older daemon sends only the sentence.
+        return slice.Next.Split(": ", 3) is ["here", var action, var reason] ? (action, reason) : null;
+    }
 
     private static string FormatVerdict(WhyCopy copy)
     {

@@ -303,6 +303,22 @@ public class TextOutputTests
         Assert.Matches(@"^weightswarm \d+\.\d+\.\d+\n$", result.Out);
     }
 
+    [Theory]
+    [InlineData("wait", "a: b", "reworded", "this node is waiting: a: b")]
+    [InlineData("", "", "here: wait: a: b", "this node is waiting: a: b")]
+    [InlineData("check", "a", "here: check: a", "here: check: a")]
+    public async Task Why_OwnAction_ComesFromItsFieldOrAnOlderDaemonsSentence(
+        string action, string reason, string next, string expected)
+    {
+        var reply = new WhyReply
+        {
+            Model = new() { Name = "org/model", Slices = 1 },
+            Slices = { new WhySlice { Durable = 1, OwnAction = action, OwnReason = reason, Next = next } },
+        };
+        var result = await FakeDaemon.Run(reply, "why", "m");
+        Assert.Contains($"  next: {expected}\n", result.Out, StringComparison.Ordinal);
+    }
+
     private static WhySlice CreateCountedSlice(uint number) => new()
     {
         Slice = number,
