@@ -16,7 +16,15 @@ internal sealed partial class OwnerDeadlines(
 {
     private const ModelFolderStateKey ByDonation = ModelFolderStateKey.DonationDeadline;
     private const ModelFolderStateKey ByDrain = ModelFolderStateKey.DrainDeadline;
+    private const long AllBytes = long.MaxValue;
     private bool _isUpgraded;
+
+    private enum DeadlineState
+    {
+        NotSet,
+        Ahead,
+        Passed,
+    }
 
     private ModelFolderStateStore Flags => store.Models.Flags;
 
@@ -26,8 +34,9 @@ internal sealed partial class OwnerDeadlines(
     public bool Covers(LocalModelKey key, DonationStatus status)
     {
         var nowMs = store.Deadlines.Read();
-        if (DrainDeadlineMs <= nowMs && Flags.Has(key, ByDrain)) return true;
-        return status.Donation.DeadlineMs <= nowMs && Flags.Has(key, ByDonation) && GetOrderedBytes(status) > 0;
+        if (GetState(DrainDeadlineMs, nowMs) == DeadlineState.Passed && Flags.Has(key, ByDrain)) return true;
+        return GetState(status.Donation.DeadlineMs, nowMs) == DeadlineState.Passed && Flags.Has(key, ByDonation)
+            && HasBytesToFree(status);
     }
 
     /// <inheritdoc cref="ModelFolderStateKey.OutsidePreview"/>
@@ -51,7 +60,7 @@ internal sealed partial class OwnerDeadlines(
         var donation = status.Donation;
         if (demand.Reason == ReleaseReason.Shrink && Restrict(demand, donation, ByDonation) is { } shrink)
         {
-            var laterExcess = status.UsedBytes - donation.QuotaBytes - GetOrderedBytes(status);
+            var laterExcess = status.UsedBytes - donation.QuotaBytes - GetBytesToFree(status);
             // The later excess waits its turn, because two requests could choose more slices than are needed.
             if (demand.Bytes > laterExcess) return [shrink with { Bytes = demand.Bytes - laterExcess }];
         }
@@ -87,8 +96,8 @@ internal sealed partial class OwnerDeadlines(
     public void OnUnavailable(Donation donation)
     {
         var nowMs = store.Deadlines.Read();
-        if (DrainDeadlineMs <= nowMs) Cancel(ByDrain);
-        if (donation.DeadlineMs <= nowMs) Cancel(ByDonation);
+        if (GetState(DrainDeadlineMs, nowMs) == DeadlineState.Passed) Cancel(ByDrain);
+        if (GetState(donation.DeadlineMs, nowMs) == DeadlineState.Passed) Cancel(ByDonation);
 
         void Cancel(ModelFolderStateKey flag)
         {
@@ -111,17 +120,25 @@ internal sealed partial class OwnerDeadlines(
         }
         foreach (var status in donations.Where(status => status.Donation.DeadlineMs is not null))
         {
-            var hasShrunk = status.State != DonationState.Away && GetOrderedBytes(status) <= 0;
+            var hasShrunk = status.State != DonationState.Away && !HasBytesToFree(status);
             if (!hasShrunk && !ClearFinished(ListCovered(status.Donation, ByDonation), ByDonation)) continue;
             ledger.CancelDeadline(status.Donation.Id);
             LogEnded(status.Donation.Path);
         }
     }
 
-    /// <summary>Returns the bytes that a donated folder's own deadline may still free.</summary>
-    private long GetOrderedBytes(DonationStatus status)
+    private static DeadlineState GetState(long? deadlineMs, long nowMs)
     {
-        if (status.Donation.Returning) return long.MaxValue;
+        if (deadlineMs is not { } dueMs) return DeadlineState.NotSet;
+        return dueMs <= nowMs ? DeadlineState.Passed : DeadlineState.Ahead;
+    }
+
+    private bool HasBytesToFree(DonationStatus status) => GetBytesToFree(status) > 0;
+
+    /// <summary>Returns the bytes that a donated folder's own deadline may still free.</summary>
+    private long GetBytesToFree(DonationStatus status)
+    {
+        if (status.Donation.Returning) return AllBytes;
         var excess = status.UsedBytes - status.Donation.QuotaBytes;
         return Math.Min(excess, store.Donations.GetOrderedBytes(status.Donation.Id));
     }
@@ -165,12 +182,15 @@ internal sealed partial class OwnerDeadlines(
     private void CoverDeadlinesOfOlderVersions(ImmutableArray<DonationStatus> donations)
     {
         var nowMs = Math.Max(store.Deadlines.Read(), clock.Now.UnixMs);
-        if (store.Values.Drain.Get() is { } drain && drain.DeadlineMs > nowMs && Flags.List(ByDrain).Count == 0)
+        if (store.Values.Drain.Get() is { } drain && GetState(drain.DeadlineMs, nowMs) == DeadlineState.Ahead
+            && Flags.List(ByDrain).Count == 0)
             foreach (var key in store.Models.ListDonatedBefore(drain.SinceMs))
                 Flags.Set(key, ByDrain);
-        foreach (var donation in donations.Select(status => status.Donation).Where(each => each.DeadlineMs > nowMs))
+        foreach (var donation in donations.Select(status => status.Donation))
         {
-            if (ListCovered(donation, ByDonation).Count > 0) continue;
+            if (GetState(donation.DeadlineMs, nowMs) != DeadlineState.Ahead) continue;
+            var isCoverageRecorded = ListCovered(donation, ByDonation).Count > 0;
+            if (isCoverageRecorded) continue;
             var bytes = 0L;
             foreach (var local in store.ListFolders(donation.Id))
             {
