@@ -57,7 +57,7 @@ internal sealed class ConfigCommandHandler(
         var size = DonationConfigApplier.GetSize(section);
         var shown = reply.Settings.First(info => info.Item == size.Item + 1 && info.Name == size.Setting.Name);
         shown.Problem = donations.GetProblem(path);
-        if (donations.GetCommandOverride(path) is not { } bytes || bytes == donations.GetBytes(section)) return;
+        if (donations.GetCommandOverride(path).Bytes is not { } bytes || bytes == donations.GetBytes(section)) return;
         shown.Overruled = new SettingWritten { Value = shown.Value, Place = shown.Place };
         (shown.Value, shown.Place, shown.Source) = (ByteSize.Format(bytes), $"{_donate}", "command");
     }

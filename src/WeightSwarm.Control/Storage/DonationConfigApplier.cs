@@ -29,17 +29,16 @@ internal sealed partial class DonationConfigApplier(
     public string GetProblem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
-    /// <summary>
-    /// Returns the size in bytes with which <c>donate</c> overrides the configuration: 0 if it ended the donation, null
-    /// if there is no override.
-    /// </summary>
-    public long? GetCommandOverride(string path)
+    /// <summary>Returns how <c>donate</c> currently overrides a folder's configuration.</summary>
+    public DonationOverride GetCommandOverride(string path)
     {
-        var commanded = GetCommandedSize(path);
+        var commanded = GetLastCommand(path);
         if (GetEnvironmentSize(path) is not { } bytes) return commanded;
         // A new value of the variable replaces earlier commands, but not later ones.
         var seen = store.Values.EnvironmentQuota(path).Get();
-        return seen?.Bytes != bytes || seen.Superseded == commanded ? null : commanded;
+        var isVariableNew = seen?.Bytes != bytes;
+        var isCommandEarlier = commanded == new DonationOverride(seen?.Superseded);
+        return isVariableNew || isCommandEarlier ? DonationOverride.None : commanded;
     }
 
     /// <summary>Returns the path in a donated folder's configuration section; empty for the default folder.</summary>
@@ -77,14 +76,16 @@ internal sealed partial class DonationConfigApplier(
     }
 
     // A command such as `donate --take-over` can settle a problem before the next retry.
-    private bool IsPending(string path) => GetCommandOverride(path) is null;
+    private bool IsPending(string path) => GetCommandOverride(path) == DonationOverride.None;
 
-    private long? GetCommandedSize(string path)
+    private DonationOverride GetLastCommand(string path)
     {
         var (known, applied) = (ledger.Find(path), store.Values.ConfiguredQuota(path).Get());
-        if (known is null) return applied is null ? null : 0;
-        if (known.Returning) return 0;
-        return applied?.Id == known.Id && applied.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
+        var wasApplied = applied is not null;
+        if (known is null) return wasApplied ? DonationOverride.Ended : DonationOverride.None;
+        if (known.Returning) return DonationOverride.Ended;
+        var isAsConfigured = applied?.Id == known.Id && applied.Bytes == known.QuotaBytes;
+        return isAsConfigured ? DonationOverride.None : DonationOverride.Sized(known.QuotaBytes);
     }
 
     public static SettingValue GetSize(IEnumerable<SettingValue> section) =>
@@ -136,8 +137,8 @@ internal sealed partial class DonationConfigApplier(
             var bytes = Measure(section);
             if (isFromEnvironment && store.Values.EnvironmentQuota(path).Get()?.Bytes != bytes)
                 store.Values.EnvironmentQuota(path).Save(
-                    new QuotaFromEnvironment(bytes, GetCommandedSize(path)));
-            if (GetCommandOverride(path) is { } commanded && commanded != bytes)
+                    new QuotaFromEnvironment(bytes, Superseded: GetLastCommand(path).Bytes));
+            if (GetCommandOverride(path).Contradicts(bytes))
             {
                 // Without a record, taking the folder back later would look as if it had never been donated.
                 if (isFromEnvironment) SaveAppliedSize(path, bytes, isFromEnvironment);
@@ -170,7 +171,8 @@ internal sealed partial class DonationConfigApplier(
     {
         if (ledger.Find(path) is { } applied)
             store.Values.ConfiguredQuota(path).Save(new ConfiguredFolderQuota(applied.Id, bytes));
-        if (isFromEnvironment) store.Values.EnvironmentQuota(path).Save(new QuotaFromEnvironment(bytes, null));
+        if (isFromEnvironment)
+            store.Values.EnvironmentQuota(path).Save(new QuotaFromEnvironment(bytes, Superseded: null));
     }
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]
