@@ -67,7 +67,7 @@ public sealed class FollowHandler(
     private async Task WaitForRoundAsync(Follower follower, CancellationToken cancellation)
     {
         while ((await service.ListAsync(cancellation)).Contains(follower)
-            && follower.Plan is { Suspension.Length: 0 } plan && plan[FollowStatus.Queued].Any())
+            && follower.Plan is { IsSuspended: false } plan && plan[FollowStatus.Queued].Any())
             await Task.Delay(_progressInterval, clock.Time, cancellation);
         await downloads.TidyAsync(follower, cancellation);
     }
@@ -166,7 +166,7 @@ public sealed class FollowHandler(
             BudgetUsedBytes = (ulong)plan.UsedBytes,
             IntakeBytesPerDay = (ulong)plan.IntakeBytes,
             CheckedMs = (ulong)follower.State.CheckedMs,
-            Problem = plan.Suspension.Length > 0 ? plan.Suspension : follower.Error,
+            Problem = plan.IsSuspended ? plan.Suspension : follower.Error,
             Models = { withModels ? plan.Decisions.Select(Map) : [] },
         };
     }

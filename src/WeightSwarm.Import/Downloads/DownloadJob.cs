@@ -21,7 +21,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     internal int Number => Stored.Number;
 
     /// <summary>Whether the job has succeeded or failed.</summary>
-    public bool IsFinished => Stored.EndedMs > 0;
+    public bool IsFinished => Stored.IsFinished;
 
     /// <summary>The phase and bytes of a running job.</summary>
     public DownloadJobProgress Progress { get; } = new(time);
@@ -96,7 +96,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
         if (stored is HubJob hub)
             access = new(hub.Source, Token: "", hub.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
         var job = new DownloadJob(stored, access, time);
-        if (stored.Exit != 0) job.Fail(stored.GetError());
+        if (stored.Outcome == JobOutcome.Failed) job.Fail(stored.GetError());
         return job;
     }
 
@@ -106,7 +106,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
         // Seeders sleep. The rule retries, and reports the model if it keeps failing.
         if (Stored.Code is ErrorCode.NoSeeder or ErrorCode.SeederLeft) return null;
         string problem;
-        if (Stored.Exit != 0 && !IsPreview) problem = $"was not added: {Stored.Problem}";
+        if (Stored.Outcome == JobOutcome.Failed && !IsPreview) problem = $"was not added: {Stored.Problem}";
         else if (!IsFinished && NeedsToken) problem = $"cannot be downloaded: {Progress.Current.WaitReason}";
         else if (!IsFinished && Stall is null && EarlierProblem.Length > 0)
             problem = $"is being retried after a failure: {EarlierProblem}";

@@ -89,8 +89,8 @@ public sealed partial class DownloadJobManager(
         lock (_lock)
             // An earlier attempt that failed may have loaded some.
             foreach (var stored in store.List().Where(stored => !_jobs.ContainsKey(stored.Number)))
-                if (stored.EndedMs == 0) Resume(DownloadJob.Restore(stored, clock.Time), stopping);
-                else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Exit: not 0 })
+                if (stored.Outcome == JobOutcome.Running) Resume(DownloadJob.Restore(stored, clock.Time), stopping);
+                else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Outcome: JobOutcome.Failed })
                     store.Remove(stored.Number);
                 else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored, clock.Time));
         _started.SetResult(stopping);
@@ -186,7 +186,8 @@ public sealed partial class DownloadJobManager(
 
     /// <summary>Finds a rule's failed download of another commit of the repository that a rule now downloads.</summary>
     private DownloadJob? FindSuperseded(StoredDownloadJob next) => next is not HubDownloadJob { IsFollowed: true }
-        ? null : _jobs.Values.LastOrDefault(job => job.Stored is HubDownloadJob { IsFollowed: true, Exit: not 0 }
+        ? null : _jobs.Values.LastOrDefault(job =>
+            job.Stored is HubDownloadJob { IsFollowed: true, Outcome: JobOutcome.Failed }
             && job.Stored.Model == next.Model);
 
     /// <summary>Prepares a job's folder, or leaves that to its next attempt if the disk hangs.</summary>

@@ -3,6 +3,15 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
 
+/// <summary>Whether a download job has ended, and how.</summary>
+internal enum JobOutcome
+{
+    /// <summary>The job has not ended. It may be waiting.</summary>
+    Running,
+    Succeeded,
+    Failed,
+}
+
 /// <summary>What every kind of download job persists. Never includes an access token or a password.</summary>
 /// <param name="Source">The server's URL, or for a torrent a magnet link containing only one hash.</param>
 public abstract record StoredDownloadJob(string Source)
@@ -51,6 +60,15 @@ public abstract record StoredDownloadJob(string Source)
 
     /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
+
+    internal JobOutcome Outcome => this switch
+    {
+        { EndedMs: 0 } => JobOutcome.Running,
+        { Exit: 0 } => JobOutcome.Succeeded,
+        _ => JobOutcome.Failed,
+    };
+
+    internal bool IsFinished => Outcome != JobOutcome.Running;
 
     /// <summary>Whether a <c>follow</c> rule started the job.</summary>
     internal bool IsFollowed => Trigger != AddTrigger.Command;

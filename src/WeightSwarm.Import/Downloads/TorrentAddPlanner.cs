@@ -64,7 +64,7 @@ public sealed class TorrentAddPlanner(
 
     private async Task<CatalogueEntry?> FindPreservedAsync(StoredDownloadJob wanted, CancellationToken cancellation)
     {
-        if (jobs.List().FirstOrDefault(job => job.IsFinished && job.Stored.Exit == 0 && job.Stored.IsSame(wanted))
+        if (jobs.List().FirstOrDefault(job => job.Stored.Outcome == JobOutcome.Succeeded && job.Stored.IsSame(wanted))
             is not { Stored: var done }) return null;
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var known = snapshot.View?.Models.Select(model => model.Entry).FirstOrDefault(

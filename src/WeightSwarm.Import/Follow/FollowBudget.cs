@@ -96,7 +96,7 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
     private bool NeedsBudget(FollowDecision decision) => decision.Code is FollowCode.Ready or FollowCode.NoSeeder
         && decision.Repository.Head is null or { SameAs: null, IsSmall: false }
         && !context.Lost.Contains(decision.Repository.Key)
-        && !(decision.Repository.ChargedBytes > 0 && context.GetJobs(decision.Repository).Any(job => job.IsStalled));
+        && !(decision.Repository.WasCharged && context.GetJobs(decision.Repository).Any(job => job.IsStalled));
 
     private static FollowDecision Skip(
         FollowedRepository repository, FollowCode code, string budget, bool fitsInReserve) => new(
@@ -107,7 +107,7 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
     private static IEnumerable<KeyValuePair<string, long>> ListCharges(
         FollowedRepository repository, FollowContext context)
     {
-        if (repository.ChargedBytes == 0) return [];
+        if (!repository.WasCharged) return [];
         var revisions = context.GetRevisions(repository);
         // After the loss of the database, the catalogue is incomplete until a peer is reached.
         if (revisions.Count == 0 && repository.WasCatalogued && !repository.WasWithdrawn)
@@ -122,5 +122,5 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
     }
 
     private static string GetCommit(FollowedRepository repository, ModelView model) =>
-        repository.Listed.Site is null ? model.Entry.Revision : repository.Key;
+        repository.Listed.IsOnSite ? repository.Key : model.Entry.Revision;
 }

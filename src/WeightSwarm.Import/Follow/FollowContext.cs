@@ -9,7 +9,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>A download job at one moment. The wait reason may be empty.</summary>
 public sealed record FollowJob(StoredDownloadJob Stored, string WaitReason)
 {
-    internal bool IsFinished => Stored.EndedMs > 0;
+    internal bool IsFinished => Stored.IsFinished;
 
     /// <summary>Whether its seeder left. Its files stay, so it still uses space and budget.</summary>
     internal bool IsStalled => Stored.Code == ErrorCode.SeederLeft;

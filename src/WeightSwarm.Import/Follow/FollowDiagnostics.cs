@@ -34,7 +34,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
     {
         if (follower.Plan is not { } plan) yield break;
         if (CheckFailures(follower, plan, now, MaxUselessChecks * checkMs) is { } failing) yield return failing;
-        if (follower.Rule.IsOnce || plan.Suspension.Length > 0) yield break;
+        if (follower.Rule.IsOnce || plan.IsSuspended) yield break;
         foreach (var missed in MissedReleases.Describe(follower.State, plan, self)) yield return missed;
         if (CheckLimits(follower.Rule, plan, self) is { } limited) yield return limited;
     }
@@ -63,7 +63,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             DiagnosticKinds.FollowFailing, rule.Source, $"Following {rule.Source} {text}",
             $"{remedy}, or remove the rule with `weightswarm unfollow {ShellQuoting.Quote(rule.Source)}`");
 
-        if (plan.Suspension.Length > 0)
+        if (plan.IsSuspended)
             return Create(
                 $"is suspended: {plan.Suspension}",
                 rule.IsOnce
@@ -80,7 +80,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
                 $"no longer finds its models, which now belong to {successor}",
                 $"Preview following that with `{rule.WithOrganisation(successor).Command}" +
                 $"{MissedReleases.FormatHub(rule)} --dry-run`");
-        if (rule.AwaitsReleases && state.EmptySinceMs > 0 && now.UnixMs - state.EmptySinceMs > maxUselessMs)
+        if (rule.AwaitsReleases && state.IsSourceEmpty && now.UnixMs - state.EmptySinceMs > maxUselessMs)
             return Create(
                 $"finds no public model on {rule.Hub}",
                 "Check its spelling and whether it has been renamed or deleted. Follow its current name");
@@ -111,7 +111,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             $"Following {rule.Source} {cause}, and skips {FormatNames(skipped)} " +
             $"({ByteSize.Format(skipped.Sum(one => one.Bytes))})",
             $"{SuggestLimit(code, [.. skipped.Select(one => one.Repository)], rule, plan, self)}. To do without " +
-            $"them, narrow the rule with --max-size{(rule.Site is null ? ", --min-likes" : "")} or --exclude")
+            $"them, narrow the rule with --max-size{(rule.IsMirror ? "" : ", --min-likes")} or --exclude")
         {
             Items = [.. skipped.Select(one => one.Repository.Name)],
         };

@@ -32,9 +32,9 @@ public sealed class FollowDownloads(
     internal bool HasCapacity(FollowRule rule, AddTrigger trigger)
     {
         var running = jobs.List().Where(job => !job.IsFinished && job.Stored.Trigger == trigger
-            && (rule.Site is null ? job.Stored.Source == rule.Hub : job.Stored is TorrentJob)).ToList();
+            && (rule.IsMirror ? job.Stored is TorrentJob : job.Stored.Source == rule.Hub)).ToList();
         // Each download from a site has its own torrent engine.
-        var max = rule.Site is not null ? FileDescriptorBudget.DownloadEngines
+        var max = rule.IsMirror ? FileDescriptorBudget.DownloadEngines
             : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;
         // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
         return running.Count(job => job is { NeedsToken: false, Stall: null }) < max && running.Count < 2 * max;
@@ -43,7 +43,7 @@ public sealed class FollowDownloads(
     /// <summary>Keeps space free for downloads for as long as a rule is in force.</summary>
     internal void UpdateHeadroom()
     {
-        var active = store.All.Where(follower => follower.Plan is null or { Suspension.Length: 0 }).ToList();
+        var active = store.All.Where(follower => follower.Plan is null or { IsSuspended: false }).ToList();
         space.KeepHeadroom(active.Count > 0, active.Exists(follower => !follower.Rule.IsOnce), clock.Now.MonotonicMs);
     }
 
@@ -56,7 +56,7 @@ public sealed class FollowDownloads(
         using var membership = await network.LockAsync(cancellation);
         using var planning = await planner.Lock.EnterAsync(cancellation);
         var context = await planner.PlanAsync([follower], cancellation);
-        if (!store.All.Contains(follower) || follower.Plan!.Suspension.Length > 0
+        if (!store.All.Contains(follower) || follower.Plan!.IsSuspended
             || !follower.Plan[FollowCode.Ready].Any(one => one.Repository.Listed == repository.Listed)) return;
         // The budget is charged first, so that a crash cannot lose the charge.
         FollowState Charge(FollowState state) => state.Change(
@@ -76,7 +76,7 @@ public sealed class FollowDownloads(
     public async Task TidyAsync(Follower? reported, CancellationToken cancellation)
     {
         using var planning = await planner.Lock.EnterAsync(cancellation);
-        var old = jobs.List().Where(job => job is { IsFinished: true, Stored: { IsFollowed: true, Exit: 0 } })
+        var old = jobs.List().Where(job => job.Stored is { IsFollowed: true, Outcome: JobOutcome.Succeeded })
             .SkipLast(MaxListedSuccesses)
             .Concat(jobs.List().Where(job => job.Stored.Code == ErrorCode.NoSeeder)).ToList();
         await planner.PlanAsync(store.All, cancellation);
@@ -92,7 +92,7 @@ public sealed class FollowDownloads(
     internal List<DownloadJob> ListUnwanted(FollowContext context) =>
     [
         .. jobs.List().Where(job => job.Stored is { IsFollowed: true, Code: ErrorCode.SeederLeft }
-                or { IsFollowed: true, EndedMs: 0 }
+                or { IsFollowed: true, Outcome: JobOutcome.Running }
             && !context.IsPreserved(job.Stored)
             && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.FollowKey) ?? true)),
     ];
@@ -102,9 +102,9 @@ public sealed class FollowDownloads(
     [
         .. jobs.List().Where(job => job.DiscardAtMs <= clock.Now.MonotonicMs && job.Stored switch
         {
-            HubDownloadJob { IsFollowed: true } hub when hub.EndedMs == 0 || hub.Exit != 0 =>
+            HubDownloadJob { IsFollowed: true } hub when hub.Outcome is JobOutcome.Running or JobOutcome.Failed =>
                 store.All.Any(follower => follower.Plan?.Supersedes(hub) == true)
-                || hub.Exit != 0 && context.Models[hub.Model].Any(model =>
+                || hub.Outcome == JobOutcome.Failed && context.Models[hub.Model].Any(model =>
                     model.AddedMs > hub.StartedMs && model.Entry.Completeness == ModelFileSetCompleteness.Commit),
             var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),
         }),

@@ -78,7 +78,7 @@ public sealed class FollowHubReader(
         using var client = clients.Create(target, access, CreateWait(follower), AddTrigger.NewRelease);
         var lister = new RepositoryLister(client, target, state);
         var listing = await LabListing.ReadAsync(state, lister, cancellation);
-        if (listing.Repositories.Count == 0 && state is { CheckedMs: 0, Rule.Organisation: { } typed }
+        if (listing.Repositories.Count == 0 && state is { WasChecked: false, Rule.Organisation: { } typed }
             && await lister.FindSpellingAsync(typed, cancellation) is { } spelling && spelling != typed)
         {
             follower.Update(now => now with { Rule = now.Rule.WithOrganisation(spelling) });

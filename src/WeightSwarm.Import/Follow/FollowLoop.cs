@@ -52,7 +52,7 @@ internal sealed class FollowLoop(
             StartWorker(("", "stop", $"{job.Number}"), () => downloads.StopAsync(job, deleteFiles: false));
         if (downloads.IsPaused) return;
 
-        foreach (var rules in followers.Where(one => one.Plan!.Suspension.Length == 0).GroupBy(one => one.Rule.Hub))
+        foreach (var rules in followers.Where(one => !one.Plan!.IsSuspended).GroupBy(one => one.Rule.Hub))
         {
             var due = rules.Where(one => !one.Rule.IsOnce && one.NextCheckMs <= Clock.Now.MonotonicMs).ToList();
             if (due.Count > 0) StartWorker((rules.Key, "check", ""), () => CheckAsync(due, stopping));
@@ -73,7 +73,7 @@ internal sealed class FollowLoop(
     {
         var (isNew, job) = (trigger == AddTrigger.NewRelease, $"{trigger}");
         // Each download from a site has its own torrent engine, so they start one by one.
-        var max = isNew && rules.First().Rule.Site is null ? MaxReleaseWorkers : 1;
+        var max = isNew && !rules.First().Rule.IsMirror ? MaxReleaseWorkers : 1;
         var busy = _workers.Keys.Where(key => (key.Hub, key.Job) == (rules.Key, job))
             .Select(key => key.Subject).ToList();
         var mayDownload = downloads.HasCapacity(rules.First().Rule, trigger);

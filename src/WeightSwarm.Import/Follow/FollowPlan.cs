@@ -45,6 +45,9 @@ public sealed class FollowPlan
     /// <summary>Why the rule may add nothing now; empty if it may.</summary>
     public string Suspension { get; }
 
+    /// <summary>Whether the rule may add nothing now.</summary>
+    public bool IsSuspended => Suspension.Length > 0;
+
     /// <summary>The part of the budget that is catalogued or being downloaded.</summary>
     public long UsedBytes => Budget.UsedBytes;
 
@@ -78,13 +81,13 @@ public sealed class FollowPlan
     internal bool Supersedes(HubDownloadJob job) => Decisions.Any(one =>
         one.Repository is { IsGone: false, NewOwner: null } repository && repository.Keys.Contains(job.Model)
         && (job.Model, job.Revision.Split('+')[0]) != (repository.Key, repository.Listed.Commit)
-        && (one.Status == FollowStatus.Preserved && (job.EndedMs > 0 || _context.GetAddedMs(job.Revision) is null)
-            || job.EndedMs > 0 && _context.GetJobs(repository).Any(other => other.Stored.StartedMs > job.EndedMs)));
+        && (one.Status == FollowStatus.Preserved && (job.IsFinished || _context.GetAddedMs(job.Revision) is null)
+            || job.IsFinished && _context.GetJobs(repository).Any(other => other.Stored.StartedMs > job.EndedMs)));
 
     /// <summary>Lists the repositories to inspect or to download, the most urgent first.</summary>
     internal IEnumerable<FollowDecision> ListNext(bool isNew, bool mayDownload)
     {
-        if (Suspension.Length > 0 || _rule.Site is not null && _site is null) return [];
+        if (IsSuspended || _rule.IsMirror && _site is null) return [];
         // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
         IEnumerable<FollowDecision> List(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
             .OrderBy(one => _site is null ? 0 : one.Repository.Failures);
@@ -112,7 +115,7 @@ public sealed class FollowPlan
             new(repository, FollowStatus.Preserved, code, reason) { Bytes = latest?.Bytes ?? repository.Bytes };
         FollowDecision Skip(FollowVerdict why) => new(
             repository, FollowStatus.Skipped, why.Code,
-            why.Reason + (latest is null ? "" : listed.Site is not null ? "; this network has lost it"
+            why.Reason + (latest is null ? "" : listed.IsOnSite ? "; this network has lost it"
                 : "; an earlier revision is catalogued"));
 
         var isLost = _context.Lost.Contains(listed.Key);
@@ -129,11 +132,11 @@ public sealed class FollowPlan
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
         if (_context.GetJobs(repository).FirstOrDefault(job => !job.IsFinished) is { } running)
             return Queue(FollowCode.Downloading, running.WaitReason);
-        if (repository.IsGone || listed.Commit.Length == 0) return Skip(new(FollowCode.Gone, "no longer available"));
+        if (repository.IsGone || !listed.IsServed) return Skip(new(FollowCode.Gone, "no longer available"));
         if (listed.IsGated && !_hasToken)
             return Skip(new(FollowCode.Gated, "gated: if its terms allow redistribution, set HF_TOKEN and run " +
                 $"`{MissedReleases.FormatAdd(_rule, listed.Name)}`"));
-        if (listed.Site is not null) verdict ??= new(FollowCode.Ready, isLost ? "this network has lost it" : "");
+        if (listed.IsOnSite) verdict ??= new(FollowCode.Ready, isLost ? "this network has lost it" : "");
         if (verdict is null) return Queue(FollowCode.Unchecked);
         if (verdict.Code is not (FollowCode.Ready or FollowCode.NoSeeder)) return Skip(verdict);
         if (repository.Head?.SameAs is not null) return Queue(FollowCode.Ready, "its files are catalogued");
@@ -146,7 +149,7 @@ public sealed class FollowPlan
     internal static bool HasHead(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
     {
         var (name, commit) = (repository.Listed.Name, repository.Listed.Commit);
-        if (repository.Listed.Site is not null) return revisions.Count > 0;
+        if (repository.Listed.IsOnSite) return revisions.Count > 0;
         var entries = revisions.SelectMany(model => model.Entry.ListCommits()).ToList();
         var head = entries.Find(entry => entry.Completeness == ModelFileSetCompleteness.Commit
             && (entry.Revision == commit && (repository.IsGone || IsNamed(entry.Model))
@@ -172,7 +175,8 @@ public sealed class FollowPlan
     {
         if (repository.Head is { IsSmall: true }) return null;
         // A failed download holds space that this one takes over.
-        if (_context.GetJobs(repository).Any(job => job.IsStalled || job.Stored is HubDownloadJob { Exit: not 0 }))
+        if (_context.GetJobs(repository)
+            .Any(job => job.IsStalled || job.Stored is HubDownloadJob { Outcome: JobOutcome.Failed }))
             return null;
         var room = Math.Max(0, _context.LargestDownloadBytes - (repository.IsNew ? 0 : ReservedSpaceBytes));
         return repository.NewBytes <= room ? null : new(
@@ -206,9 +210,9 @@ public sealed class FollowPlan
     {
         var (listed, licence) = (repository.Listed, repository.Licence);
         // Only the inspection reads a licence file.
-        var mayBeInFile = licence.Length == 0 && listed.Site is null && repository.Head is null;
-        if (listed.Commit.Length == 0 || mayBeInFile || _rule.Accepts(licence)) return null;
-        var mayInherit = listed.Site is null && repository is { Head: null, Revisions: > 0 }
+        var mayBeInFile = licence.Length == 0 && !listed.IsOnSite && repository.Head is null;
+        if (!listed.IsServed || mayBeInFile || _rule.Accepts(licence)) return null;
+        var mayInherit = !listed.IsOnSite && repository is { Head: null, Revisions: > 0 }
             && (_hasToken || !listed.IsGated);
         if (mayInherit || repository.Head?.InheritsLicence == true) return null;
         if (repository.Verdict?.Code == FollowCode.Licence) return repository.Verdict;

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 
@@ -37,7 +38,7 @@ internal static class FollowProgress
         FollowedRepository repository, CommandException error, long nowMs, long checkMs)
     {
         // A daily retry could meet another network's night every time, or come after a release has been taken down.
-        var maxMs = repository is { Listed.Site: null, IsNew: false } ? MaxRetryMs : 12 * checkMs;
+        var maxMs = repository is { Listed.IsOnSite: false, IsNew: false } ? MaxRetryMs : 12 * checkMs;
         var retryMs = nowMs + Backoff.Compute(checkMs / 5, repository.Failures, maxMs);
         var reason = PlainText.Sanitise(error.Message);
         FollowVerdict? verdict = error.Code switch
@@ -62,7 +63,7 @@ internal static class FollowProgress
         var isStale = repository.Verdict?.Code == FollowCode.Ready && revisions.Count != repository.Revisions
             || repository.Verdict?.Code == FollowCode.Unchanged && revisions.Count < repository.Revisions;
         var all = context.GetJobs(repository).Select(one => one.Stored).ToList();
-        var job = all.Find(one => one is { IsFollowed: true, EndedMs: 0 })
+        var job = all.Find(one => one is { IsFollowed: true, Outcome: JobOutcome.Running })
             ?? all.FindLast(one => one.Revision == repository.JobRevision);
         var updated = repository with
         {
@@ -71,16 +72,16 @@ internal static class FollowProgress
             NewOwner = CheckOwner(repository, revisions, context),
             WasCatalogued = repository.WasCatalogued || revisions.Count > 0,
             WasWithdrawn = context.IsWithdrawn(repository) || repository.WasWithdrawn && revisions.Count == 0,
-            JobRevision = job is { EndedMs: 0 } ? job.Revision : null,
+            JobRevision = job is { Outcome: JobOutcome.Running } ? job.Revision : null,
             Verdict = isStale ? null : repository.Verdict,
         };
         // A download that the head has superseded was not cancelled by the owner.
         if (job is null && repository.JobRevision is not null && !IsCatalogued(repository, revisions))
             return updated with { Verdict = _cancelled };
-        var isSite = repository.Listed.Site is not null;
+        var isSite = repository.Listed.IsOnSite;
         var isOfHead = isSite || job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
-        if (job is not { EndedMs: > 0 } || !isOfHead) return updated;
-        if (job.Exit != 0) return Fail(updated, job.GetError(), context.NowMs, context.CheckMs);
+        if (job is not { IsFinished: true } || !isOfHead) return updated;
+        if (job.Outcome == JobOutcome.Failed) return Fail(updated, job.GetError(), context.NowMs, context.CheckMs);
         // On a site the verdict expires, because the model may have to be repaired.
         return updated with
         {
@@ -98,7 +99,7 @@ internal static class FollowProgress
             || head is { InheritsLicence: null, Licence: "" });
 
     private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
-        repository.Listed.Site is null
+        !repository.Listed.IsOnSite
         && (repository.Verdict?.Code == FollowCode.Unchanged || FollowPlan.HasHead(repository, revisions));
 
     /// <summary>Notices a new owner, and its acceptance. The rule decides only if the catalogue has no id.</summary>
@@ -111,7 +112,7 @@ internal static class FollowProgress
         if (repository.NewOwner is { } change)
             return revisions.SelectMany(model => model.Entry.ListCommits())
                 .Any(commit => commit.Aliases.FindRef(GitRef.Main)?.SeenMs > change.SinceMs) ? null : change;
-        var isFirstSight = repository is { WasCatalogued: false, ChargedBytes: 0 };
+        var isFirstSight = repository is { WasCatalogued: false, WasCharged: false };
         return isFirstSight && RepositoryIdentity.IsYounger(revisions, listed.CreatedMs, context.Timings.ClockSkewMs)
             ? new(context.NowMs) : null;
     }

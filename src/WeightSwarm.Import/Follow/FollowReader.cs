@@ -14,8 +14,8 @@ public sealed partial class FollowReader(
         var rule = follower.Rule;
         var error = await TryAsync(
             rule.Source,
-            () => rule.Site is null ? hub.ListAsync(follower, cancellation) : site.ListAsync(follower, cancellation));
-        if (error?.Exit == CommandExitCode.NotFound && rule.Site is null)
+            () => rule.IsMirror ? site.ListAsync(follower, cancellation) : hub.ListAsync(follower, cancellation));
+        if (error?.Exit == CommandExitCode.NotFound && !rule.IsMirror)
             error = new CommandException(
                 error.Exit, ErrorCode.NoSuchSource,
                 $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
@@ -36,7 +36,7 @@ public sealed partial class FollowReader(
         CancellationToken cancellation) =>
         AttemptAsync(follower, repository, async () =>
         {
-            var download = follower.Rule.Site is not null ? await site.PlanAsync(follower, repository, cancellation)
+            var download = follower.Rule.IsMirror ? await site.PlanAsync(follower, repository, cancellation)
                 : await hub.PlanAsync(follower, repository, () => CheckAsync(follower, cancellation), cancellation);
             if (download is not null) await start(download);
             else follower.Update(repository, now => RecordCatalogued(now, context));

@@ -40,6 +40,9 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
     /// <summary>Null unless the source is another network's site.</summary>
     public SitePin? Site { get; init; }
 
+    /// <summary>Whether the source is another network's site rather than a hub.</summary>
+    internal bool IsMirror => Site is not null;
+
     /// <summary>Identifies the rule, and is safe as a file name.</summary>
     internal string Key => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes($"{Source.ToLowerInvariant()} {IsOnce}")), 0, 8);
@@ -49,7 +52,7 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
         Source.StartsWith(FollowSource.CollectionPrefix, StringComparison.Ordinal) ? null : Source.Split('/')[0];
 
     /// <summary>Whether the rule waits for a lab's new releases, unlike a mirror or a round of <c>add</c>.</summary>
-    internal bool AwaitsReleases => !IsOnce && Site is null;
+    internal bool AwaitsReleases => !IsOnce && !IsMirror;
 
     /// <summary>The command that changes or resumes this rule.</summary>
     internal string Command => $"weightswarm follow {ShellQuoting.Quote(Source)}";
@@ -72,7 +75,7 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
     {
         BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
         MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
-        MinLikes = !options.HasMinLikes ? MinLikes : Site is null || options.MinLikes == 0 ? options.MinLikes
+        MinLikes = !options.HasMinLikes ? MinLikes : !IsMirror || options.MinLikes == 0 ? options.MinLikes
             : throw CommandException.Usage(ErrorCode.BadNumber, $"{Source} lists no likes: leave out --min-likes"),
         Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
             : throw CommandException.Usage(

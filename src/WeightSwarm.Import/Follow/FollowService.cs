@@ -72,7 +72,7 @@ public sealed class FollowService(
         if (saved is not null && source.Hub.Length + server.Length == 0) source = source with { Hub = saved.Rule.Hub };
         if (saved?.Rule.Proxy is { } proxy && source.Proxy == ProxyEnvironmentVariables.None)
             source = source with { Proxy = proxy };
-        var access = initial.Site is null ? hub.GetAccess(source, server) : new(initial.Hub, Token: "", source.Proxy);
+        var access = initial.IsMirror ? new(initial.Hub, Token: "", source.Proxy) : hub.GetAccess(source, server);
         var rule = (saved?.Rule ?? initial).With(options);
         rule = rule with { Hub = access.Hub, Proxy = access.Proxy.WithoutCredentials() };
 
@@ -113,7 +113,7 @@ public sealed class FollowService(
     {
         // An existing rule can be restricted even while its server is down.
         var saved = store.Find(draft.Rule)?.Rule;
-        if ((saved?.Hub, saved?.Site?.Key) != (draft.Rule.Hub, draft.Rule.Site?.Key) || draft.State.CheckedMs == 0)
+        if ((saved?.Hub, saved?.Site?.Key) != (draft.Rule.Hub, draft.Rule.Site?.Key) || !draft.State.WasChecked)
             if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         if (draft.Rule.IsOnce && draft.State.Repositories.IsEmpty)
             throw new CommandException(
@@ -137,7 +137,7 @@ public sealed class FollowService(
     /// <exception cref="CommandException">There is no such rule.</exception>
     public Task<IReadOnlyList<string>> RemoveAsync(string text, CancellationToken cancellation)
     {
-        var hubUrl = store.All.Where(one => one.Rule.Site is null).Select(one => one.Rule.Hub)
+        var hubUrl = store.All.Where(one => !one.Rule.IsMirror).Select(one => one.Rule.Hub)
             .FirstOrDefault(url => text.StartsWith(url, StringComparison.Ordinal));
         var site = SiteAddress.IsUrl(text) ? FollowRule.Create(SiteAddress.Parse(text)) : null;
         var source = site is not null

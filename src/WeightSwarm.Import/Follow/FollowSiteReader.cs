@@ -77,7 +77,7 @@ public sealed class FollowSiteReader(
     }
 
     private static bool IsMirrored(Follower follower, CatalogueEntry entry) =>
-        follower.State.Repositories.GetValueOrDefault($"{entry.ModelId}") is { ChargedBytes: > 0 };
+        follower.State.Repositories.GetValueOrDefault($"{entry.ModelId}") is { WasCharged: true };
 
     /// <summary>Plans the download of a listed model. A lost model keeps this network's entry.</summary>
     internal async Task<DownloadPlan> PlanAsync(

@@ -20,8 +20,12 @@ public sealed record FollowState(
     /// <summary>The last successful check in Unix milliseconds; 0 before the first.</summary>
     public long CheckedMs { get; init; }
 
+    internal bool WasChecked => CheckedMs > 0;
+
     /// <summary>Since when the source has listed no available repository, in Unix milliseconds; else 0.</summary>
     public long EmptySinceMs { get; init; }
+
+    internal bool IsSourceEmpty => EmptySinceMs > 0;
 
     /// <summary>The organisation's name now, if it has been renamed; else null.</summary>
     public string? MovedTo { get; init; }
@@ -44,7 +48,7 @@ public sealed record FollowState(
 
     /// <summary>Has the commits inspected again that an older version judged by its own rules.</summary>
     internal FollowState Upgrade() => Version >= CurrentVersion ? this : Change(
-        one => one is { Listed.Site: null, IsGone: false, Verdict.Code: not FollowCode.Cancelled }
+        one => one is { Listed.IsOnSite: false, IsGone: false, Verdict.Code: not FollowCode.Cancelled }
             ? one with { Verdict = null } : one) with
     {
         Version = CurrentVersion,
@@ -59,11 +63,11 @@ public sealed record FollowState(
     /// <summary>Merges a complete listing that was read at a time in Unix milliseconds.</summary>
     internal FollowState WithListing(IReadOnlyList<ListedRepository> listing, long nowMs)
     {
-        var isEmpty = listing.All(listed => listed.Commit.Length == 0);
+        var isEmpty = listing.All(listed => !listed.IsServed);
         return this with
         {
             CheckedMs = nowMs,
-            EmptySinceMs = !isEmpty ? 0 : EmptySinceMs > 0 ? EmptySinceMs : nowMs,
+            EmptySinceMs = !isEmpty ? 0 : IsSourceEmpty ? EmptySinceMs : nowMs,
             Repositories = new ListingMerger(this, listing, nowMs).Merge(),
         };
     }

@@ -48,6 +48,9 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
     /// <summary>The size of the last download that this rule started; 0 if it started none.</summary>
     public long ChargedBytes { get; init; }
 
+    /// <summary>Whether this rule has started a download of the repository.</summary>
+    internal bool WasCharged => ChargedBytes > 0;
+
     /// <summary>
     /// The bytes that each download of this rule has cost its budget, by commit. Null if it started none, or an older
     /// version did, which charged every revision in full.
@@ -120,7 +123,11 @@ public sealed record ListedRepository(
     /// <summary>Null on a hub. A site lists each revision separately, with its model id as the commit.</summary>
     public ListedModel? Site { get; init; }
 
-    internal string Key => Site is null ? Name : Commit;
+    internal bool IsOnSite => Site is not null;
+
+    internal bool IsServed => Commit.Length > 0;
+
+    internal string Key => IsOnSite ? Commit : Name;
 
     internal bool HasId => !string.IsNullOrEmpty(Id);
 

@@ -30,7 +30,7 @@ internal sealed class ListingMerger
         _withdrawnCommits = [.. all.Where(known => known.WasWithdrawn).Select(known => known.Listed.Commit)];
         _byFormerName = all.SelectMany(known => known.FormerNames, (known, name) => (known, name))
             .ToLookup(one => one.name, one => one.known);
-        _hasLabGone = state.Rule is { Site: null, Organisation: not null }
+        _hasLabGone = state.Rule is { IsMirror: false, Organisation: not null }
             && all.Exists(known => known is { WasCatalogued: true, Listed.HasId: true })
             && !_pairs.Exists(pair => pair.Known is { NewOwner: null });
     }
@@ -40,7 +40,7 @@ internal sealed class ListingMerger
         var absent = _state.Repositories.Values.Where(known => !_listedKeys.Contains(known.Key)).ToList();
         // A site can list any number of ids over time.
         var removed = absent.Where(known => _continuedKeys.Contains(known.Key)
-            || known is { Listed.Site: not null, IsGone: true, ChargedBytes: 0, WasWithdrawn: false });
+            || known is { Listed.IsOnSite: true, IsGone: true, WasCharged: false, WasWithdrawn: false });
         var gone = absent.Select(known => known.IsGone ? known : known with { IsGone = true, GoneMs = _nowMs });
         return _state.Repositories
             .SetItems(gone.Concat(_pairs.Select(pair => Merge(pair.Listed, pair.Known)))
@@ -62,11 +62,11 @@ internal sealed class ListingMerger
         return previous is null || ReferenceEquals(previous, known) ? merged : Replace(previous, merged);
     }
 
-    private FollowedRepository Create(ListedRepository listed) => new(listed, _nowMs, IsNew: _state.CheckedMs > 0)
+    private FollowedRepository Create(ListedRepository listed) => new(listed, _nowMs, IsNew: _state.WasChecked)
     {
         Bytes = listed.Site?.Bytes ?? 0,
         BusySinceMs = _nowMs,
-        WasWithdrawn = listed.Commit.Length > 0 && _withdrawnCommits.Contains(listed.Commit),
+        WasWithdrawn = listed.IsServed && _withdrawnCommits.Contains(listed.Commit),
         // Whoever registers the name of a deleted organisation must not publish under it.
         NewOwner = _hasLabGone ? new(_nowMs, IsWholeLab: true) : null,
     };
@@ -102,7 +102,7 @@ internal sealed class ListingMerger
     private FollowedRepository Replace(FollowedRepository previous, FollowedRepository repository)
     {
         var change = previous.NewOwner;
-        if (change is null && (previous.WasCatalogued || previous.ChargedBytes > 0))
+        if (change is null && (previous.WasCatalogued || previous.WasCharged))
             change = new(_nowMs, previous.Listed.Id);
         if (change is not null)
             repository = repository with { NewOwner = change.FormerId == repository.Listed.Id ? null : change };

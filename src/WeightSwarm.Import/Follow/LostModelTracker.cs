@@ -15,7 +15,7 @@ public sealed class LostModelTracker(NodeStore store, FollowStore rules, Clock c
     /// <summary>Returns their ids in hex. A model whose holders only sleep is not lost.</summary>
     internal HashSet<string> Update(SwarmSnapshot snapshot, SwarmView view)
     {
-        var (now, hasSite) = (clock.Now, rules.All.Any(follower => follower.Rule.Site is not null));
+        var (now, hasSite) = (clock.Now, rules.All.Any(follower => follower.Rule.IsMirror));
         var sourceless = view.Models.RemoveAll(model => !hasSite
             || snapshot.Held.GetValueOrDefault(model.Entry.ModelId)?.Count == model.Entry.Slices
             || ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty);

@@ -22,7 +22,7 @@ internal static class MissedReleases
     /// <summary>Sets <see cref="FollowedRepository.Missed"/> from a plan.</summary>
     public static FollowState Record(FollowState state, FollowPlan plan, FollowContext context)
     {
-        if (!state.Rule.AwaitsReleases || plan.Suspension.Length > 0) return state;
+        if (!state.Rule.AwaitsReleases || plan.IsSuspended) return state;
         var decisions = plan.Decisions.ToDictionary(decision => decision.Repository.Key);
         return state.Change(repository => decisions.TryGetValue(repository.Key, out var decision)
             ? repository with { Missed = Find(decision, state.Rule, plan, context) } : repository);

@@ -87,11 +87,11 @@ internal sealed partial class ProofRetryLoop(
 
     private IEnumerable<(string Repository, HuggingFaceConnection Access)> ListSources()
     {
-        foreach (var follower in rules.All.Where(follower => follower.Rule.Site is null))
+        foreach (var follower in rules.All.Where(follower => !follower.Rule.IsMirror))
             foreach (var repository in follower.State.Repositories.Values.Where(one => !one.IsGone))
                 yield return (repository.Key, follower.Access with { Token = "" });
         foreach (var job in jobs.List())
-            if (job is { IsFinished: true, FinalProofError: null, Stored: HubDownloadJob { Exit: 0 } })
+            if (job is { FinalProofError: null, Stored: HubDownloadJob { Outcome: JobOutcome.Succeeded } })
                 yield return (job.Stored.Model, job.Access with { Token = "" });
     }
 

@@ -98,9 +98,9 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
     /// <summary>Adds the commit and licence, which a collection omits. Only a changed model costs a request.</summary>
     private async Task<ListedRepository> CompleteAsync(ListedRepository listed, CancellationToken cancellation)
     {
-        if (listed.Commit.Length > 0) return listed;
+        if (listed.IsServed) return listed;
         var known = state.Repositories.GetValueOrDefault(listed.Name)?.Listed;
-        if (known is { ModifiedMs: > 0, Commit.Length: > 0 } && known.ModifiedMs == listed.ModifiedMs)
+        if (known is { ModifiedMs: > 0, IsServed: true } && known.ModifiedMs == listed.ModifiedMs)
             return known with { Likes = listed.Likes, IsGated = listed.IsGated };
         // The id in a collection is that of the item, not of the repository.
         var unavailable = listed with { Id = null };
@@ -108,7 +108,7 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
         {
             return await DescribeAsync(listed.Name, cancellation) ?? unavailable;
         }
-        catch (CommandException e) when (e.Code == ErrorCode.HubUnreachable && state.CheckedMs > 0)
+        catch (CommandException e) when (e.Code == ErrorCode.HubUnreachable && state.WasChecked)
         {
             // One repository's failure must not hide the others. It is described again at the next check.
             return known ?? unavailable;
