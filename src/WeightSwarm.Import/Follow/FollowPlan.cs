@@ -78,11 +78,25 @@ public sealed class FollowPlan
         one.Repository.Keys.Contains(key) && (one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing));
 
     /// <summary>Whether the head has taken the place of the commit that a job downloads.</summary>
-    internal bool Supersedes(HubDownloadJob job) => Decisions.Any(one =>
-        one.Repository is { IsGone: false, NewOwner: null } repository && repository.Keys.Contains(job.Model)
-        && (job.Model, job.Revision.Split('+')[0]) != (repository.Key, repository.Listed.Commit)
-        && (one.Status == FollowStatus.Preserved && (job.IsFinished || _context.GetAddedMs(job.Revision) is null)
-            || job.IsFinished && _context.GetJobs(repository).Any(other => other.Stored.StartedMs > job.EndedMs)));
+    internal bool Supersedes(HubDownloadJob job) => Decisions.Any(head => Supersedes(head, job));
+
+    private bool Supersedes(FollowDecision head, HubDownloadJob job)
+    {
+        var repository = head.Repository;
+        var isSameRepository = repository is { IsGone: false, NewOwner: null } && repository.Keys.Contains(job.Model);
+        if (!isSameRepository) return false;
+        var downloadsHead = job.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
+        if (downloadsHead) return false;
+
+        var isHeadPreserved = head.Status == FollowStatus.Preserved;
+        if (job.Outcome == JobOutcome.Running)
+        {
+            var isOwnCommitCatalogued = _context.GetAddedMs(job.Revision) is not null;
+            return isHeadPreserved && !isOwnCommitCatalogued;
+        }
+        var hasLaterJob = _context.GetJobs(repository).Any(other => other.Stored.StartedMs > job.EndedMs);
+        return isHeadPreserved || hasLaterJob;
+    }
 
     /// <summary>Lists the repositories to inspect or to download, the most urgent first.</summary>
     internal IEnumerable<FollowDecision> ListNext(bool isNew, bool mayDownload)
