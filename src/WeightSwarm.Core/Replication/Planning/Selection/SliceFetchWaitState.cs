@@ -3,17 +3,33 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Tracks this node's wait for its turn to fetch one under-replicated model slice, across planner passes. <c>U0</c> to
-/// <c>U3</c> are when the shortage was first seen at each urgency level (null if never). <c>Slot</c> is this node's
-/// place in the queue of nodes that could fetch the slice, and <c>SlotsFromMs</c> is when its wait last restarted.
-/// Times are monotonic milliseconds.
+/// Tracks this node's wait for its turn to fetch one under-replicated model slice, across planner passes. Times are
+/// monotonic milliseconds.
 /// </summary>
-internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
+internal readonly record struct SliceFetchWaitState
 {
     /// <summary>The place of a node that is behind all others, because it has no space.</summary>
-    public const int LastSlot = int.MaxValue - 1;
+    public const int LastSlot = NotQueued - 1;
 
-    public static SliceFetchWaitState None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
+    private const int NotQueued = int.MaxValue;
+    private const long LongAgo = long.MinValue;
+
+    /// <summary>The state before the shortage is first seen.</summary>
+    public static SliceFetchWaitState None { get; } = new() { Slot = NotQueued, RestartedMs = LongAgo };
+
+    /// <summary>This node's place in the queue of nodes that could fetch the slice.</summary>
+    private int Slot { get; init; }
+
+    private bool IsQueued => Slot != NotQueued;
+
+    /// <summary>When this node's wait in the queue last restarted.</summary>
+    private long RestartedMs { get; init; }
+
+    // When the shortage was first seen at each urgency; null if never.
+    private long? LastCopySinceMs { get; init; }
+    private long? FewCopiesSinceMs { get; init; }
+    private long? BelowTargetSinceMs { get; init; }
+    private long? PoorSpreadSinceMs { get; init; }
 
     /// <summary>
     /// Returns the time from which this node's turn is counted: when the shortage has lasted
@@ -21,15 +37,15 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// restart, many nodes would be overdue at once whenever a node ahead left or timed out.
     /// </summary>
     public long GetTurnsStartMs(RepairUrgency urgency, long confirmMs) =>
-        Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
+        Math.Max(GetSinceMs(urgency) + confirmMs, RestartedMs);
 
     /// <summary>Returns when the slice's repair first had this urgency. Throws if it never did.</summary>
     public long GetSinceMs(RepairUrgency urgency) => (urgency switch
     {
-        RepairUrgency.U0 => U0,
-        RepairUrgency.U1 => U1,
-        RepairUrgency.U2 => U2,
-        _ => U3,
+        RepairUrgency.U0 => LastCopySinceMs,
+        RepairUrgency.U1 => FewCopiesSinceMs,
+        RepairUrgency.U2 => BelowTargetSinceMs,
+        _ => PoorSpreadSinceMs,
     })!.Value;
 
     /// <summary>
@@ -38,19 +54,22 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// </summary>
     public int Copies { get; init; }
 
-    /// <summary>
-    /// The best progress of the <see cref="HigherRankedFetchers"/> so far, and when they reached it. Null while this
-    /// node is not waiting for them.
-    /// </summary>
-    public (int Slices, long AtMs)? Delivered { get; init; }
+    /// <summary>Whether this node is leaving the slice to the <see cref="HigherRankedFetchers"/>.</summary>
+    private bool IsDeferring { get; init; }
+
+    /// <summary>While <see cref="IsDeferring"/>, their best progress so far and when they reached it.</summary>
+    private (int Slices, long AtMs) Delivered { get; init; }
 
     /// <summary>
     /// Records the progress of the <see cref="HigherRankedFetchers"/>. Pass null once this node stops waiting for them.
     /// That restarts its wait in the queue, so that the queued nodes do not all take over at once.
     /// </summary>
-    public SliceFetchWaitState WithFetcherProgress(int? slices, long nowMs) =>
-        slices is not { } count ? Delivered is null ? this : this with { Delivered = null, SlotsFromMs = nowMs }
-        : count <= Delivered?.Slices ? this : this with { Delivered = (count, nowMs) };
+    public SliceFetchWaitState WithFetcherProgress(int? slices, long nowMs)
+    {
+        if (slices is not { } count) return IsDeferring ? this with { IsDeferring = false, RestartedMs = nowMs } : this;
+        var hasNoProgress = IsDeferring && count <= Delivered.Slices;
+        return hasNoProgress ? this : this with { IsDeferring = true, Delivered = (count, nowMs) };
+    }
 
     /// <summary>
     /// Returns the time until which this node leaves the slice to the <see cref="HigherRankedFetchers"/>. That is
@@ -59,10 +78,14 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// that <paramref name="haveFiles"/>, because reading a large model takes hours and help would only duplicate it.
     /// </summary>
     public long GetDeferredUntilMs(
-        RepairUrgency urgency, ReplicaFetchDelays delays, int timeoutFactor, bool haveFiles = false) =>
-        Delivered is not { } delivered ? long.MinValue : Math.Min(
-            delivered.AtMs + timeoutFactor * delays.ClaimTtlMs,
-            haveFiles ? long.MaxValue : GetSinceMs(urgency) + timeoutFactor * delays.MaxFetchMs);
+        RepairUrgency urgency, ReplicaFetchDelays delays, int timeoutFactor, bool haveFiles = false)
+    {
+        if (!IsDeferring) return LongAgo;
+        var stalledAtMs = Delivered.AtMs + timeoutFactor * delays.ClaimTtlMs;
+        if (haveFiles) return stalledAtMs;
+        var overdueAtMs = GetSinceMs(urgency) + timeoutFactor * delays.MaxFetchMs;
+        return Math.Min(stalledAtMs, overdueAtMs);
+    }
 
     /// <summary>
     /// Records the slice's urgency and this node's place in line to fetch it. Pass the replica count, including
@@ -70,19 +93,19 @@ internal readonly record struct SliceFetchWaitState(long? U0, long? U1, long? U2
     /// </summary>
     public SliceFetchWaitState WithObservation(RepairUrgency urgency, int slot, int copies, long nowMs)
     {
-        var isNew = Slot != int.MaxValue && (slot < Slot || copies > Copies);
+        var restarts = IsQueued && (slot < Slot || copies > Copies);
         var seen = this with
         {
             Slot = slot,
-            SlotsFromMs = isNew ? nowMs : SlotsFromMs,
+            RestartedMs = restarts ? nowMs : RestartedMs,
             Copies = Math.Max(copies, Copies),
         };
         return urgency switch
         {
-            RepairUrgency.U0 => seen with { U0 = U0 ?? nowMs },
-            RepairUrgency.U1 => seen with { U1 = U1 ?? nowMs },
-            RepairUrgency.U2 => seen with { U2 = U2 ?? nowMs },
-            _ => seen with { U3 = U3 ?? nowMs },
+            RepairUrgency.U0 => seen with { LastCopySinceMs = LastCopySinceMs ?? nowMs },
+            RepairUrgency.U1 => seen with { FewCopiesSinceMs = FewCopiesSinceMs ?? nowMs },
+            RepairUrgency.U2 => seen with { BelowTargetSinceMs = BelowTargetSinceMs ?? nowMs },
+            _ => seen with { PoorSpreadSinceMs = PoorSpreadSinceMs ?? nowMs },
         };
     }
 }
