@@ -31,8 +31,8 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
         ["slices with one holder left"] = FigureTolerance.Any,
         ["ms to detect the failures"] =
             new(Timings.ProbeMs, LocalNodeHealthScore.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
-        ["ms to reach two replicas"] = new(GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
-        ["ms to reach the target"] = new(2 * GetFetchMs(6), 2 * Timings.U1.ClaimTtlMs),
+        ["ms to reach two replicas"] = new(GetFetchMs(6), 2 * Timings.FewCopies.ClaimTtlMs),
+        ["ms to reach the target"] = new(2 * GetFetchMs(6), 2 * Timings.FewCopies.ClaimTtlMs),
     });
 
     /// <summary>
@@ -53,8 +53,8 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
     public Task Drain_TwoOfSix() => CompareAsync(PlannerScenarios.Drain, nodes: 6, slices: 6, new()
     {
         ["surplus replicas"] = new(0, 6 * ReleaseProcedure.TrimMargin),
-        ["ms to drain 1 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.U1.ClaimTtlMs),
-        ["ms to drain 2 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.U1.ClaimTtlMs),
+        ["ms to drain 1 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(2) + Timings.FewCopies.ClaimTtlMs),
+        ["ms to drain 2 of 2 nodes"] = new(GetFetchMs(6), GetRetryMs(4) + Timings.FewCopies.ClaimTtlMs),
     });
 
     /// <summary>
@@ -72,7 +72,7 @@ public sealed class PlannerComparisonTests(ITestOutputHelper output)
         ["ms to detect the first loss"] = new(Timings.AuditMs, Timings.AuditMs),
         ["ms to detect every loss"] = new(Timings.AuditMs, 2 * Timings.AuditMs),
         ["ms to reach the target"] =
-            new(GetFetchMs(4) + Timings.AuditMs, 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
+            new(GetFetchMs(4) + Timings.AuditMs, 2 * Timings.AuditMs + Timings.FewCopies.ClaimTtlMs),
     });
 
     /// <summary>Time for one node to send the given number of slices sequentially.</summary>

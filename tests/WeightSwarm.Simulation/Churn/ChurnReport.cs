@@ -44,13 +44,13 @@ internal static class ChurnReport
             ["U0 claim p50 ms"] = ChurnFigures.GetPercentile(f.ClaimDelays0, 50),
             ["U0 claim p99 ms"] = ChurnFigures.GetPercentile(f.ClaimDelays0, 99),
             ["U0 repaired p99 s"] =
-                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U0], 99) / ChurnSettings.Second,
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.LastCopy], 99) / ChurnSettings.Second,
             ["U0 repaired most s"] =
-                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U0], 100) / ChurnSettings.Second,
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.LastCopy], 100) / ChurnSettings.Second,
             ["U1 repaired p99 s"] =
-                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U1], 99) / ChurnSettings.Second,
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.FewCopies], 99) / ChurnSettings.Second,
             ["U2 repaired p99 s"] =
-                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.U2], 99) / ChurnSettings.Second,
+                ChurnFigures.GetPercentile(f.Repairs[(int)RepairUrgency.BelowTarget], 99) / ChurnSettings.Second,
             ["fetches per day, median"] = median,
             ["fetches per day, peak"] = peak,
             ["trimmed"] = f.Trimmed,

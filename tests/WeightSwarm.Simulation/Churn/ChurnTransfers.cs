@@ -82,7 +82,8 @@ internal sealed class ChurnTransfers(ChurnWorld world)
     {
         world.Policy.OnSliceChanged(transfer.Slice);
         var next = world.NowMs + ChurnSettings.Minute;
-        foreach (var timeout in (ReadOnlySpan<long>)[world.Timings.U0.ClaimTtlMs, world.Timings.U1.ClaimTtlMs])
+        ReadOnlySpan<long> timeouts = [world.Timings.LastCopy.ClaimTtlMs, world.Timings.FewCopies.ClaimTtlMs];
+        foreach (var timeout in timeouts)
             if (transfer.ProgressAtMs + timeout >= world.NowMs)
                 next = Math.Min(next, transfer.ProgressAtMs + timeout + 1);
         world.Schedule(next, ChurnEventKind.TransferStep, transfer.Slice, 0, transfer);

@@ -87,7 +87,7 @@ internal sealed class DaemonPolicy : RepairPolicy
         var model = _models[slice.Model.Number];
         model.Deficits += Math.Sign(need) - Math.Sign(state.Need);
         var isNew = need > 0 && (state.Need == 0 || tally.Urgency != state.Urgency);
-        var isUnclaimed = need > 0 && tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0 };
+        var isUnclaimed = need > 0 && tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0 };
         model.HasWorsened |= isNew || need > state.Need;
         if (model.HasWorsened || model.Deficits == 0 && state.Need > 0) ReviewAt(slice.Model.Number, World.NowMs);
         state = new SliceState(need, tally.Urgency, isNew ? World.NowMs : state.SinceMs,
@@ -108,14 +108,14 @@ internal sealed class DaemonPolicy : RepairPolicy
         var node = World.Nodes[transfer.Fetcher];
         var state = GetState(node);
         if (transfer.Percent >= 100) _views.OnFulfilled(transfer);
-        if (transfer is { Percent: >= 100, Urgency: RepairUrgency.U3 }) World.Figures.Consolidated++;
+        if (transfer is { Percent: >= 100, Urgency: RepairUrgency.PoorSpread }) World.Figures.Consolidated++;
         state.Partial.Add(World.Slices[transfer.Slice].Model.Number);
         if (node.Fetching.Count <= state.Batch / 2) Wake(node, World.NowMs);
     }
 
     // Failure domains are not simulated, so only a fetch that completes a copy has the lowest urgency.
     public override bool IsStillWanted(Transfer transfer) =>
-        transfer.Urgency == RepairUrgency.U3 || base.IsStillWanted(transfer);
+        transfer.Urgency == RepairUrgency.PoorSpread || base.IsStillWanted(transfer);
 
     public override void OnCircuitBreakerChanged()
     {
@@ -174,7 +174,7 @@ internal sealed class DaemonPolicy : RepairPolicy
         (state.NextReviewMs, state.Front) = (long.MaxValue, state.Deficits == 0 ? [] : FindFront(model));
         foreach (var node in before) _nodes[node].Near.Remove(model.Number);
         var deficits = model.SliceNumbers.Select(slice => _slices[slice]).Where(slice => slice.Need > 0).ToList();
-        var isLastCopy = deficits.Exists(slice => slice.Urgency == RepairUrgency.U0);
+        var isLastCopy = deficits.Exists(slice => slice.Urgency == RepairUrgency.LastCopy);
         foreach (var node in state.Front.Select(number => World.Nodes[number]))
         {
             GetState(node).Near.Add(model.Number);
@@ -185,8 +185,8 @@ internal sealed class DaemonPolicy : RepairPolicy
         state.HasWorsened = false;
         if (state.Deficits == 0) return;
         var isUnderWay = model.SliceNumbers.Any(slice => World.Slices[slice].Claims.Count > 0);
-        ReviewAt(model.Number, World.NowMs + (isUnderWay && deficits.TrueForAll(d => d.Urgency > RepairUrgency.U1)
-            ? 6 * ChurnSettings.Hour : 20 * ChurnSettings.Minute));
+        var canWait = isUnderWay && deficits.TrueForAll(d => d.Urgency > RepairUrgency.FewCopies);
+        ReviewAt(model.Number, World.NowMs + (canWait ? 6 * ChurnSettings.Hour : 20 * ChurnSettings.Minute));
     }
 
     private List<int> FindFront(ChurnModel model)
@@ -237,8 +237,8 @@ internal sealed class DaemonPolicy : RepairPolicy
             if (step.Action != ReplicationPlanAction.Wait) continue;
             // A wait of exactly one pass has no due time: it ends with a fetch, the outage or a reservation.
             if (step.DueInMs == World.Timings.PlanMs) Wake(node, World.NowMs + ChurnSettings.Hour);
-            else if (step.Urgency > RepairUrgency.U1) Wake(node, World.NowMs + step.DueInMs);
-            else WakeAt(node, World.NowMs + Math.Max(step.DueInMs, World.Timings.U0.StepMs / 2));
+            else if (step.Urgency > RepairUrgency.FewCopies) Wake(node, World.NowMs + step.DueInMs);
+            else WakeAt(node, World.NowMs + Math.Max(step.DueInMs, World.Timings.LastCopy.StepMs / 2));
         }
     }
 

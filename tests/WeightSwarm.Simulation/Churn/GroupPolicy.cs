@@ -82,7 +82,7 @@ internal sealed class GroupPolicy : RepairPolicy
 
     private void UpdateUnclaimedSince(OpenDeficit deficit, SliceReplicaTally tally)
     {
-        var waits = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0, Sources: > 0 };
+        var waits = tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0, Sources: > 0 };
         deficit.UnclaimedSinceMs = waits ? deficit.UnclaimedSinceMs ?? World.NowMs : null;
     }
 
@@ -131,18 +131,19 @@ internal sealed class GroupPolicy : RepairPolicy
             deficit.Order.Add(node.Number);
             if (!MayClaim(node, deficit)) continue;
             deficit.AbleCount++;
-            if (deficit.Tally.Urgency == RepairUrgency.U0) WakeAt(node, GetEarliestPassMs(node));
+            if (deficit.Tally.Urgency == RepairUrgency.LastCopy) WakeAt(node, GetEarliestPassMs(node));
             else Wake(node, World.NowMs);
         }
     }
 
     private static bool MayClaim(ChurnNode node, OpenDeficit deficit) =>
-        !(deficit.Tally.Urgency == RepairUrgency.U0 ? node.IsFull : node.IsBusy);
+        !(deficit.Tally.Urgency == RepairUrgency.LastCopy ? node.IsFull : node.IsBusy);
 
     /// <summary>Updates whether a node may open another claim, and tops up the candidates of its deficits.</summary>
     private void UpdateBusy(ChurnNode node)
     {
-        var (busy, full) = (IsAtClaimLimit(node, RepairUrgency.U2), IsAtClaimLimit(node, RepairUrgency.U0));
+        var busy = IsAtClaimLimit(node, RepairUrgency.BelowTarget);
+        var full = IsAtClaimLimit(node, RepairUrgency.LastCopy);
         if ((busy, full) == (node.IsBusy, node.IsFull)) return;
         var before = node.NearDeficits.Keys.Select(slice => (Slice: slice, May: MayClaim(node, _open[slice]))).ToList();
         (node.IsBusy, node.IsFull) = (busy, full);
@@ -231,7 +232,7 @@ internal sealed class GroupPolicy : RepairPolicy
     /// Deficits held back by the circuit breaker are re-evaluated when it closes, since nothing would change before.
     /// </summary>
     private long GetReevaluationMs(ReplicationPlanStep step) =>
-        World.IsCircuitBreakerOpen && step.Urgency > RepairUrgency.U1 ? long.MaxValue
+        World.IsCircuitBreakerOpen && step.Urgency > RepairUrgency.FewCopies ? long.MaxValue
         : World.NowMs + (step.Action == ReplicationPlanAction.Wait ? step.DueInMs : ChurnSettings.Hour);
 
     private void Remember(ChurnNode node, List<ReplicaDeficit> deficits, SliceFetchScheduler loop)

@@ -53,7 +53,7 @@ internal abstract class RepairPolicy(ChurnWorld world) : ChurnPolicy(world)
 
     /// <summary>Earliest time for an extra pass. A last replica does not wait for the regular one.</summary>
     protected long GetEarliestPassMs(ChurnNode node) =>
-        Math.Max(World.NowMs + World.Timings.TickMs, node.LastPassMs + World.Timings.U0.StepMs / 2);
+        Math.Max(World.NowMs + World.Timings.TickMs, node.LastPassMs + World.Timings.LastCopy.StepMs / 2);
 
     /// <summary>Schedules a pass at an exact time, unless an earlier one is scheduled.</summary>
     protected void WakeAt(ChurnNode node, long pass)

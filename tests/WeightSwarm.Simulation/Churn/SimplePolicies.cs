@@ -60,7 +60,7 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
         foreach (var candidate in _front.Nodes.ToArray())
         {
             if (CountCopies(slice) >= Target) break;
-            World.Transfers.Fetch(World.Nodes[candidate], number, 0, RepairUrgency.U2, World.NowMs);
+            World.Transfers.Fetch(World.Nodes[candidate], number, 0, RepairUrgency.BelowTarget, World.NowMs);
         }
     }
 }
@@ -100,7 +100,7 @@ internal sealed class FreeSpacePolicy(ChurnWorld world) : ChurnPolicy(world)
             n => candidates.Count(other => other != n && GetBelievedFreeBytes(n, other) > n.FreeBytes) < need);
         foreach (var fetcher in fetchers.ToList())
             if (fetcher.Fetching.Count < 4 && !slice.Claims.Exists(c => c.Fetcher == fetcher.Number))
-                World.Transfers.Fetch(fetcher, number, 0, RepairUrgency.U2, World.NowMs);
+                World.Transfers.Fetch(fetcher, number, 0, RepairUrgency.BelowTarget, World.NowMs);
         // Level-triggered like the daemon's policy: if a fetch fails, another node eventually takes over.
         if (_scheduled.Add(number)) World.Schedule(World.NowMs + ChurnSettings.Hour, ChurnEventKind.Evaluate, number);
     }

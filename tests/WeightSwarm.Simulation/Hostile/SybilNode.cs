@@ -94,7 +94,7 @@ internal sealed class SybilNode : IHostile
             ProgressPercent = (uint)percent,
             ClaimedMs = (ulong)UnixMs,
             Parts = ByteString.CopyFrom((parts ?? SliceProgressMap.Empty).ToArray()),
-        }, _world.Timings.U2.ClaimTtlMs);
+        }, _world.Timings.BelowTarget.ClaimTtlMs);
 
     /// <summary>Reports a node as down, regardless of its real state.</summary>
     public void ReportDown(Core.Common.Identity.NodeId subject) => Publish(

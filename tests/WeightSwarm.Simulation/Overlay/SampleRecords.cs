@@ -60,7 +60,7 @@ internal static class SampleRecords
             Parts = ByteString.CopyFrom([.. Enumerable.Repeat((byte)0xF0, 8)]),
         };
         return RecordEnvelopeCodec.Write(
-            key, network, RecordKind.Claim, subject, body, seq, issuedMs, TimingProfile.Real.U2.ClaimTtlMs);
+            key, network, RecordKind.Claim, subject, body, seq, issuedMs, TimingProfile.Real.BelowTarget.ClaimTtlMs);
     }
 
     /// <summary>Creates a monitor's observation that a node is back online.</summary>

@@ -50,7 +50,8 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
         figures["s to two copies of the second model"] = second / Second;
         figures["s to two copies a day later"] = later / Second;
         figures["s to target copies"] = WaitForCopies(world, Copies, 2 * Day) / Second;
-        var (timeout, steps) = (world.Timings.U0.ClaimTtlMs, 3 * world.Timings.U0.StepMs + world.Timings.PlanMs);
+        var timeout = world.Timings.LastCopy.ClaimTtlMs;
+        var steps = 3 * world.Timings.LastCopy.StepMs + world.Timings.PlanMs;
         if (lies)
         {
             figures["challenges of progress"] = world.Progress.Outcomes.Values.Sum();

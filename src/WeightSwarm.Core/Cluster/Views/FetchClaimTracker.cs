@@ -102,13 +102,13 @@ internal sealed class FetchClaimTracker(NodeId self)
 
     private bool IsAbandoned(FetchClaimProgress attempt, NodeId author, TimingProfile timings, Instant now)
     {
-        var (atMs, waits) = (now.MonotonicMs, timings.U0);
+        var (atMs, waits) = (now.MonotonicMs, timings.LastCopy);
         if (attempt.Proof is { Failed: true } || atMs - attempt.StartedMs >= waits.MaxFetchMs) return true;
         return atMs - attempt.AcceptedAtMs >= waits.ClaimTtlMs && Reputation.IsStalled(author, waits.ClaimTtlMs, atMs);
     }
 
     private static bool IsOld(FetchClaimProgress attempt, TimingProfile timings, Instant now) =>
-        !attempt.Open && now.MonotonicMs - attempt.SeenMs >= timings.U2.ClaimTtlMs;
+        !attempt.Open && now.MonotonicMs - attempt.SeenMs >= timings.BelowTarget.ClaimTtlMs;
 
     private static bool Has(V1.Holding? holding, int slice) =>
         holding is not null && RecordBodyCodec.HasSlice(holding.Verified, slice);

@@ -15,7 +15,7 @@ internal static class FetchRateMeter
     /// <summary>Records that a node has claimed a slice, or has fetched some more percent of one.</summary>
     public static void Record(GossipedModelRecords model, NodeId node, int percent, TimingProfile timings, Instant now)
     {
-        var (nowMs, windowMs) = (now.MonotonicMs, 2 * timings.U0.ClaimTtlMs);
+        var (nowMs, windowMs) = (now.MonotonicMs, 2 * timings.LastCopy.ClaimTtlMs);
         // The time for which a node slept or paused says nothing about its line.
         if (!model.FetchRates.TryGetValue(node, out var rate) || nowMs - rate.AdvancedMs > 6 * windowMs)
             rate = new ProgressRate(nowMs);
@@ -35,7 +35,7 @@ internal static class FetchRateMeter
     public static long GetBytesPerSecond(SwarmView view, ModelView model, NodeId node, Instant now)
     {
         if (!model.FetchRates.TryGetValue(node, out var rate) || view.FindMember(node)?.AbsentSinceMs is not null
-            || now.MonotonicMs - rate.AdvancedMs > view.Policy.Timings.U0.ClaimTtlMs) return 0;
+            || now.MonotonicMs - rate.AdvancedMs > view.Policy.Timings.LastCopy.ClaimTtlMs) return 0;
         // A last slice, or one with many small files, is smaller. Weighting by size finds the usual one.
         var (bytes, squares) = (0L, Int128.Zero);
         foreach (var size in Enumerable.Range(0, model.Entry.Slices).Select(model.Entry.GetSliceBytes))

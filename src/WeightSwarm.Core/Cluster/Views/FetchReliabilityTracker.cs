@@ -74,7 +74,7 @@ internal sealed class FetchReliabilityTracker
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 
     private static long GetPenaltyMs(NodeFetchHistory history, TimingProfile timings) =>
-        timings.U2.ClaimTtlMs << Math.Clamp(history.Demotions - 1, 0, MaxDoublings);
+        timings.BelowTarget.ClaimTtlMs << Math.Clamp(history.Demotions - 1, 0, MaxDoublings);
 
     private bool Change(NodeId node, Func<NodeFetchHistory, NodeFetchHistory> change)
     {

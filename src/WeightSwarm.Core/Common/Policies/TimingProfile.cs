@@ -1,16 +1,18 @@
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>How urgently a model slice needs another replica. U0 is most urgent: only one is left.</summary>
+/// <summary>
+/// How urgently a model slice needs another replica, most urgent first. The numbers appear in JSON, as "U0" to "U3".
+/// </summary>
 public enum RepairUrgency
 {
     /// <summary>Most urgent: recently seen nodes store at most one replica of the slice.</summary>
-    U0 = 0,
+    LastCopy = 0,
     /// <summary>Only two replicas, or fewer than a third of the target, are on recently seen nodes.</summary>
-    U1 = 1,
+    FewCopies = 1,
     /// <summary>The slice has fewer replicas than its target.</summary>
-    U2 = 2,
+    BelowTarget = 2,
     /// <summary>The slice has enough replicas, but they are not spread over failure domains as required.</summary>
-    U3 = 3,
+    PoorSpread = 3,
     /// <summary>No repair is needed.</summary>
     None = 4,
 }
@@ -176,28 +178,28 @@ public sealed record TimingProfile
     /// holder nearly always accepts BitTorrent too. Both are well below <see cref="RestoreTimeoutMs"/>.
     /// </summary>
     public required long DialableTunnelDelayMs { get; init; }
-    /// <summary>The fetch timers for <see cref="RepairUrgency.U0"/>: at most one replica is left.</summary>
-    public required ReplicaFetchDelays U0 { get; init; }
-    /// <summary>The fetch timers for <see cref="RepairUrgency.U1"/>: few replicas are left.</summary>
-    public required ReplicaFetchDelays U1 { get; init; }
-    /// <summary>The fetch timers for <see cref="RepairUrgency.U2"/>: the slice is below its target.</summary>
-    public required ReplicaFetchDelays U2 { get; init; }
-    /// <summary>The fetch timers for <see cref="RepairUrgency.U3"/>: the replicas are badly spread.</summary>
-    public required ReplicaFetchDelays U3 { get; init; }
+    /// <summary>The fetch timers for <see cref="RepairUrgency.LastCopy"/>: at most one replica is left.</summary>
+    public required ReplicaFetchDelays LastCopy { get; init; }
+    /// <summary>The fetch timers for <see cref="RepairUrgency.FewCopies"/>: few replicas are left.</summary>
+    public required ReplicaFetchDelays FewCopies { get; init; }
+    /// <summary>The fetch timers for <see cref="RepairUrgency.BelowTarget"/>: the slice is below its target.</summary>
+    public required ReplicaFetchDelays BelowTarget { get; init; }
+    /// <summary>The fetch timers for <see cref="RepairUrgency.PoorSpread"/>: the replicas are badly spread.</summary>
+    public required ReplicaFetchDelays PoorSpread { get; init; }
 
     /// <summary>Whether this is <see cref="Drill"/> or a local variant of it.</summary>
     public bool IsDrill => Name == Drill.Name;
 
     /// <summary>
     /// Returns the delays before fetching a missing replica at an urgency. <see cref="RepairUrgency.None"/> gets those
-    /// of the lowest urgency, <see cref="U3"/>.
+    /// of the lowest urgency, <see cref="PoorSpread"/>.
     /// </summary>
     public ReplicaFetchDelays GetFetchDelays(RepairUrgency urgency) => urgency switch
     {
-        RepairUrgency.U0 => U0,
-        RepairUrgency.U1 => U1,
-        RepairUrgency.U2 => U2,
-        _ => U3,
+        RepairUrgency.LastCopy => LastCopy,
+        RepairUrgency.FewCopies => FewCopies,
+        RepairUrgency.BelowTarget => BelowTarget,
+        _ => PoorSpread,
     };
 
     /// <summary>The profile for production networks.</summary>
@@ -256,10 +258,10 @@ public sealed record TimingProfile
         RestoreTimeoutMs = 2 * Minute,
         TunnelDelayMs = 5 * Second,
         DialableTunnelDelayMs = 15 * Second,
-        U0 = new ReplicaFetchDelays(0, 10 * Second, 5 * Minute),
-        U1 = new ReplicaFetchDelays(Minute, 30 * Second, 30 * Minute),
-        U2 = new ReplicaFetchDelays(10 * Minute, 90 * Second, Day),
-        U3 = new ReplicaFetchDelays(Day, Hour, Day),
+        LastCopy = new ReplicaFetchDelays(0, 10 * Second, 5 * Minute),
+        FewCopies = new ReplicaFetchDelays(Minute, 30 * Second, 30 * Minute),
+        BelowTarget = new ReplicaFetchDelays(10 * Minute, 90 * Second, Day),
+        PoorSpread = new ReplicaFetchDelays(Day, Hour, Day),
     };
 
     /// <summary>The profile for demos and tests on one machine: the same rules with much shorter intervals.</summary>
@@ -318,10 +320,10 @@ public sealed record TimingProfile
         RestoreTimeoutMs = 10 * Second,
         TunnelDelayMs = 2 * Second,
         DialableTunnelDelayMs = 5 * Second,
-        U0 = new ReplicaFetchDelays(0, Second, 10 * Second),
-        U1 = new ReplicaFetchDelays(Second / 2, Second, 20 * Second),
-        U2 = new ReplicaFetchDelays(Second, 2 * Second, 30 * Second),
-        U3 = new ReplicaFetchDelays(10 * Second, 5 * Second, 30 * Second),
+        LastCopy = new ReplicaFetchDelays(0, Second, 10 * Second),
+        FewCopies = new ReplicaFetchDelays(Second / 2, Second, 20 * Second),
+        BelowTarget = new ReplicaFetchDelays(Second, 2 * Second, 30 * Second),
+        PoorSpread = new ReplicaFetchDelays(10 * Second, 5 * Second, 30 * Second),
     };
 
     /// <summary>

@@ -146,7 +146,7 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
             if (!Contains(model, slice))
                 publisher.Publish(
                     RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(model, slice),
-                    new V1.Claim { Cancelled = true }, Math.Min(timings.U2.ClaimTtlMs, timings.LeaseTtlMs));
+                    new V1.Claim { Cancelled = true }, Math.Min(timings.BelowTarget.ClaimTtlMs, timings.LeaseTtlMs));
         _staleClaims.Clear();
     }
 
@@ -157,7 +157,7 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
         foreach (var fetch in _fetching.Values)
             if (fetch.Percent > fetch.PublishedPercent)
                 due = Math.Min(due, fetch.PublishedMs + (fetch.Percent - fetch.PublishedPercent >= ProgressStepPercent
-                    ? timings.HoldingGapMs : timings.U0.ClaimTtlMs / 2));
+                    ? timings.HoldingGapMs : timings.LastCopy.ClaimTtlMs / 2));
         return due;
     }
 
@@ -171,7 +171,7 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
         {
             var (grown, ageMs) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
             if (grown >= ProgressStepPercent && ageMs >= timings.HoldingGapMs
-                || grown > 0 && ageMs >= timings.U0.ClaimTtlMs / 2)
+                || grown > 0 && ageMs >= timings.LastCopy.ClaimTtlMs / 2)
                 _fetching[key] = PublishClaim(fetch, cancelled: false, timings, now);
         }
     }

@@ -49,7 +49,7 @@ internal sealed class CacheEvictionManager(
         _unprovenMs.RemoveWhere((key, _) => !Cache.IsMarked(key.Model, key.Slice));
         var cached = Cache.Stored.IsEmpty ? [] : new CacheEvictionEvaluator(view, replication, now).List();
         var needed = cached.Where(slice => knowsNetwork && slice.Need != RepairUrgency.None
-            && (!replication.CircuitBreakerOpen || slice.Need <= RepairUrgency.U1));
+            && (!replication.CircuitBreakerOpen || slice.Need <= RepairUrgency.FewCopies));
         foreach (var model in needed.GroupBy(slice => slice.Model, slice => slice.Slice))
             replication.Promote(model.Key, model);
         // A claim that has to be cancelled delays other nodes, so the planner retries much later than a reader.

@@ -60,7 +60,7 @@ internal sealed class FetchPaceMeter
     {
         var timings = view.Policy.Timings;
         var idleMs = nowMs - sample.DataMs;
-        return idleMs > timings.U0.ClaimTtlMs ? FetchPace.Stalled
+        return idleMs > timings.LastCopy.ClaimTtlMs ? FetchPace.Stalled
             : idleMs > timings.SilentFetchMs ? FetchPace.Silent
             : nowMs - sample.StartMs > timings.SilentFetchMs ? FetchPace.Receiving : FetchPace.Unknown;
     }

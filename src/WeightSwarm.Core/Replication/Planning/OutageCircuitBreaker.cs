@@ -7,9 +7,10 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
 /// Circuit breaker that holds back repairs during a mass outage. While it is open, only the slices closest to being
-/// lost (urgency U0 and U1) are repaired. <para>If a third of the network disappears within an hour, the cause is
-/// probably a broken link or a bad release, and re-replicating everything would overload the remaining nodes for no
-/// benefit. The breaker opens when the number of recently seen nodes falls below 85 % of its three-day moving average.
+/// lost (<c>LastCopy</c> and <c>FewCopies</c>) are repaired.
+/// <para>If a third of the network disappears within an hour, the cause is probably a broken link or a bad release, and
+/// re-replicating everything would overload the remaining nodes for no benefit.
+/// The breaker opens when the number of recently seen nodes falls below 85 % of its three-day moving average.
 /// It also opens when this node reaches fewer than half of the nodes it monitors, since it is then the one that is cut
 /// off. The average adapts, so a permanent loss is eventually repaired. Ceph has the same rule
 /// (mon_osd_min_in_ratio).</para> <para>When 30 % of 2,000 simulated nodes failed permanently, a three-day average kept

@@ -40,14 +40,14 @@ internal static class ReplicationPlanExpiry
     /// <summary>
     /// Returns the monotonic time of the next planner pass, normally a minute away. It is earlier if an urgent fetch
     /// becomes due, an offline node stops counting as recently seen, or a cancelled fetch frees space in a small
-    /// network. Passes are at least half of the shortest delay between two queued nodes (<c>U0.StepMs</c>) apart.
+    /// network. Passes are at least half of the shortest delay between two queued nodes (<c>LastCopy.StepMs</c>) apart.
     /// </summary>
     public static long GetNextPassMs(SwarmView view, ReplicationPlan plan, Instant now)
     {
         var timings = view.Policy.Timings;
-        var (next, soonest) = (timings.PlanMs, timings.U0.StepMs / 2);
+        var (next, soonest) = (timings.PlanMs, timings.LastCopy.StepMs / 2);
         foreach (var step in plan.Steps)
-            if (step.Action == ReplicationPlanAction.Wait && step.Urgency <= RepairUrgency.U1
+            if (step.Action == ReplicationPlanAction.Wait && step.Urgency <= RepairUrgency.FewCopies
                 || step.Action == ReplicationPlanAction.Cancel && view.IsSmall)
                 next = Math.Min(next, Math.Max(step.DueInMs, soonest));
         foreach (var node in view.Nodes.Values)

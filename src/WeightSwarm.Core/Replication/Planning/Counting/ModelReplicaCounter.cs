@@ -126,7 +126,7 @@ internal sealed class ModelReplicaCounter
         var claimed = counts with { Claims = _valid.Count };
         var need = ReplicaDeficitCalculator.ComputeNeed(claimed);
         var before = ReplicaDeficitCalculator.ComputeNeed(counts);
-        // U3 needs a candidate that stays on for a day, which a small network may not have.
+        // PoorSpread needs a candidate that stays on for a day, which a small network may not have.
         var physical = _nodes.View.IsSmall ? 0 : _physical;
         return new SliceReplicaTally(
             counted with { Claims = _valid.Count }, need, before,

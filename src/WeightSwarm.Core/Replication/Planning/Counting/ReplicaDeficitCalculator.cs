@@ -69,23 +69,23 @@ internal static class ReplicaDeficitCalculator
     public static RepairUrgency GetClass(ReplicaCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
-    /// Returns the repair urgency, from U0 (highest) to U2, of a slice with this many recently seen replicas. Ignores
-    /// fetches in progress, because their timeouts depend on the urgency.
+    /// Returns the repair urgency, from LastCopy (highest) to BelowTarget, of a slice with this many recently seen
+    /// replicas. Ignores fetches in progress, because their timeouts depend on the urgency.
     /// </summary>
     public static RepairUrgency GetClass(int target, int recent) =>
-        recent <= 1 ? RepairUrgency.U0
-        : recent == 2 || 3 * recent < target ? RepairUrgency.U1
-        : RepairUrgency.U2;
+        recent <= 1 ? RepairUrgency.LastCopy
+        : recent == 2 || 3 * recent < target ? RepairUrgency.FewCopies
+        : RepairUrgency.BelowTarget;
 
     /// <summary>
     /// Returns a slice's repair urgency, or none if no replica is needed. <paramref name="physical"/> counts the
-    /// replicas that are not about to be deleted, ignoring failure domains. If they meet the target, U2 becomes the
-    /// less urgent U3.
+    /// replicas that are not about to be deleted, ignoring failure domains. If they meet the target, BelowTarget
+    /// becomes the less urgent PoorSpread.
     /// </summary>
     public static RepairUrgency GetUrgency(ReplicaCounts counts, int need, int physical)
     {
         if (need == 0) return RepairUrgency.None;
         var urgency = GetClass(counts);
-        return urgency == RepairUrgency.U2 && physical >= counts.Target ? RepairUrgency.U3 : urgency;
+        return urgency == RepairUrgency.BelowTarget && physical >= counts.Target ? RepairUrgency.PoorSpread : urgency;
     }
 }

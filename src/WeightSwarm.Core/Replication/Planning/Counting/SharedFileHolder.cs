@@ -40,7 +40,7 @@ internal sealed class SharedFileHolder(CatalogueEntry model)
                 if (holding is { InPlace: true } || nodes.Nodes[node].BreaksClaims) continue;
                 var kept = holding?.Verified.Except(holding.Releasing).Except(holding.Unavailable) ?? SliceSet.Empty;
                 var coming = lacking.Except(holding?.Verified ?? SliceSet.Empty);
-                var isWorking = !coming.IsEmpty && progress.IdleMs <= nodes.Timings.U1.ClaimTtlMs;
+                var isWorking = !coming.IsEmpty && progress.IdleMs <= nodes.Timings.FewCopies.ClaimTtlMs;
                 var holder = holders.GetValueOrDefault(node) ?? new SharedFileHolder(model);
                 holder.Add(overlaps, isWorking ? kept.Union(coming) : kept);
                 if (isWorking) holder.Work = progress.Combine(holder.Work);

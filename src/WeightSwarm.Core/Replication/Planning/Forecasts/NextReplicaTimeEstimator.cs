@@ -80,7 +80,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     [
         .. view.Watched.SelectMany(model => model.Claims)
             .Where(claim => !claim.IsDisproved
-                && now.MonotonicMs - claim.ProgressAtMs <= view.Policy.Timings.U0.ClaimTtlMs)
+                && now.MonotonicMs - claim.ProgressAtMs <= view.Policy.Timings.LastCopy.ClaimTtlMs)
             .Select(claim => claim.Node).Distinct().Select(id => view.Nodes.GetValueOrDefault(id))
             .OfType<NodeView>()
             .Where(node => node is { AbsentSinceMs: null, Draining: false, AcceptsNothingNew: false })

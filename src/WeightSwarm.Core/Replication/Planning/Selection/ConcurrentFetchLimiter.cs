@@ -103,8 +103,8 @@ internal sealed class ConcurrentFetchLimiter
     private static bool WaitsFor(Fetch next, Fetch running)
     {
         if (running.Source.Age > next.Source.Age) return false;
-        // The slices of a pinned model start as U2, and may have no urgency while they run.
-        var urgency = running.Urgency < RepairUrgency.U2 ? running.Urgency : RepairUrgency.U2;
+        // The slices of a pinned model start as BelowTarget, and may have no urgency while they run.
+        var urgency = running.Urgency < RepairUrgency.BelowTarget ? running.Urgency : RepairUrgency.BelowTarget;
         if (urgency != next.Urgency) return urgency < next.Urgency;
         var (one, other) = (next.Source.ModelBytes, running.Source.ModelBytes);
         return Math.Max(one, other) / SimilarSizeFactor <= Math.Min(one, other);
@@ -138,7 +138,7 @@ internal sealed class ConcurrentFetchLimiter
 
     private bool HasRoom(Fetch next, List<Fetch> ahead, int shares)
     {
-        var bytesLimit = next.Urgency == RepairUrgency.U0 ? _lastCopyBytesLimit : BytesLimit;
+        var bytesLimit = next.Urgency == RepairUrgency.LastCopy ? _lastCopyBytesLimit : BytesLimit;
         return Open < MaxFetches - SlotsForIdleSources && ahead.Count < Math.Min(ClaimsLimit, MaxClaims / shares)
             && ahead.Sum(fetch => fetch.Bytes) + next.Bytes <= bytesLimit / shares;
     }

@@ -11,7 +11,7 @@ internal enum FetchPace
     Receiving,
     /// <summary>Nothing has arrived for the model for <c>SilentFetchMs</c>, or its fetches have failed.</summary>
     Silent,
-    /// <summary>Nothing has arrived for the model for <c>U0.ClaimTtlMs</c>.</summary>
+    /// <summary>Nothing has arrived for the model for <c>LastCopy.ClaimTtlMs</c>.</summary>
     Stalled,
 }
 

@@ -33,7 +33,7 @@ internal sealed class FetchSpaceReservations
     /// <summary>Returns the bytes that are reserved for other models and so unavailable to this slice.</summary>
     public long GetReservedBytes(ReplicaDeficit deficit)
     {
-        if (deficit.Urgency == RepairUrgency.U0 || !_unstarted.ContainsKey(deficit.Model.ModelId)) return 0;
+        if (deficit.Urgency == RepairUrgency.LastCopy || !_unstarted.ContainsKey(deficit.Model.ModelId)) return 0;
         long bytes = 0;
         for (var urgency = 0; urgency <= (int)deficit.Urgency; urgency++) bytes += _reserved[urgency];
         return bytes;
@@ -44,7 +44,7 @@ internal sealed class FetchSpaceReservations
     /// already started on the model or has files of the slice, or if the repair has the highest urgency.
     /// </summary>
     public bool CanFinish(ReplicaDeficit deficit, long freeBytes) =>
-        deficit.Urgency == RepairUrgency.U0 || deficit.LinkableBytes > 0
+        deficit.Urgency == RepairUrgency.LastCopy || deficit.LinkableBytes > 0
         || !_unstarted.TryGetValue(deficit.Model.ModelId, out var missing)
         || freeBytes - GetReservedBytes(deficit) >= missing.Sum();
 

@@ -18,7 +18,7 @@ internal readonly record struct FetchStall(bool SourcesStalled, long? ModelStall
 
 /// <summary>
 /// Remembers which models' fetches received nothing, and from which sources, so that other work goes first. An entry
-/// ends when data arrives, or after an hour (<c>U0.MaxFetchMs</c>). A holder can be online and send nothing, for
+/// ends when data arrives, or after an hour (<c>LastCopy.MaxFetchMs</c>). A holder can be online and send nothing, for
 /// example after reaching its monthly cap. Remembering only the model would try each of that holder's models in turn;
 /// remembering only the holder would let one unreadable model block its others.
 /// </summary>
@@ -29,7 +29,7 @@ internal sealed class FetchStallMemory
     /// <summary>Forgets old stalls and records the current ones. Call at the start of a planner pass.</summary>
     public void Update(SwarmView view, LocalPlannerInput own, Instant now)
     {
-        var oldestMs = now.MonotonicMs - view.Policy.Timings.U0.MaxFetchMs;
+        var oldestMs = now.MonotonicMs - view.Policy.Timings.LastCopy.MaxFetchMs;
         _models.RemoveWhere((_, atMs) => atMs < oldestMs);
         _senders.RemoveWhere((_, atMs) => atMs < oldestMs);
         // Stalls go last, because data from one of a model's holders does not show that the others send any.

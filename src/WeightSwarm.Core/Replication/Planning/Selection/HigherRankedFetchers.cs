@@ -19,7 +19,7 @@ internal readonly record struct HigherRankedFetchers(int Count, int Slices, int 
     /// </summary>
     public int GetTimeoutFactor(SliceReplicaTally tally)
     {
-        var wanted = tally is { Urgency: RepairUrgency.U0, Counts.Claims: 0 }
+        var wanted = tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0 }
             ? Math.Max(MinForLastCopy, tally.Need) : tally.Need;
         return Math.Max(0, Count - wanted + 1);
     }

@@ -20,7 +20,7 @@ internal sealed record PartialCopy(ModelView Model, int Slice, ulong Score, long
 /// </summary>
 internal sealed class PartialCopyCompleter
 {
-    /// <summary>Maximum bytes fetched per hour (<c>U3.StepMs</c>). Unused bytes do not carry over.</summary>
+    /// <summary>Maximum bytes fetched per hour (<c>PoorSpread.StepMs</c>). Unused bytes do not carry over.</summary>
     public const long BytesPerStep = 1L << 30;
 
     private (Hash256 Model, int Slice)? _current;
@@ -46,7 +46,7 @@ internal sealed class PartialCopyCompleter
         if (_current is { } current && !own.Fetching.GetValueOrDefault(current.Model, SliceSet.Empty)
             .Contains(current.Slice))
             _current = null;
-        var stepMs = view.Policy.Timings.U3.StepMs;
+        var stepMs = view.Policy.Timings.PoorSpread.StepMs;
         var next = !own.TrustsView || own.CircuitBreakerOpen
             ? null : copies.OrderBy(copy => copy.MissingBytes).FirstOrDefault(copy =>
                 copy.MissingBytes <= spareBytes
@@ -60,7 +60,7 @@ internal sealed class PartialCopyCompleter
         _nextMs = now.MonotonicMs + (long)((Int128)stepMs * bytes / BytesPerStep);
         _current = (next.Model.Entry.ModelId, next.Slice);
         return new ReplicationPlanStep(
-            ReplicationPlanAction.Take, next.Model.Entry.ModelId, next.Slice, RepairUrgency.U3, bytes, next.Score, 0,
-            $"completing this node's copy of the model: {ByteSize.Format(next.MissingBytes)} to go");
+            ReplicationPlanAction.Take, next.Model.Entry.ModelId, next.Slice, RepairUrgency.PoorSpread, bytes,
+            next.Score, 0, $"completing this node's copy of the model: {ByteSize.Format(next.MissingBytes)} to go");
     }
 }

@@ -63,7 +63,7 @@ internal sealed class PlacementOrder(PlannerNodeTable nodes, CatalogueEntry mode
 
     /// <summary>Whether a node has recently made progress in fetching the model.</summary>
     public bool IsWorking(int node) =>
-        Progress.TryGetValue(node, out var progress) && progress.IdleMs <= nodes.Timings.U2.ClaimTtlMs;
+        Progress.TryGetValue(node, out var progress) && progress.IdleMs <= nodes.Timings.BelowTarget.ClaimTtlMs;
 
     /// <summary>Whether the rest of the model fits into a node's published free space.</summary>
     public bool CanFinish(int node) => nodes.FreeBytes[node] >= GetMissingBytes(node);

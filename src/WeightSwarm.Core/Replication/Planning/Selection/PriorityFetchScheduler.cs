@@ -30,7 +30,7 @@ internal sealed class PriorityFetchScheduler(
         if (obstacle is null) ReservedBytes += bytes;
         var step = new ReplicationPlanStep(
             obstacle is null ? ReplicationPlanAction.Take : ReplicationPlanAction.Blocked, model.ModelId, slice,
-            urgency < RepairUrgency.U2 ? urgency : RepairUrgency.U2, bytes, score, 0, obstacle ?? "");
+            urgency < RepairUrgency.BelowTarget ? urgency : RepairUrgency.BelowTarget, bytes, score, 0, obstacle ?? "");
         _missing.Add((step, source));
     }
 

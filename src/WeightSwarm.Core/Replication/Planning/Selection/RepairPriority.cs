@@ -16,7 +16,7 @@ internal readonly record struct RepairPriority(RepairUrgency Urgency, (int Level
     {
         var (policy, isAddition) = (nodes.View.Policy, nodes.IsAddition(model));
         // A stolen key must not be able to make its models urgent by giving them a high target.
-        if (isAddition && urgency == RepairUrgency.U1 && tally.Counts.Reliable > 2)
+        if (isAddition && urgency == RepairUrgency.FewCopies && tally.Counts.Reliable > 2)
             urgency = ReplicaDeficitCalculator.GetClass(policy.Copies, tally.Counts.Reliable);
         return new RepairPriority(urgency, model.GetSpacePriority(tally.Copies, policy), isAddition);
     }

@@ -225,14 +225,14 @@ internal sealed class ReplicaPlacementRanker
             && (counter.ValidClaims.Any(claim => claim.Node == rival.Key)
                 || WillContinue(rival.Key, rival.Value, rank.UrgencyBeforeClaims, bytes))).ToList();
         var wanted = Math.Max(
-            rank.NeedBeforeClaims, rank.UrgencyBeforeClaims == RepairUrgency.U0 ? GetMinForLastCopy(counter) : 1);
+            rank.NeedBeforeClaims, rank.UrgencyBeforeClaims == RepairUrgency.LastCopy ? GetMinForLastCopy(counter) : 1);
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 
     private bool WillContinue(int node, ModelFetchProgress progress, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
-        var presence = urgency >= RepairUrgency.U2 && !_nodes.View.IsSmall
+        var presence = urgency >= RepairUrgency.BelowTarget && !_nodes.View.IsSmall
             ? NodeOnlineStatus.Recent : NodeOnlineStatus.Present;
         // A node reserves space for a slice while it links the files, and then gets that space back.
         if (2 * Order.GetSharedBytes(node) >= bytes) bytes = 0;

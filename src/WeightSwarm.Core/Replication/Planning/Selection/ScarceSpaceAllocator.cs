@@ -84,7 +84,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     /// Returns how urgently a model slice needs another replica. Fetches in progress count as replicas, so that the
     /// result does not change when they finish.
     /// </summary>
-    private static RepairUrgency GetUrgency(SliceReplicaTally tally) => tally.Urgency == RepairUrgency.U3
-        ? RepairUrgency.U3
+    private static RepairUrgency GetUrgency(SliceReplicaTally tally) => tally.Urgency == RepairUrgency.PoorSpread
+        ? RepairUrgency.PoorSpread
         : ReplicaDeficitCalculator.GetClass(tally.Counts.Target, tally.Counts.Reliable + tally.Counts.Claims);
 }

@@ -142,7 +142,7 @@ internal sealed class SliceFetchScheduler(
     }
 
     private string? FindHoldReason(RepairUrgency urgency) => own.HoldReason
-        ?? (own.CircuitBreakerOpen && urgency > RepairUrgency.U1
+        ?? (own.CircuitBreakerOpen && urgency > RepairUrgency.FewCopies
             ? "many nodes went offline together: only models close to being lost are copied" : null);
 
     private ReplicationPlanStep WaitOrTake(ReplicaDeficit deficit)
@@ -192,13 +192,13 @@ internal sealed class SliceFetchScheduler(
         var delays = _timings.GetFetchDelays(deficit.Urgency);
         if (delays.ConfirmMs > 0 && IsFirstCopying(deficit)) delays = delays with { ConfirmMs = 0 };
         // When a member that others connect through returns, the holders behind it need time to redial. In a
-        // small network that may be all of them, which looks like a correlated failure and so makes the repair U0.
+        // small network that may be all of them, which looks like a correlated failure and so like a last copy.
         if (deficit.Tally.Placed is { IsExposed: true } c && c.Durable >= c.Target
-            && (deficit.Urgency == RepairUrgency.U1 || nodes.View.IsSmall))
+            && (deficit.Urgency == RepairUrgency.FewCopies || nodes.View.IsSmall))
             delays = delays with { ConfirmMs = _timings.StartupQuietMs };
-        // A home's uplink needs longer for one slice than U0 allows, and more workers do not make it faster.
-        if (deficit.Urgency == RepairUrgency.U0 && nodes.View.IsSmall && IsFirstCopying(deficit))
-            delays = delays with { ClaimTtlMs = _timings.U1.ClaimTtlMs };
+        // A home's uplink needs longer for one slice than LastCopy allows, and more workers do not make it faster.
+        if (deficit.Urgency == RepairUrgency.LastCopy && nodes.View.IsSmall && IsFirstCopying(deficit))
+            delays = delays with { ClaimTtlMs = _timings.FewCopies.ClaimTtlMs };
         return delays;
     }
 
@@ -215,7 +215,7 @@ internal sealed class SliceFetchScheduler(
     /// Fetching then starts without the usual wait to see whether the shortage persists.
     /// </summary>
     private static bool IsFirstCopying(ReplicaDeficit deficit) =>
-        deficit is { Source.Age: ModelAge.FirstDay, Urgency: < RepairUrgency.U3 };
+        deficit is { Source.Age: ModelAge.FirstDay, Urgency: < RepairUrgency.PoorSpread };
 
     /// <summary>
     /// Expresses the extra wait of <see cref="FetchCandidateRank.PassesToYield"/> as places in the queue. When that
@@ -225,7 +225,8 @@ internal sealed class SliceFetchScheduler(
     /// its nodes would fill up with the same slices.</para>
     /// </summary>
     private int GetStepsToYield(int passes, RepairUrgency urgency, ReplicaFetchDelays delays) =>
-        urgency == RepairUrgency.U0 && (nodes.View.IsSmall || !_spaceIsScarce) ? passes : GetSteps(passes, delays);
+        urgency == RepairUrgency.LastCopy && (nodes.View.IsSmall || !_spaceIsScarce)
+            ? passes : GetSteps(passes, delays);
 
     private int GetSteps(int passes, ReplicaFetchDelays delays) =>
         (int)((passes * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);

@@ -42,9 +42,9 @@ internal readonly record struct SliceFetchWaitState
     /// <summary>Returns when the slice's repair first had this urgency. Throws if it never did.</summary>
     public long GetSinceMs(RepairUrgency urgency) => (urgency switch
     {
-        RepairUrgency.U0 => LastCopySinceMs,
-        RepairUrgency.U1 => FewCopiesSinceMs,
-        RepairUrgency.U2 => BelowTargetSinceMs,
+        RepairUrgency.LastCopy => LastCopySinceMs,
+        RepairUrgency.FewCopies => FewCopiesSinceMs,
+        RepairUrgency.BelowTarget => BelowTargetSinceMs,
         _ => PoorSpreadSinceMs,
     })!.Value;
 
@@ -102,9 +102,9 @@ internal readonly record struct SliceFetchWaitState
         };
         return urgency switch
         {
-            RepairUrgency.U0 => seen with { LastCopySinceMs = LastCopySinceMs ?? nowMs },
-            RepairUrgency.U1 => seen with { FewCopiesSinceMs = FewCopiesSinceMs ?? nowMs },
-            RepairUrgency.U2 => seen with { BelowTargetSinceMs = BelowTargetSinceMs ?? nowMs },
+            RepairUrgency.LastCopy => seen with { LastCopySinceMs = LastCopySinceMs ?? nowMs },
+            RepairUrgency.FewCopies => seen with { FewCopiesSinceMs = FewCopiesSinceMs ?? nowMs },
+            RepairUrgency.BelowTarget => seen with { BelowTargetSinceMs = BelowTargetSinceMs ?? nowMs },
             _ => seen with { PoorSpreadSinceMs = PoorSpreadSinceMs ?? nowMs },
         };
     }

@@ -56,7 +56,7 @@ public sealed class FetchReliabilityTrackerTests
     {
         Claim(Alice, 0, percent: 5);
         Cancel(Alice, 0);
-        Advance(_timings.U2.ClaimTtlMs);
+        Advance(_timings.BelowTarget.ClaimTtlMs);
         Claim(Alice, 0, percent: 0);
         Assert.Equal(_now.MonotonicMs, GetOnlyClaim().ProgressAtMs);
     }
@@ -65,7 +65,7 @@ public sealed class FetchReliabilityTrackerTests
     public void Claimant_WhoseSlicesOthersFetch_IsPenalised_UntilItCompletesFetches()
     {
         for (var slice = 0; slice < 4; slice++) Claim(Alice, slice, percent: 1);
-        Advance(_timings.U0.ClaimTtlMs);
+        Advance(_timings.LastCopy.ClaimTtlMs);
         Hold(Bob, 2);
         Assert.False(BreaksClaims(Alice));
         Hold(Bob, 3);
@@ -86,7 +86,7 @@ public sealed class FetchReliabilityTrackerTests
         for (var slice = 0; slice < 8; slice++) Claim(Alice, slice, percent: 0);
         for (var round = 1; round <= 8; round++)
         {
-            Advance(_timings.U0.ClaimTtlMs - 1);
+            Advance(_timings.LastCopy.ClaimTtlMs - 1);
             Claim(Alice, 7, percent: round);
         }
         Hold(Bob, 7);
@@ -97,7 +97,7 @@ public sealed class FetchReliabilityTrackerTests
     public void Claimant_FakingProgress_BreaksClaimsAfterMaxFetchTime()
     {
         for (var slice = 0; slice < 4; slice++) Claim(Alice, slice, percent: 0);
-        for (var passed = 0L; passed < _timings.U0.MaxFetchMs; passed += Minute)
+        for (var passed = 0L; passed < _timings.LastCopy.MaxFetchMs; passed += Minute)
         {
             Advance(Minute);
             Claim(Alice, 3, percent: (int)(passed / Minute) + 1);
@@ -110,7 +110,7 @@ public sealed class FetchReliabilityTrackerTests
     public void Penalty_EndsOnFirstClaimAfterExpiry_AndDoublesNextTime()
     {
         BreakThreeClaims();
-        Advance(_timings.U2.ClaimTtlMs - 1);
+        Advance(_timings.BelowTarget.ClaimTtlMs - 1);
         Claim(Alice, 10, percent: 0);
         Assert.True(BreaksClaims(Alice));
         Advance(1);
@@ -118,10 +118,10 @@ public sealed class FetchReliabilityTrackerTests
         Assert.False(BreaksClaims(Alice));
 
         // One more broken claim is now enough.
-        Advance(_timings.U0.ClaimTtlMs);
+        Advance(_timings.LastCopy.ClaimTtlMs);
         Hold(Bob, 11);
         Assert.True(BreaksClaims(Alice));
-        Advance(2 * _timings.U2.ClaimTtlMs - 1);
+        Advance(2 * _timings.BelowTarget.ClaimTtlMs - 1);
         Claim(Alice, 12, percent: 0);
         Assert.True(BreaksClaims(Alice));
         Advance(1);
@@ -154,7 +154,7 @@ public sealed class FetchReliabilityTrackerTests
     private void BreakThreeClaims()
     {
         for (var slice = 0; slice < 3; slice++) Claim(Alice, slice, percent: 1);
-        Advance(_timings.U0.ClaimTtlMs);
+        Advance(_timings.LastCopy.ClaimTtlMs);
         Hold(Bob, 3);
         Assert.True(BreaksClaims(Alice));
     }

@@ -23,7 +23,7 @@ public sealed class DownloadProofChallengerTests
 
     private static readonly Hash256 _model = Hash256.Compute("model"u8);
     private static readonly TimingProfile _timings = TimingProfile.Real;
-    private static readonly long _ttl = _timings.U0.ClaimTtlMs;
+    private static readonly long _ttl = _timings.LastCopy.ClaimTtlMs;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
     private readonly CoreOutbox _outbox = new();

@@ -35,9 +35,9 @@ public sealed class DeclinePlanningTests
         // The last of five candidates starts immediately when all the others decline.
         var swarm = OneSlice().Nodes(1, 5);
         var last = Enumerable.Range(1, 5).MaxBy(n => GetStep(swarm, n).DueInMs);
-        Assert.InRange(GetStep(swarm, last).DueInMs, 4 * TimingProfile.Drill.U0.StepMs, long.MaxValue);
+        Assert.InRange(GetStep(swarm, last).DueInMs, 4 * TimingProfile.Drill.LastCopy.StepMs, long.MaxValue);
         foreach (var other in Enumerable.Range(1, 5).Where(n => n != last)) swarm.Declining(other, _noMit);
-        Assert.InRange(GetStep(swarm, last).DueInMs, 0, TimingProfile.Drill.U0.StepMs / 5);
+        Assert.InRange(GetStep(swarm, last).DueInMs, 0, TimingProfile.Drill.LastCopy.StepMs / 5);
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
     public void Loop_ViewsThatDifferWidely_MakesExactlyWhatIsNeeded() =>
         Loop_ViewsThatDifferAndDeadCandidates_MakesExactlyWhatIsNeeded(need: 5, missing: 20, dead: 30);
 
-    /// <summary>One slice at class U2, with a step of 10 s and delays below 1 s.</summary>
+    /// <summary>One slice at class BelowTarget, with a step of 10 s and delays below 1 s.</summary>
     private static LoopOptions WithInconsistentViews(ulong seed, int need, int missing, int dead) => new()
     {
         Seed = seed,
@@ -63,7 +63,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         Copies = 3 + need,
         MissingPercent = missing,
         DeadPercent = dead,
-        Timings = TimingProfile.Drill with { U2 = new ReplicaFetchDelays(1_000, 10_000, 600_000) },
+        Timings = TimingProfile.Drill with { BelowTarget = new ReplicaFetchDelays(1_000, 10_000, 600_000) },
         MaxDelayMs = 900,
         SkewMs = 5_000,
         TransferMs = 20_000,

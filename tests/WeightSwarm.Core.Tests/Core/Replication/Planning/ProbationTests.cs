@@ -89,7 +89,7 @@ public sealed class ProbationTests
         for (var i = 0; i < 1000; i++) swarm.OnProbation(1000 + i);
         var step = Assert.Single(
             new ReplicationPlanner().Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps);
-        Assert.InRange(step.DueInMs, 0, TimingProfile.Drill.U0.StepMs);
+        Assert.InRange(step.DueInMs, 0, TimingProfile.Drill.LastCopy.StepMs);
     }
 
     [Theory]

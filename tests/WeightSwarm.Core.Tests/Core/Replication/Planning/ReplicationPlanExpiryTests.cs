@@ -9,12 +9,12 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 public sealed class ReplicationPlanExpiryTests
 {
     [Theory]
-    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U0, 7_000, 7_000)]
-    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U1, 30_000, 30_000)]
-    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U0, 1_500, 5_000)]
-    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U0, 90_000, 60_000)]
-    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.U2, 7_000, 60_000)]
-    [InlineData(ReplicationPlanAction.Blocked, RepairUrgency.U0, 0, 60_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.LastCopy, 7_000, 7_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.FewCopies, 30_000, 30_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.LastCopy, 1_500, 5_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.LastCopy, 90_000, 60_000)]
+    [InlineData(ReplicationPlanAction.Wait, RepairUrgency.BelowTarget, 7_000, 60_000)]
+    [InlineData(ReplicationPlanAction.Blocked, RepairUrgency.LastCopy, 0, 60_000)]
     public void NextPass_IsScheduledForUrgentSteps(
         ReplicationPlanAction action, RepairUrgency urgency, long dueInMs, long expectedMs)
     {

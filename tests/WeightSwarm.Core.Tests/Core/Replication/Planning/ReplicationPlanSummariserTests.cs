@@ -8,7 +8,7 @@ public sealed class ReplicationPlanSummariserTests
 {
     private static ReplicationPlanStep Step(
         int slice, string reason = "why", ReplicationPlanAction action = ReplicationPlanAction.Wait,
-        RepairUrgency urgency = RepairUrgency.U1, long due = 0, int model = 0) =>
+        RepairUrgency urgency = RepairUrgency.FewCopies, long due = 0, int model = 0) =>
         new(action, SwarmFixture.Model(model, 1).ModelId, slice, urgency, 100, 1, due, reason);
 
     private static IEnumerable<(int, int)> Ranges(params ReplicationPlanStep[] steps) =>
@@ -30,7 +30,7 @@ public sealed class ReplicationPlanSummariserTests
     {
         Assert.Equal(2, Ranges(Step(1), Step(2, "other")).Count());
         Assert.Equal(2, Ranges(Step(1), Step(2, action: ReplicationPlanAction.Take)).Count());
-        Assert.Equal(2, Ranges(Step(1), Step(2, urgency: RepairUrgency.U2)).Count());
+        Assert.Equal(2, Ranges(Step(1), Step(2, urgency: RepairUrgency.BelowTarget)).Count());
         Assert.Equal(2, Ranges(Step(1), Step(2, model: 1)).Count());
     }
 

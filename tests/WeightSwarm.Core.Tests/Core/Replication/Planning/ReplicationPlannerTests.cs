@@ -32,7 +32,8 @@ public sealed class ReplicationPlannerTests
     public void Plan_MissingCopyAndNoOtherCandidate_StartsAFetch()
     {
         var step = GetStepWhenDue(OneSlice());
-        Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
+        Assert.Equal(
+            (ReplicationPlanAction.Take, RepairUrgency.LastCopy, Slice), (step.Action, step.Urgency, step.Bytes));
         Assert.Equal("1 copy of 2, 1 seen recently, 1 online, 0 being fetched: 1 more needed", step.Reason);
     }
 
@@ -53,7 +54,7 @@ public sealed class ReplicationPlannerTests
     {
         var step = GetStep(OneSlice());
         Assert.Equal(ReplicationPlanAction.Wait, step.Action);
-        Assert.InRange(step.DueInMs, 0, TimingProfile.Drill.U0.StepMs / 5);
+        Assert.InRange(step.DueInMs, 0, TimingProfile.Drill.LastCopy.StepMs / 5);
     }
 
     [Fact]
@@ -112,7 +113,7 @@ public sealed class ReplicationPlannerTests
         var planner = new ReplicationPlanner();
         var step = GetStep(swarm, planner: planner);
         Assert.Equal(
-            (ReplicationPlanAction.Wait, RepairUrgency.U2, "waiting 1 s to confirm that a copy is needed"),
+            (ReplicationPlanAction.Wait, RepairUrgency.BelowTarget, "waiting 1 s to confirm that a copy is needed"),
             (step.Action, step.Urgency, step.Reason));
         Assert.Equal(ReplicationPlanAction.Wait, GetStep(swarm, null, 999, planner).Action);
         Assert.Equal(ReplicationPlanAction.Take, GetStep(swarm, null, 1_400, planner).Action);
@@ -156,7 +157,7 @@ public sealed class ReplicationPlannerTests
         var own = SwarmFixture.CreateSituation() with { Origins = [SwarmFixture.Model(0, 1).ModelId] };
         var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9);
         var step = GetStepWhenDue(swarm, own);
-        Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.U0), (step.Action, step.Urgency));
+        Assert.Equal((ReplicationPlanAction.Take, RepairUrgency.LastCopy), (step.Action, step.Urgency));
         Assert.StartsWith("0 copies of 2, 0 seen recently, 0 online", step.Reason, StringComparison.Ordinal);
         Assert.Equal(
             ReplicationPlanAction.Blocked,
@@ -317,7 +318,8 @@ public sealed class ReplicationPlannerTests
             .Steps;
         Assert.Equal([2, 1, 0, 3], steps.Select(s => s.Slice));
         Assert.Equal(
-            [RepairUrgency.U0, RepairUrgency.U1, RepairUrgency.U2, RepairUrgency.U2], steps.Select(s => s.Urgency));
+            [RepairUrgency.LastCopy, RepairUrgency.FewCopies, RepairUrgency.BelowTarget, RepairUrgency.BelowTarget],
+            steps.Select(s => s.Urgency));
     }
 
     [Fact]

@@ -142,7 +142,8 @@ internal sealed class RevisionNetwork(int seed, long sliceBytes, params long[] c
         var holders = Members.OrderBy(member => member.Id)
             .Select(m => new ModelSlicesOnNode(m.Id, m.GetHeld(model.Entry.ModelId), SliceSet.Empty, InPlace: false))
             .Where(holder => !holder.Verified.IsEmpty);
-        var claims = model.Claims.Values.Where(claim => _nowMs - claim.ProgressAtMs <= TimingProfile.Real.U0.ClaimTtlMs)
+        var claims = model.Claims.Values
+            .Where(claim => _nowMs - claim.ProgressAtMs <= TimingProfile.Real.LastCopy.ClaimTtlMs)
             .OrderBy(claim => (claim.Slice, claim.Node));
         return new ModelView(model.Entry, [.. holders], [.. claims]) { AddedMs = model.AddedMs };
     }

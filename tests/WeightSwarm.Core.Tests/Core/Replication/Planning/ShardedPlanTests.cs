@@ -67,8 +67,9 @@ public sealed class ShardedPlanTests
         var all = new ReplicationPlanner()
             .Plan(CreateView(swarm, _ => [_bucket]), SwarmFixture.CreateSituation(), SwarmFixture.Now).Steps;
         var (waits, longer) = (Assert.Single(unsubscribed).DueInMs, Assert.Single(all).DueInMs);
-        Assert.InRange(waits, 0, TimingProfile.Drill.U1.ConfirmMs + TimingProfile.Drill.U1.StepMs);
-        Assert.True(longer > waits + TimingProfile.Drill.U1.StepMs, $"{longer} ms with them, {waits} ms without");
+        Assert.InRange(waits, 0, TimingProfile.Drill.FewCopies.ConfirmMs + TimingProfile.Drill.FewCopies.StepMs);
+        Assert.True(
+            longer > waits + TimingProfile.Drill.FewCopies.StepMs, $"{longer} ms with them, {waits} ms without");
     }
 
     /// <summary>The forecast places copies on unsubscribed nodes only when no subscribed node is left.</summary>

@@ -110,12 +110,12 @@ public sealed class WholeCopyPlacementTests
     [Fact]
     public void Fetcher_MakingProgress_IsNotReplacedBeforeTheMaxFetchTime()
     {
-        var step = _timings.U2.ClaimTtlMs / 2;
+        var step = _timings.BelowTarget.ClaimTtlMs / 2;
 
         var takeMs = FindFirstTakeMs(
             ms => AddWorker(CreateSwarm(3, 4), 1 + (int)(ms / step), ms).SeenBy(Viewer), step, 30 * step);
 
-        Assert.Equal(_timings.U2.MaxFetchMs + step, takeMs);
+        Assert.Equal(_timings.BelowTarget.MaxFetchMs + step, takeMs);
     }
 
     [Theory]
@@ -123,7 +123,7 @@ public sealed class WholeCopyPlacementTests
     [InlineData(false)]
     public void Fetcher_ThatStallsOrOnlyReportsProgress_IsReplacedAfterTheClaimTimeout(bool reportsProgress)
     {
-        var ttl = _timings.U1.ClaimTtlMs;
+        var ttl = _timings.FewCopies.ClaimTtlMs;
 
         var takeMs = FindFirstTakeMs(
             ms => AddWorker(CreateSwarm(2, 3), 5, reportsProgress ? ms : 0).SeenBy(Viewer), Minute, 2 * ttl);
@@ -152,8 +152,8 @@ public sealed class WholeCopyPlacementTests
             ms => AddWorker(AddWorker(CreateSwarm(1, 3).Node(9), 5, ms), 5, ms, node: 9).SeenBy(Viewer), 5_000,
             10 * Minute);
 
-        Assert.InRange(alone!.Value, 0, 2 * _timings.U0.StepMs);
-        Assert.InRange(slow!.Value - _timings.U0.ClaimTtlMs, 0, 2 * _timings.U0.StepMs);
+        Assert.InRange(alone!.Value, 0, 2 * _timings.LastCopy.StepMs);
+        Assert.InRange(slow!.Value - _timings.LastCopy.ClaimTtlMs, 0, 2 * _timings.LastCopy.StepMs);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class WholeCopyPlacementTests
     public void Fetchers_HoweverMany_MustAllProveProgress()
     {
         var swarm = CreateSwarm(1, 5).Nodes(20, 29).Node(Worker, free: 0);
-        for (var node = 20; node < 30; node++) swarm.Claims(node, node, quietMs: _timings.U0.ClaimTtlMs / 2);
+        for (var node = 20; node < 30; node++) swarm.Claims(node, node, quietMs: _timings.LastCopy.ClaimTtlMs / 2);
 
         var plan = new ReplicationPlanner()
             .Plan(swarm.SeenBy(Viewer), SwarmFixture.CreateSituation(), SwarmFixture.Now);
@@ -197,7 +197,7 @@ public sealed class WholeCopyPlacementTests
         var planner = new ReplicationPlanner();
 
         planner.Plan(view, own, SwarmFixture.Now);
-        var taken = planner.Plan(view, own, SwarmFixture.Now.Plus(_timings.U2.ConfirmMs + 5 * Minute)).Steps
+        var taken = planner.Plan(view, own, SwarmFixture.Now.Plus(_timings.BelowTarget.ConfirmMs + 5 * Minute)).Steps
             .Where(step => step.Action == ReplicationPlanAction.Take).ToList();
 
         Assert.Equal(8, taken.Count);

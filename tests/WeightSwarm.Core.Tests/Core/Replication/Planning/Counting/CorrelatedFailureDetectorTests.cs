@@ -89,7 +89,7 @@ public sealed class CorrelatedFailureDetectorTests
     public void Count_OneHolderLeftAfterCorrelatedFailure_UrgentlyNeedsACopy()
     {
         var count = Count(CreateOutage(absentMs: 3_500, affected: 5, present: 6));
-        Assert.Equal((5, 5, 1, 1, RepairUrgency.U0),
+        Assert.Equal((5, 5, 1, 1, RepairUrgency.LastCopy),
             (count.Durable, count.Recent, count.Online, count.Need, count.Urgency));
         Assert.Equal(4, count.Copies.Count(c =>
             c.Reason == "counted: offline for 4 s, less than 20 s; the node went offline together with many others"));

@@ -45,11 +45,11 @@ public sealed class ReplicaDeficitCalculatorTests
 
     [Theory]
     // Online, recent, correlated, claims, need, urgency class
-    [InlineData(1, 5, 4, 0, 1, RepairUrgency.U0)] // one left online; the others failed together
-    [InlineData(1, 5, 3, 0, 0, RepairUrgency.U1)] // another is only offline for the night
-    [InlineData(1, 5, 2, 0, 0, RepairUrgency.U2)] // two others are only offline for the night
-    [InlineData(2, 5, 3, 0, 0, RepairUrgency.U1)] // two are online
-    [InlineData(1, 5, 4, 1, 0, RepairUrgency.U0)] // a fetch is in progress
+    [InlineData(1, 5, 4, 0, 1, RepairUrgency.LastCopy)] // one left online; the others failed together
+    [InlineData(1, 5, 3, 0, 0, RepairUrgency.FewCopies)] // another is only offline for the night
+    [InlineData(1, 5, 2, 0, 0, RepairUrgency.BelowTarget)] // two others are only offline for the night
+    [InlineData(2, 5, 3, 0, 0, RepairUrgency.FewCopies)] // two are online
+    [InlineData(1, 5, 4, 1, 0, RepairUrgency.LastCopy)] // a fetch is in progress
     public void Need_AfterCorrelatedFailure_IsOneMoreIfOnlyOneIsOnline(
         int online, int recent, int correlated, int claims, int need, RepairUrgency urgency)
     {
@@ -97,21 +97,21 @@ public sealed class ReplicaDeficitCalculatorTests
     }
 
     [Theory]
-    [InlineData(5, 0, RepairUrgency.U0)]
-    [InlineData(5, 1, RepairUrgency.U0)]
-    [InlineData(5, 2, RepairUrgency.U1)]
-    [InlineData(5, 3, RepairUrgency.U2)]
-    [InlineData(9, 3, RepairUrgency.U2)]
-    [InlineData(10, 3, RepairUrgency.U1)]
+    [InlineData(5, 0, RepairUrgency.LastCopy)]
+    [InlineData(5, 1, RepairUrgency.LastCopy)]
+    [InlineData(5, 2, RepairUrgency.FewCopies)]
+    [InlineData(5, 3, RepairUrgency.BelowTarget)]
+    [InlineData(9, 3, RepairUrgency.BelowTarget)]
+    [InlineData(10, 3, RepairUrgency.FewCopies)]
     public void GetClass_DependsOnRecentCopies(int target, int recent, RepairUrgency urgency) =>
         Assert.Equal(urgency, ReplicaDeficitCalculator.GetClass(target, recent));
 
     [Fact]
-    public void GetUrgency_EnoughCopiesButSharedDomain_IsU3()
+    public void GetUrgency_EnoughCopiesButSharedDomain_IsPoorSpread()
     {
         var counts = new ReplicaCounts(5, 4, 4, 4, 0, 4, 4);
-        Assert.Equal(RepairUrgency.U3, ReplicaDeficitCalculator.GetUrgency(counts, 1, physical: 5));
-        Assert.Equal(RepairUrgency.U2, ReplicaDeficitCalculator.GetUrgency(counts, 1, physical: 4));
+        Assert.Equal(RepairUrgency.PoorSpread, ReplicaDeficitCalculator.GetUrgency(counts, 1, physical: 5));
+        Assert.Equal(RepairUrgency.BelowTarget, ReplicaDeficitCalculator.GetUrgency(counts, 1, physical: 4));
         Assert.Equal(RepairUrgency.None, ReplicaDeficitCalculator.GetUrgency(counts, 0, physical: 5));
     }
 

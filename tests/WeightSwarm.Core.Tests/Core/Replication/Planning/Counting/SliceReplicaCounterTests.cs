@@ -41,7 +41,7 @@ public sealed class SliceReplicaCounterTests
     public void Count_NobodyHolds_NeedsTheTarget()
     {
         var count = Explain(OneModel().Node(1));
-        Assert.Equal((0, 3, RepairUrgency.U0), (count.Durable, count.Need, count.Urgency));
+        Assert.Equal((0, 3, RepairUrgency.LastCopy), (count.Durable, count.Need, count.Urgency));
         Assert.Empty(count.Copies);
     }
 
@@ -223,7 +223,7 @@ public sealed class SliceReplicaCounterTests
     [Fact]
     public void Count_StalledClaim_ExpiresAfterItsUrgencyTimeout()
     {
-        // One recent copy means urgency U0, whose timeout is 10 s with drill timings.
+        // One recent copy means urgency LastCopy, whose timeout is 10 s with drill timings.
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 10_001));
         Assert.Equal((0, 2), (count.Claims, count.Need));
         Assert.Equal(

@@ -19,8 +19,8 @@ public sealed class ConcurrentFetchLimiterTests
     {
         var budget = CreateBudget(freeGiB: 10);
 
-        Assert.True(budget.TryOpen(50 * GiB, RepairUrgency.U2));
-        Assert.False(budget.TryOpen(1, RepairUrgency.U2));
+        Assert.True(budget.TryOpen(50 * GiB, RepairUrgency.BelowTarget));
+        Assert.False(budget.TryOpen(1, RepairUrgency.BelowTarget));
     }
 
     [Theory]
@@ -29,11 +29,11 @@ public sealed class ConcurrentFetchLimiterTests
     [InlineData(2_000, false, 4)]
     [InlineData(2_000, true, 1)]
     public void TryOpen_LargeSlices_AreLimitedByFreeSpaceAndTheBreaker(int freeGiB, bool breakerOpen, int expected) =>
-        Assert.Equal(expected, CountOpened(CreateBudget(freeGiB, breakerOpen), RepairUrgency.U1, GiB));
+        Assert.Equal(expected, CountOpened(CreateBudget(freeGiB, breakerOpen), RepairUrgency.FewCopies, GiB));
 
     [Fact]
     public void TryOpen_SmallSlices_AllowsFourTimesAsMany() =>
-        Assert.Equal(16, CountOpened(CreateBudget(2_000), RepairUrgency.U2, GiB / 100));
+        Assert.Equal(16, CountOpened(CreateBudget(2_000), RepairUrgency.BelowTarget, GiB / 100));
 
     [Theory]
     [InlineData(10, false, 1)]
@@ -42,19 +42,19 @@ public sealed class ConcurrentFetchLimiterTests
     public void TryOpen_LastCopies_AreLimitedOnlyByEachOther(int freeGiB, bool breakerOpen, int expected)
     {
         var budget = CreateBudget(freeGiB, breakerOpen);
-        CountOpened(budget, RepairUrgency.U1, GiB);
+        CountOpened(budget, RepairUrgency.FewCopies, GiB);
 
-        Assert.Equal(expected, CountOpened(budget, RepairUrgency.U0, GiB));
-        Assert.False(budget.TryOpen(GiB, RepairUrgency.U1));
+        Assert.Equal(expected, CountOpened(budget, RepairUrgency.LastCopy, GiB));
+        Assert.False(budget.TryOpen(GiB, RepairUrgency.FewCopies));
     }
 
     [Fact]
     public void TryOpen_AfterLastCopies_OthersWaitForThem()
     {
         var budget = CreateBudget(freeGiB: 10);
-        budget.Add(GiB, RepairUrgency.U0);
+        budget.Add(GiB, RepairUrgency.LastCopy);
 
-        Assert.False(budget.TryOpen(GiB, RepairUrgency.U1));
+        Assert.False(budget.TryOpen(GiB, RepairUrgency.FewCopies));
     }
 
     [Theory]
@@ -69,7 +69,8 @@ public sealed class ConcurrentFetchLimiterTests
         var throughput = new FetchThroughput(gibPerMinute * GiB, slicesPerMinute);
         var own = CreateSituation(10, breakerOpen) with { Throughput = throughput };
 
-        Assert.Equal(expected, CountOpened(new ConcurrentFetchLimiter(_policy, own), RepairUrgency.U1, sliceBytes));
+        Assert.Equal(
+            expected, CountOpened(new ConcurrentFetchLimiter(_policy, own), RepairUrgency.FewCopies, sliceBytes));
     }
 
     [Fact]
@@ -78,8 +79,8 @@ public sealed class ConcurrentFetchLimiterTests
         var budget = new ConcurrentFetchLimiter(
             _policy, CreateSituation(100, breakerOpen: true) with { ClaimLimit = 0 });
 
-        Assert.False(budget.TryOpen(1, RepairUrgency.U0));
-        Assert.False(budget.TryOpen(1, RepairUrgency.U1));
+        Assert.False(budget.TryOpen(1, RepairUrgency.LastCopy));
+        Assert.False(budget.TryOpen(1, RepairUrgency.FewCopies));
     }
 
     /// <summary>Work is counted as allocated bytes.</summary>

@@ -17,7 +17,7 @@ public sealed class DownloadProofSelectorTests
 {
     private const int Claimant = 2, Last = 12;
     private static readonly CatalogueEntry _model = SwarmFixture.Model(0, slices: 1);
-    private static readonly long _ttl = TimingProfile.Drill.U0.ClaimTtlMs;
+    private static readonly long _ttl = TimingProfile.Drill.LastCopy.ClaimTtlMs;
 
     private static SwarmFixture Claimed(long agoMs, int copies = 2) =>
         new SwarmFixture().WithCopies(copies).With(_model)

@@ -20,7 +20,8 @@ public sealed class ScarceSpaceAllocatorTests
         // A node waits two passes for its assigned slice, to see existing claims, and two more for the other slices, to
         // see the other nodes' claims.
         var (own, others) = (2 * TimingProfile.Drill.PlanMs, 4 * TimingProfile.Drill.PlanMs);
-        Assert.All(plans, steps => Assert.InRange(steps.Min(s => s.DueInMs), own, own + TimingProfile.Drill.U0.StepMs));
+        Assert.All(
+            plans, steps => Assert.InRange(steps.Min(s => s.DueInMs), own, own + TimingProfile.Drill.LastCopy.StepMs));
         Assert.All(plans, steps => Assert.Equal(2, steps.Count(s => s.DueInMs > others)));
     }
 
