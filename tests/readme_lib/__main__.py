@@ -23,10 +23,13 @@ EXPECTED = {
     "weightswarm acknowledge single-copy": [r"no longer reported"],
     "weightswarm follow ORG --budget 2TB": [r"1 preserved"],
     "sudo weightswarm publish /var/www/html/archive --keep": [r"Published 3 models"],
+    # The machine has no internet. VanishedModelTests runs these with a DHT.
+    "weightswarm find ORG/MODEL --anywhere": [r"no\s+DHT\s+node\s+answered"],
+    "weightswarm restore ORG/MODEL@COMMIT DIR --anywhere": [r"no\s+DHT\s+node\s+answered"],
 }
 
 # `health` reports the single copy with its exit code too.
-EXIT_CODES = {"weightswarm health": 10}
+EXIT_CODES = {"weightswarm health": 10} | {command: 7 for command in EXPECTED if "--anywhere" in command}
 
 def check_results(terminal: Terminal) -> None:
     check(terminal, "! id -nG | grep weightswarm  # the login is older than the membership")

@@ -22,6 +22,7 @@ public sealed class RemedyCoverageTests
         ["key-waiting"] = "no fixing command: it ends by itself once another node is online",
         ["founder-absent"] = "needs a shifted clock: FounderSuccessionTests runs the printed command",
         ["models-withdrawn"] = "the command is for another node: UndoWithdrawalTests runs it there",
+        ["not-findable"] = "needs a DHT to show its effect: FindableConsentTests runs the printed command",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",
         ["holders-unreachable"] = "no command: the router must be set by hand",

@@ -47,21 +47,17 @@ public sealed class FindableConsentTests
         var results = await Task.WhenAll(hidden.Prepend(open.Name).Select(FindAsync));
         Assert.Equal(GetAddress(Holder), GetOnlyAddress(results[0]));
         Assert.All(results[1..], result => Assert.Contains("of the 1 address", result.ErrorMessage));
-        Assert.Contains("not-findable", $"{await upgraded.AskAsync("status")}");
         Assert.DoesNotContain("not-findable", $"{await holder.AskAsync("status")}");
 
-        await SetAsync(upgraded, "true");
-        await SetAsync(holder, "false");
+        var note = Assert.Single(
+            (await upgraded.AskAsync("status")).GetProperty("troubles").EnumerateArray(),
+            problem => GetText(problem, "name") == "not-findable");
+        await upgraded.AskAsync([.. GetText(note, "remedy").Split('`')[1].Split(' ').SkipWhile(w => w != "config")]);
+        await holder.AskAsync("config", "set", "network.findable", "false", "--config", $"{holder.State}.toml");
         Assert.Equal(GetAddress(Upgraded), GetOnlyAddress(await FindAsync(open.Name)));
         Assert.DoesNotContain("not-findable", $"{await upgraded.AskAsync("status")}");
 
         Task<RunResult> FindAsync(string name) => nodes.RunAsync(Stranger, "find", name, "--anywhere");
-    }
-
-    private static async Task SetAsync(DaemonProcess node, string value)
-    {
-        await File.WriteAllTextAsync($"{node.State}.toml", $"[network]\nfindable = {value}\n");
-        await node.AskAsync("config", "reload");
     }
 
     private static string? GetOnlyAddress(RunResult result)

@@ -23,10 +23,12 @@ public sealed class VanishedModelTests
         var (whole, cache) = (await nodes.AddNodeAsync(Whole), await nodes.AddNodeAsync(Cache));
         var original = await nodes.AddFromHubAsync(whole, first);
         await AdoptCacheAsync(cache, first, work.At("cache"));
+        // The test hub's Git serves only the latest commit, so the cache must have its proof first.
+        await nodes.WaitForAnnounceAsync(Cache, key);
         await nodes.AddFromHubAsync(whole, edited);
         var rescuer = await nodes.AddNodeAsync(Rescuer);
         await nodes.Internet.AddHomeAsync(Stranger, symmetric: true);
-        foreach (var site in new[] { Whole, Cache, Impostor }) await nodes.WaitForAnnounceAsync(site, key);
+        foreach (var site in new[] { Whole, Impostor }) await nodes.WaitForAnnounceAsync(site, key);
         nodes.Hub.Remove(Model);
         Assert.False(nodes.HasAnnounced(Private, key));
         await nodes.AnnounceAsync(key, [GetAddress(Private)], Private);

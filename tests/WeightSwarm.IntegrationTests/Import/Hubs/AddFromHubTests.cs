@@ -173,7 +173,10 @@ public sealed class AddFromHubTests
         const string Other = "org/Model-2";
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         var repository = CreateRepository(swarm);
-        await using var hub = await HubUnderTest.StartAsync(repository, repository with { Name = Other });
+        // With the same files, whichever download ends later could join the other's model.
+        foreach (var path in repository.Paths) ModelFolder.Write(swarm.At("other"), path, 100_000, seed: 77);
+        var other = new HubRepository(Other, swarm.At("other"));
+        await using var hub = await HubUnderTest.StartAsync(repository, other);
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
 
@@ -185,8 +188,9 @@ public sealed class AddFromHubTests
 
         Assert.Equal([Model, Other], both.Select(model => model.GetProperty("name").GetString()));
         Assert.All(both, model => Assert.Equal(1, model.GetProperty("files").GetInt32()));
-        Assert.All(both, model => Assert.StartsWith(
-            repository.Commit + "+", model.GetProperty("revision").GetString(), StringComparison.Ordinal));
+        Assert.Equal(
+            [$"{repository.Commit}+", $"{other.Commit}+"],
+            both.Select(model => model.GetProperty("revision").GetString()![..41]));
         Assert.DoesNotContain(hub.Log, line => line.Contains("model-00001", StringComparison.Ordinal));
 
         await swarm[0].AskAsync("jobs", "cancel", Other);

@@ -36,6 +36,8 @@ def main(addresses: list[str]) -> None:
         # The nodes share one subnet, and one session's rate limits. With the defaults they would drop queries.
         "dht_restrict_routing_ips": False, "dht_restrict_search_ips": False, "dht_ignore_dark_internet": False,
         "dht_prefer_verified_node_ids": False, "dht_block_ratelimit": 1_000_000, "dht_upload_rate_limit": 10_000_000,
+        # They share one store too, which takes no announcement once it is full.
+        "dht_max_torrents": 100_000,
     })
     while not all(map(has_neighbours, addresses)):
         for address in addresses:
