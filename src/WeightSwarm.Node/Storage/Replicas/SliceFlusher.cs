@@ -47,12 +47,15 @@ internal sealed class SliceFlusher(
     }
 
     // Batches shrink towards the end of a download, because its last one is left for the fsync.
+    internal static long GetBatchBytes(long missingBytes) =>
+        Math.Clamp(missingBytes, MinWriteBackBytes, WriteBackBytes);
+
     private static bool IsBatchFull(LocalReplica replica, long bytes)
     {
         if (bytes < MinWriteBackBytes) return false;
         var missingBytes = replica.Fetching.Slices
             .Sum(slice => replica.Entry.GetSliceBytes(slice) * (100 - replica.Pieces.GetPercent(slice)) / 100);
-        return bytes >= Math.Min(WriteBackBytes, missingBytes);
+        return bytes >= GetBatchBytes(missingBytes);
     }
 
     private static async Task WriteBackAsync(LocalReplica replica, ReplicaFolder folder, IEnumerable<int> slices)

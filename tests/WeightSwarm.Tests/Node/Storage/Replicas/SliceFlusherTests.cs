@@ -13,7 +13,8 @@ public sealed class SliceFlusherTests
         rig.Queue.Start(rig.Key.Model, 1);
         await rig.WaitUntilAsync(() => rig.Loaded.Fetching.Contains(1), "the fetch to start");
 
-        int[] writes = [await CountWritesAsync(255), await CountWritesAsync(1), await CountWritesAsync(255)];
+        // So little of this model is missing that its batches have the smallest size.
+        int[] writes = [await CountWritesAsync(15), await CountWritesAsync(1), await CountWritesAsync(15)];
 
         Assert.Equal([false, true, false], writes.Select(count => count > 0));
         Assert.True(rig.Loaded.Fetching.Contains(1));
@@ -33,4 +34,11 @@ public sealed class SliceFlusherTests
             return count;
         });
     }
+
+    [Theory]
+    [InlineData(700_000, 256)]
+    [InlineData(100, 100)]
+    [InlineData(0, 16)]
+    public void Batch_ShrinksOnlyNearTheEnd(long missingMebibytes, long batchMebibytes) =>
+        Assert.Equal(batchMebibytes << 20, SliceFlusher.GetBatchBytes(missingMebibytes << 20));
 }
