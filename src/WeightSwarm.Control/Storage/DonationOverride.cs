@@ -1,6 +1,6 @@
 namespace WeightSwarm.Control.Storage;
 
-/// <summary>What <c>donate</c> has done to a folder that the configuration lists.</summary>
+/// <summary>An override of a configured folder's size by the <c>donate</c> command.</summary>
 /// <param name="Bytes">The size that it set; null for <see cref="None"/>. This value is stored.</param>
 internal readonly record struct DonationOverride(long? Bytes)
 {

@@ -30,7 +30,7 @@ public sealed class NameSearch(NameQuery query, DaemonOptions network, TimeProvi
     // A node limits new connections, and a commit may have a thousand small files.
     private (IPEndPoint Address, GrpcChannel Channel)? _files;
 
-    /// <summary>What is searched for.</summary>
+    /// <summary>The search query.</summary>
     public NameQuery Query => query;
 
     /// <summary>Lists the commits that nodes claim to have; never none.</summary>

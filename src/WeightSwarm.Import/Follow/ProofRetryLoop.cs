@@ -37,7 +37,7 @@ internal sealed partial class ProofRetryLoop(
     {
         if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
         var sources = ListSources().ToLookup(source => source.Repository, source => source.Access);
-        // These jobs are asking their hubs, or have been refused for good, as by a mirror without Git.
+        // These jobs fetch their own proofs, or failed permanently, for example on a mirror without Git.
         var leftToJobs = jobs.List().Where(job => job.FinalProofError is not null || !job.IsFinished)
             .Select(job => (job.Stored.Model, job.Stored.Revision)).ToHashSet();
         var asked = new Dictionary<string, (int Fetches, int Failures)>();

@@ -5,7 +5,7 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.HuggingFace;
 
-/// <summary>What <c>--anywhere</c> searches for.</summary>
+/// <summary>The repository and optional commit of an <c>--anywhere</c> search.</summary>
 /// <param name="Repository">ORG/MODEL or datasets/ORG/NAME.</param>
 /// <param name="Commit">40 lower-case hexadecimal digits; empty to list the commits.</param>
 public sealed record NameQuery(string Repository, string Commit)

@@ -5,7 +5,7 @@ using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
 
 namespace WeightSwarm.IntegrationTests.Import.Anywhere;
 
-/// <summary>What a node does not announce or answer for.</summary>
+/// <summary>A node discloses only proved public models, and only with consent.</summary>
 public sealed class FindableConsentTests
 {
     private const int Holder = 1, Upgraded = 2, Stranger = 3;
