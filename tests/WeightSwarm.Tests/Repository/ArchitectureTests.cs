@@ -8,23 +8,26 @@ public class ArchitectureTests
 {
     private static readonly Dictionary<string, (string References, string Why)> _allowedReferences = new()
     {
-        ["WeightSwarm"] = ("Control Core Export Formats Import Node Platform Protos Torrent Web",
+        ["WeightSwarm"] = ("Control Core Export Formats Import Messages Node Platform Protos Torrent Web",
             "the program composes the others"),
-        ["WeightSwarm.Web"] = ("Control Core Export Import Node Platform Protos Torrent",
+        ["WeightSwarm.Web"] = ("Control Core Export Import Messages Node Platform Protos Torrent",
             "only the program may depend on the dashboard"),
-        ["WeightSwarm.Control"] = ("Core Export Formats Import Node Platform Protos Torrent",
+        ["WeightSwarm.Control"] = ("Core Export Formats Import Messages Node Platform Protos Torrent",
             "the CLI works without the dashboard"),
-        ["WeightSwarm.Export"] = ("Core Formats Import Node Platform Protos Torrent",
+        ["WeightSwarm.Export"] = ("Core Formats Import Messages Node Platform Protos Torrent",
             "restores use the hub and site clients"),
-        ["WeightSwarm.Import"] = ("Core Formats Node Platform Protos Torrent",
+        ["WeightSwarm.Import"] = ("Core Formats Messages Node Platform Protos Torrent",
             "adding a model needs no way to get it back"),
         ["WeightSwarm.Formats"] = ("Core", "parsers do no I/O"),
-        ["WeightSwarm.Node"] = ("Core Platform Protos Torrent", "keeping copies alive needs none of the extras"),
-        ["WeightSwarm.Platform"] = ("Core Torrent", "it knows nothing of the daemon above it"),
-        ["WeightSwarm.Protos"] = ("Core", "the control messages contain records"),
-        ["WeightSwarm.Core"] = ("", "decisions are pure, with no transport, engine or disk"),
+        ["WeightSwarm.Node"] = ("Core Messages Platform Protos Torrent",
+            "keeping copies alive needs none of the extras"),
+        ["WeightSwarm.Platform"] = ("Core Messages Torrent", "it knows nothing of the daemon above it"),
+        ["WeightSwarm.Protos"] = ("Messages", "an edit in handwritten code must not recompile generated code"),
+        ["WeightSwarm.Messages"] = ("", "an edit in handwritten code must not recompile generated code"),
+        ["WeightSwarm.Core"] = ("Messages", "decisions are pure, with no transport, engine or disk"),
         ["WeightSwarm.Torrent"] = ("", "it wraps the engine, and must be replaceable by another one"),
-        ["WeightSwarm.Simulation"] = ("Core Formats", "the simulator and the fuzzer run only code without I/O"),
+        ["WeightSwarm.Simulation"] = ("Core Formats Messages",
+            "the simulator and the fuzzer run only code without I/O"),
     };
 
     [Fact]
@@ -48,6 +51,7 @@ public class ArchitectureTests
 
     [Theory]
     [InlineData("WeightSwarm.Core", "Google.Protobuf")]
+    [InlineData("WeightSwarm.Messages", "Google.Protobuf")]
     [InlineData("WeightSwarm.Formats")]
     [InlineData("WeightSwarm.Torrent")]
     public void PackageReferences_MatchTheDesign(string project, params string[] packages)
