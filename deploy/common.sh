@@ -8,7 +8,7 @@ published=$root/out/weightswarm
 # Downloads and builds that do not depend on this checkout.
 build_cache=${XDG_CACHE_HOME:-~/.cache}/weightswarm-build
 
-# The analysers take most of a build's time. Its own folder keeps a build without them apart from the checked ones.
+# These builds skip the analysers even in CI, which runs them once, in tests/run --all.
 quick_build=$root/out/try
 quick_options=(--artifacts-path "$quick_build" -p:RunAnalyzers=false)
 
