@@ -109,6 +109,7 @@ public sealed class SimulatorTests
     [InlineData("full-off", 9)]
     [InlineData("full-three", 3)]
     [InlineData("vanished", 8)]
+    [InlineData("vanished-large", 10)]
     [InlineData("drain", 9)]
     [InlineData("drain-30", 20)]
     [InlineData("whole-copies", 9)]

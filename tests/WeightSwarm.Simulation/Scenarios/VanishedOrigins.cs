@@ -39,6 +39,10 @@ internal sealed class VanishedOrigins(string name, int nodes, int slices, double
         foreach (var model in vanished) KeepReporting(world, model, OriginStatus.Gone);
         Settle(world);
         Measure("before");
+        var wholeCopiesLoss = 1e6 * Math.Pow(NodeLoss, Math.Floor(space));
+        if (SumLoss(models) > 2 * wholeCopiesLoss)
+            throw new ScenarioFailedException(
+                $"copies are scattered: {SumLoss(models)} ppm would be lost, and {wholeCopiesLoss:0} of whole copies");
         var (released, missing) =
             (world.Releases.Released.Proven, CountReplicas(world, vanished).Sum(copies => RaisedTarget - copies));
 

@@ -14,13 +14,21 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal readonly record struct HigherRankedFetchers(int Count, int Slices, int MinForLastCopy, bool HaveFiles = false)
 {
     /// <summary>
-    /// Returns how many fetch claim lifetimes to wait if these nodes stall: 0 if there are fewer of them than missing
-    /// replicas, and 1 if as many. Each extra node adds 1, because if all are slow, the source is probably the cause.
+    /// Whether space is scarce and the slice's next replica is allocated to another node. Not every missing replica
+    /// may fit, so a worker for each would fill the disks with fragments. One is enough, or two for a last replica.
+    /// </summary>
+    public bool IsAllocatedElsewhere { get; init; }
+
+    /// <summary>
+    /// Returns how many fetch claim lifetimes to wait if these nodes stall: 0 if there are too few of them, and 1 if
+    /// enough. Each node beyond the missing replicas adds 1, because if all are slow, the source is probably the cause.
     /// </summary>
     public int GetTimeoutFactor(SliceReplicaTally tally)
     {
-        var wanted = tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0 }
-            ? Math.Max(MinForLastCopy, tally.Need) : tally.Need;
-        return Math.Max(0, Count - wanted + 1);
+        var isLastCopy = tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0 };
+        var wanted = isLastCopy ? Math.Max(MinForLastCopy, tally.Need) : tally.Need;
+        if (Count >= wanted) return Count - wanted + 1;
+        var wantedIfScarce = isLastCopy ? 2 : 1;
+        return IsAllocatedElsewhere && Count >= wantedIfScarce ? 1 : 0;
     }
 }

@@ -56,7 +56,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
                         Rank = Math.Max(1, order.Rank),
                         PassesToYield = 2 * FetchCandidateRank.PassesToBeSeen
                     },
-                Workers = isOwn ? default : deficit.Workers,
+                Workers = isOwn ? default : deficit.Workers with { IsAllocatedElsewhere = true },
             };
         }
     }
