@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from .cluster import ROOMY, Cluster, Share
 from .disks import Disk, list_files
-from .models import Model
+from .models import Model, get_file_name
 from .node import Node, Violation
 
 TIMEOUT = 90
@@ -54,7 +54,7 @@ def check_isolation(cluster: Cluster, rng: random.Random) -> None:
             wait_until(lambda: cluster.donate(each).code == 0, f"{node.name} did not accept {each.name}")
         run(node, "limits", "set", "--down", "200KB")
         first = add_and_pin(cluster, cluster.create_share(source, rng), node)
-        wait_until(lambda: any(path.name in first.files and path.stat().st_blocks > 100
+        wait_until(lambda: any(get_file_name(path) in first.files and path.stat().st_blocks > 100
                                for path in list_files(disk.contents)), f"nothing was downloaded to {disk.name}")
         cluster.note(f"{disk.name} hangs during a download")
         hang()
@@ -87,4 +87,4 @@ def run(node: Node, *arguments: str) -> None:
 
 def is_stored(model: Model, disks: list[Disk]) -> bool:
     paths = [path for disk in disks for path in list_files(disk.contents)]
-    return all(any(path.name == part.file and part.is_in(path) for path in paths) for part in model.slices)
+    return all(any(part.is_in(path) for path in paths) for part in model.slices)

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from .cluster import Cluster
 from .disks import list_files
-from .models import Model
+from .models import Model, get_file_name
 from .node import Node, Violation
 
 
@@ -79,8 +79,8 @@ class Ledger:
         census: Census = {(share.model, index): [] for share in shares for index in range(len(share.model.slices))}
         for node, place, folder in places:
             for path in list_files(folder):
-                if model := models.get(path.name):
+                if model := models.get(get_file_name(path)):
                     for index, part in enumerate(model.slices):
-                        if part.file == path.name and part.is_in(path):
+                        if part.is_in(path):
                             census[model, index].append(Copy(node, place, path))
         return census

@@ -11,16 +11,31 @@ from pathlib import Path
 SLICE_BYTES = 1 << 20
 
 
+def is_slice_file(path: Path) -> bool:
+    """A disk that cannot punch holes, such as one behind bindfs, stores FILE as FILE/slice-NNNNN."""
+    return path.name.startswith("slice-")
+
+
+def get_file_name(path: Path) -> str:
+    """Returns the name of the model's file that a stored file belongs to."""
+    return path.parent.name if is_slice_file(path) else path.name
+
+
 @dataclass(frozen=True)
 class Slice:
     file: str
     offset: int
     data: bytes
 
+    def get_offset_in(self, path: Path) -> int:
+        return 0 if is_slice_file(path) else self.offset
+
     def is_in(self, path: Path) -> bool:
+        if get_file_name(path) != self.file:
+            return False
         try:
             with path.open("rb", buffering=0) as file:
-                return os.pread(file.fileno(), len(self.data), self.offset) == self.data
+                return os.pread(file.fileno(), len(self.data), self.get_offset_in(path)) == self.data
         except FileNotFoundError:
             return False
 

@@ -251,7 +251,7 @@ class Steps:
             part, status = model.slices[index], path.stat()
             offset = int(where * len(part.data))
             with path.open("r+b") as file:
-                file.seek(part.offset + offset)
+                file.seek(part.get_offset_in(path) + offset)
                 file.write(bytes([part.data[offset] ^ 1]))
             os.utime(path, ns=(status.st_atime_ns, status.st_mtime_ns))
 

@@ -108,7 +108,7 @@ class World:
                 for path in list_files(disk.contents if disk else machine.home / "own"):
                     if model := models.get(path.name):
                         copies |= {Copy(Part(model, index), machine, disk) for index, data in enumerate(model.slices)
-                                   if data.file == path.name and data.is_in(path)}
+                                   if data.is_in(path)}
         return copies
 
     def read_trash(self) -> set[Copy]:
