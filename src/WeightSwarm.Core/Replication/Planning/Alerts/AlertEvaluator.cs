@@ -33,7 +33,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
 
     private PeerReachability Usual => _usual ??= reach.WithReturned(node => node.IsAwayAsUsual(reach.Now));
 
-    private PeerReachability Awaited => _awaited ??= reach.WithReturned(node => !IsOverdue(node));
+    private PeerReachability Awaited => _awaited ??= AssumeAwaitedReturned();
 
     // What the node knew before it slept may be out of date until it has heard from its peers.
     private bool IsWaking => reach.AwakeMs < reach.View.Policy.Timings.OnlineMs;
@@ -109,4 +109,15 @@ public sealed class AlertEvaluator(PeerReachability reach)
                 && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs
             || !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
                 slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice)))));
+
+    /// <summary>
+    /// Members with closed ports see each other only through those that accept connections. While all of those are
+    /// away, another's silence says nothing, so it is awaited for as long as they are.
+    /// </summary>
+    private PeerReachability AssumeAwaitedReturned()
+    {
+        var dialable = reach.View.Nodes.Values.Where(node => node.IsDialable).ToList();
+        var isCutOff = dialable.TrueForAll(node => node.AbsentSinceMs is not null) && !dialable.TrueForAll(IsOverdue);
+        return reach.WithReturned(node => !IsOverdue(node) || isCutOff && !node.IsDialable);
+    }
 }

@@ -100,6 +100,17 @@ public sealed class AlertEvaluatorTests
         Assert.Equal(state, new AlertEvaluator(Reach(swarm)).CheckIsolation());
     }
 
+    [Theory]
+    [InlineData(0, AlertState.Due)]
+    [InlineData(4 * Hour, AlertState.Deferred)]
+    [InlineData(17 * Hour, AlertState.Due)]
+    public void HolderBehindNat_IsAwaited_WhileTheOnlyReachableMemberSleeps(long absentMs, AlertState state)
+    {
+        var swarm = Create(copies: 2).Node(1).Node(2, 18 * Hour).BehindNat(usesRelays: true, 1, 2)
+            .Server(3, relays: true, absentMs).Holds(1, 0, 1).Holds(2, 0, 1);
+        Assert.Equal((Critical, 1, state), Judge(Reach(swarm)));
+    }
+
     private static SwarmFixture Create(int copies) =>
         new SwarmFixture().WithCopies(copies, timings: TimingProfile.Real).With(Model(0, slices: 2));
 
