@@ -75,8 +75,7 @@ public sealed class PinHandler(
         .Select(model => view?.Find(model)?.Entry ?? store.Entries.Get(model)).OfType<CatalogueEntry>()
         .OrderBy(entry => entry.Model, StringComparer.Ordinal);
 
-    private long GetFreeBytes() => ledger.GetStatus().Where(status => status.AcceptsSlices)
-        .Sum(status => Math.Max(0, status.AvailableBytes + table.GetReclaimableBytes(status.Donation.Id)));
+    private long GetFreeBytes() => ledger.GetStatus().Sum(table.GetUsableBytes);
 
     private void CheckAllowed(SwarmCore core, ModelView model, string name)
     {

@@ -241,6 +241,5 @@ public sealed class OnDemandFetcher(
             $"{reason}; or fetch it into a folder with `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR`");
     }
 
-    private long GetFreeBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
-        .Sum(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
+    private long GetFreeBytes() => ledger.GetStatus().Sum(table.GetUsableBytes);
 }

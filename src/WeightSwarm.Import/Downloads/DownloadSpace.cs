@@ -199,8 +199,8 @@ public sealed class DownloadSpace(
         "to download it elsewhere");
 
     /// <summary>Returns a donated folder's free bytes, plus those of its cache and trash.</summary>
-    private long GetUsableBytes(DonationStatus status) => status.AvailableBytes
-        + ledger.Cache.GetBytes(status.Donation.Id) + table.GetReclaimableBytes(status.Donation.Id);
+    private long GetUsableBytes(DonationStatus status) =>
+        table.GetUsableBytes(status) + ledger.Cache.GetBytes(status.Donation.Id);
 
     private long GetBytesAfterHandover(DonationStatus status, int except)
     {

@@ -82,7 +82,7 @@ internal sealed class SliceFolderSelector(
             : identical.FindDonationsWithSharedFiles(content);
         if (ledger.Choose(bytes, preferred, excluded) is { } chosen) return chosen.Id;
         var best = ledger.GetStatus().Where(d => d.AcceptsSlices && !excluded.Contains(d.Donation.Id))
-            .MaxBy(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id))?.Donation.Id;
+            .MaxBy(table.GetUsableBytes)?.Donation.Id;
         return best is { } id && await trash.FreeSpaceAsync(id, bytes, stopping) ? id : null;
     }
 

@@ -33,8 +33,7 @@ internal sealed class CapacityReporter(
         var donations = ledger.GetStatus().RemoveAll(d => !d.AcceptsSlices);
         var available = donations.ToDictionary(
             d => d.Donation.Id,
-            d => Math.Max(0, d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id)
-                - PlannedMoveBytes.GetValueOrDefault(d.Donation.Id)));
+            d => Math.Max(0, table.GetUsableBytes(d) - PlannedMoveBytes.GetValueOrDefault(d.Donation.Id)));
         var largest = available.Values.DefaultIfEmpty(0).Max();
         // Nothing is fetched into the user's own files, or into a folder that failed to load.
         var constrained = table.Models.Values.Where(c => c.InPlace && c.Held.Count < c.Entry.Slices)

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
@@ -48,6 +49,9 @@ public interface IReadOnlyReplicaTable
     /// <summary>Counts the held and the trashed slices in a donated folder.</summary>
     (int Held, long HeldBytes, int Trash, long TrashBytes) CountSlices(Guid donation);
 
-    /// <summary>Returns a donated folder's reclaimable bytes: its trash and data from cancelled fetches.</summary>
-    long GetReclaimableBytes(Guid donation);
+    /// <summary>
+    /// Returns the bytes that new data may take in a donated folder: its free space, its trash and the data of
+    /// cancelled fetches. 0 if it accepts no slices, or still has to free space for its quota or the reserve.
+    /// </summary>
+    long GetUsableBytes(DonationStatus status);
 }

@@ -140,6 +140,14 @@ internal sealed class ReplicaTable : IReadOnlyReplicaTable
         return (held, heldBytes, trash, trashBytes);
     }
 
+    public long GetUsableBytes(DonationStatus status)
+    {
+        // Trashed slices may share files, so only erasing them shows how many of them the excess takes.
+        if (!status.AcceptsSlices || SpaceToFreeCalculator.GetExcessBytes(status) > 0) return 0;
+        return status.AvailableBytes + GetReclaimableBytes(status.Donation.Id);
+    }
+
+    /// <summary>Returns the bytes of a donated folder's trash and of its cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
         FindFolders((replica, folder) =>
                 (!replica.Trash.IsEmpty || !replica.Dropped.IsEmpty) && folder.Donation == donation)

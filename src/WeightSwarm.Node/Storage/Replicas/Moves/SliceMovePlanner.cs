@@ -23,7 +23,7 @@ internal sealed class SliceMovePlanner(
     private readonly Dictionary<Guid, HashSet<(Hash256 Root, long Bytes)>> _wholeFiles = [];
     private readonly List<SliceMove> _moves = [];
     private readonly Dictionary<Guid, long> _freeBytes = donations.Where(d => d.AcceptsSlices)
-        .ToDictionary(d => d.Donation.Id, d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id));
+        .ToDictionary(d => d.Donation.Id, table.GetUsableBytes);
 
     /// <summary>The planned moves, in the order in which to carry them out.</summary>
     public IEnumerable<SliceMove> Moves => _moves.Concat(FindSplitSlices());
