@@ -142,9 +142,15 @@ internal sealed class LocationTracker(SwarmComponents parts)
                 && !known.Subnets.Contains(sighting.Subnet))
             _located = null;
         _own[sighting.Key] = sighting;
+        var published = _reports.GetValueOrDefault(parts.Self).Report?.Sightings ?? [];
         // A peer that was seen long ago may have become one that this node must report.
         _mustPublish |= parts.Detector.HasMonitoringLink(sighting.Node) && Members.Admission.IsAdmitted(sighting.Node)
-            && _reports.GetValueOrDefault(parts.Self).Report?.Sightings.Any(s => s.Node == sighting.Node) != true;
+            && !published.Any(old => old.Node == sighting.Node);
+        // Only the report survives a restart, and a node that is shut down every night never reaches the daily refresh.
+        // The delay collects the other peers that reconnect.
+        var staleMs = sighting.SeenMs - Timings.LeaseRenewMs * 3 / 2;
+        if (published.Any(old => old.Key == sighting.Key && old.SeenMs < staleMs))
+            _refreshMs = Math.Min(_refreshMs, sighting.SeenMs + Timings.OnlineMs);
     }
 
     private void Locate(Instant now)

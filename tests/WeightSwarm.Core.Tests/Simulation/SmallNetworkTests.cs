@@ -402,6 +402,27 @@ public sealed class SmallNetworkTests : IDisposable
         Assert.Equal(1, _world.Metrics.FetchesStarted);
     }
 
+    [Fact]
+    public void WitnessIsShutDownEveryNight_CopiesBehindNatKeepCounting()
+    {
+        Start(nodes: 5, copies: 3, donors: [2, 3], behindNat: [2, 3, 4]);
+        Add(at: 0);
+        _world.RunFor(Hour);
+
+        for (var night = 0; night < 12; night++)
+        {
+            _world.RunFor(9 * Hour);
+            _world.Stop(1, hostToo: true);
+            _world.RunFor(15 * Hour);
+            _world.Start(1, 0);
+            for (var step = 0; step < 30; step++)
+            {
+                _world.RunFor(10_000);
+                Assert.Equal((night, 3), (night, CountCopies(4)));
+            }
+        }
+    }
+
     [Theory]
     [InlineData(4, 0)]
     [InlineData(1, 2)]
