@@ -9,8 +9,8 @@ namespace WeightSwarm.Torrent.Engine;
 /// </summary>
 internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits limits)
 {
-    // A download leaves buffers behind. These sizes are worth an unload, and a garbage collection as well.
-    private const long UnloadAfterBytes = 256L << 20, CollectAfterBytes = 4L << 30;
+    // A download leaves buffers behind. One of this size is worth an unload and a garbage collection.
+    private const long UnloadAfterBytes = 256L << 20;
     // The multiple of the idle timeout that applies with peers.
     private const int PeersFactor = 4;
 
@@ -105,7 +105,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
         var timeout = isOverSoftLimit ? limits.IdleTimeout / (status.Peers > 0 ? 2 : 10)
             : status.Peers > 0 && fetched < UnloadAfterBytes ? limits.IdleTimeout * PeersFactor : limits.IdleTimeout;
         if (usage.IdleTime < timeout || usage.SinceFetching < timeout || !owner.TryUnload(status)) return false;
-        _needsCollection |= fetched >= CollectAfterBytes;
+        _needsCollection |= fetched >= UnloadAfterBytes;
         return true;
     }
 }
