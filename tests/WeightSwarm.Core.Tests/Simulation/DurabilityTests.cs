@@ -20,4 +20,17 @@ public sealed class DurabilityTests
         // The estimate shown to users may be up to four times the actual loss, but never less than half of it.
         Assert.InRange(result.Counted / result.PredictedFromTable, 0.25, 2);
     }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(5)]
+    [Trait("takes", "medium")]
+    public void Planner_RepairsAsFastAsHealthAssumes(int copies)
+    {
+        var result = DurabilityTrial.Run(new DurabilitySettings(copies, 20, 60, 500, 100), 1, 2, jobs: 1);
+
+        var factor = result.GetWorstRepairFactor(copies);
+        Assert.True(factor <= DurabilityRun.MaxRepairFactor, $"seeds 1 to 2: repairs take {factor:0.00} times as long");
+    }
 }

@@ -12,10 +12,17 @@ internal static class DurabilityRun
     /// </summary>
     public const double MaxErrorFactor = 2;
 
+    /// <summary>
+    /// Maximum factor by which a measured repair time may exceed the one that health assumes. Repairs are far more
+    /// frequent than losses, so this check can be tight.
+    /// </summary>
+    public const double MaxRepairFactor = 1.2;
+
     private static readonly DurabilitySettings[] _settings =
     [
         new(2, 30, 90, 4_000, 300), new(2, 60, 180, 4_000, 300), new(3, 10, 60, 4_000, 300),
         new(3, 20, 120, 4_000, 300), new(4, 10, 60, 4_000, 300), new(5, 10, 60, 4_000, 300),
+        new(6, 10, 60, 4_000, 300),
     ];
 
     /// <summary>Returns 0 if the prediction holds for every setting, 1 if not, and 2 for invalid arguments.</summary>
@@ -35,7 +42,8 @@ internal static class DurabilityRun
             output.WriteLine(FormatResult(setting, result));
             output.WriteLine(FormatRepairDays(setting, result));
             output.Flush();
-            hasFailed |= !result.MatchesPrediction || result.Counted > MaxErrorFactor * result.PredictedFromTable;
+            hasFailed |= !result.MatchesPrediction || result.Counted > MaxErrorFactor * result.PredictedFromTable
+                || result.GetWorstRepairFactor(setting.Copies) > MaxRepairFactor;
         }
         return hasFailed ? 1 : 0;
     }

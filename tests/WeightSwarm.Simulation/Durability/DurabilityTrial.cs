@@ -39,6 +39,10 @@ internal sealed record DurabilityResult(
     /// </summary>
     public bool MatchesPrediction =>
         Counted / PredictedFromMeasured is >= 1 / DurabilityRun.MaxErrorFactor and <= DurabilityRun.MaxErrorFactor;
+
+    /// <summary>Returns the highest ratio of a measured repair time to the one that health assumes.</summary>
+    public double GetWorstRepairFactor(int target) => Enumerable.Range(1, target - 1)
+        .Max(copies => ReplicaDurations.GetMeanRepairDays(copies) / ReplicaRepairTimes.GetMeanDays(target, copies));
 }
 
 /// <summary>
