@@ -84,6 +84,16 @@ internal sealed class PrivateInternet : IAsyncDisposable
     private Task<string> BlockAsync(int machine, string protocol, string port) => RunAsync(
         machine, $"ip xfrm policy add src 0.0.0.0/0 dst 0.0.0.0/0 proto {protocol} dport {port} dir in action block");
 
+    /// <summary>Gives a machine up to 256 more IPv4 addresses, each in its own /24, and returns them.</summary>
+    public async Task<string[]> AddSubnetsAsync(int machine, int count)
+    {
+        var prefix = Format($"10.{100 + machine}");
+        string[] addresses = [.. Enumerable.Range(0, count).Select(subnet => Format($"{prefix}.{subnet}.2"))];
+        await RunAsync(machine, string.Join("; ", addresses.Select(address => $"ip addr add {address}/24 dev wan")));
+        await _network.RunAsync(Router, $"ip route add {prefix}.0.0/16 via {V4(machine)}");
+        return addresses;
+    }
+
     /// <summary>Moves a machine to a new address in an unused subnet.</summary>
     /// <returns>The new IPv4 address.</returns>
     public async Task<string> MoveAsync(int machine)

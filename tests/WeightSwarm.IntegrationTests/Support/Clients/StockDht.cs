@@ -18,11 +18,8 @@ internal sealed class StockDht(string[] addresses, ExternalProgram program) : IA
     public static async Task<StockDht> StartAsync(PrivateInternet internet, int machine, int nodes = 12)
     {
         var wrapper = internet.GetWrapper(machine);
-        string[] addresses =
-            [.. Enumerable.Range(10, nodes).Select(host => $"{PrivateInternet.V4(machine)[..^1]}{host}")];
-        foreach (var address in addresses)
-            (await RunResult.RunAsync(
-                wrapper[0], [.. wrapper[1..], "ip", "addr", "add", $"{address}/24", "dev", "wan"])).Succeeded();
+        // libtorrent uses hardly more than one node of a /24, and bans that node if it sends 50 replies in ten seconds.
+        var addresses = await internet.AddSubnetsAsync(machine, nodes);
         var program = ExternalProgram.Start(
             wrapper[0], [.. wrapper[1..], "/usr/bin/python3", StockClient.GetScriptPath("dht_crowd.py"), .. addresses]);
         await program.WaitForLineAsync("ready");
