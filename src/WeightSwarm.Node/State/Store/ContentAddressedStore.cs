@@ -49,6 +49,11 @@ public sealed class ContentAddressedStore
                 File.Delete(leftover);
     }
 
+    /// <summary>
+    /// Raised when a file is newly stored or quarantined, on the thread that did so. Handlers must not block.
+    /// </summary>
+    public event Action<Hash256>? Changed;
+
     /// <summary>The folder that holds the files.</summary>
     public string Folder => _content;
 
@@ -105,6 +110,7 @@ public sealed class ContentAddressedStore
             FileFlusher.FlushFolder(_content);
         }
         AtomicFile.Write(path, bytes, FileMode0640, replace: true);
+        Changed?.Invoke(hash);
         return hash;
     }
 
@@ -193,6 +199,7 @@ public sealed class ContentAddressedStore
             // Another reader has already quarantined the file.
             return new StoredFileReadResult(StoredFileReadOutcome.Absent, null, "");
         }
+        Changed?.Invoke(hash);
         return new StoredFileReadResult(
             StoredFileReadOutcome.Quarantined, null,
             $"{path} did not match its hash and was moved to {quarantinePath}");
