@@ -160,6 +160,8 @@ public static class NodeServices
             .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)
             .AddHosted<PendingRuleLoop>(StartupOrder.Upkeep)
             .AddHosted<ImportedKeyLoop>(StartupOrder.Upkeep)
+            .AddHosted<DroppedCommitRecovery>(StartupOrder.Upkeep)
+            .AddHosted<CommitRecordLoop>(StartupOrder.Upkeep)
             .AddHosted<CatalogueRecordRenewer>(StartupOrder.Upkeep);
         if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>(StartupOrder.Upkeep);
         return services

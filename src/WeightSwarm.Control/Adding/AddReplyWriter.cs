@@ -99,19 +99,22 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(entry.ModelId)?.Holders ?? [])
             .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty));
         var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
+        var isProposedCommit = entry.Attachment is not null
+            && snapshot.View?.Find(entry.ModelId)?.Entry.FindCommit(entry.Model, entry.Revision) is null;
         var reply = new AddResult
         {
             Model = (await lookup.MapAsync([entry], cancellation))[0],
             Existing = result.Existing,
             Preserved = isPreserved,
             Held = isPreserved ? isHolder : result.AlreadyHeld,
-            Proposed = result.Proposed,
+            Proposed = result.Proposed || isProposedCommit,
             Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, entry.ModelId).Count + (isOnline ? 1 : 0)),
             Facts = result.Inspection is { } inspection
                 ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(entry, result.Paths),
             Notes = { result.Notes },
             Needed = { dependencies.Map(related) },
         };
+        if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
         if (!isPreserved && snapshot.View is { } view)
             reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, entry.ModelId);
         return reply;

@@ -55,13 +55,15 @@ public sealed class ModelFileLookup(
         var proposal = (await reviews.FindAsync(name, cancellation))[0];
         // A proposal must not supply a branch or commit that a catalogued name lacks.
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        if (!ModelLookup.FindAll(snapshot, store, ModelReference.Parse(name).Name).IsEmpty)
+        var commit = proposal.FindCommit(name);
+        var id = ModelReferenceResolver.FormatExact(commit);
+        if (name != id && !ModelLookup.FindAll(snapshot, store, ModelReference.Parse(name).Name).IsEmpty)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-                $"'{name}' is only proposed; to review it, use its ID instead: {proposal.Entry.ModelId}");
+                $"'{name}' is only proposed; to review it, use its ID instead: {id}");
         // Only `show` displays a change, so only it replaces an earlier review.
         if (!reviews.HasChanged(proposal.Entry)) reviews.SetReviewed(proposal.Entry, isReviewed: true);
-        return (proposal.Entry, [.. patterns.Select(pattern => new FileGlob(pattern))], proposal);
+        return (commit, [.. patterns.Select(pattern => new FileGlob(pattern))], proposal);
     }
 
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>

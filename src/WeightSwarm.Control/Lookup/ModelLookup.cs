@@ -147,10 +147,16 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     // Nobody vouches for the aliases of an unlisted model, so they must not divert a name from the catalogue.
     internal static List<CatalogueEntry> ListAll(SwarmSnapshot? snapshot, NodeStore store) =>
     [
-        .. (snapshot?.View?.Models ?? []).Select(m => m.Entry),
+        .. (snapshot?.View?.Models ?? []).Select(m => AddLocalCommits(m.Entry, store.Entries.Get(m.Entry.ModelId))),
         .. ListUnlisted(snapshot, store)
             .Select(entry => snapshot is null ? entry : RemoveAliases(entry, snapshot.View)),
     ];
+
+    // A commit that only this node lists is found by its id alone.
+    private static CatalogueEntry AddLocalCommits(CatalogueEntry catalogued, CatalogueEntry? local) =>
+        local is null || local.Attachments.IsEmpty ? catalogued : catalogued.Attach(local.ListUncatalogued(catalogued)
+            .Where(commit => catalogued.ListCommits().Any(listed => listed.Model == commit.Model))
+            .Select(commit => commit with { Aliases = ModelAliases.None.WithoutMain() }));
 
     // Its branches still choose among its own commits, unless the catalogue has the name.
     private static CatalogueEntry RemoveAliases(CatalogueEntry entry, SwarmView? view)

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Control.Models;
 
@@ -11,25 +12,49 @@ internal static class ProposalEffects
     public static IEnumerable<string> List(CatalogueProposal proposal, SwarmView view, bool wasWithdrawn, long nowMs)
     {
         var entry = proposal.ToAcceptedEntry(nowMs);
+        var effects = proposal.AddsOnlyCommits ? [] : ListForModel(entry, view, wasWithdrawn).ToList();
+        if (!entry.Attachments.IsEmpty)
+            effects.Add($"adds {Plural.Format(entry.Attachments.Length, "commit")} with the same weights: " +
+                SentenceFormatter.JoinFirst([.. entry.Attachments.Reverse().Select(one => one.Revision[..12])]));
+
+        var accepted = view.Find(entry.ModelId) is { } known
+            ? view.Models.Replace(known, known with { Entry = known.Entry.Attach(entry.Attachments) })
+            : view.Models.Add(new ModelView(entry, [], []) { AddedMs = long.MaxValue });
+        foreach (var commits in (proposal with { Entry = entry }).Commits.GroupBy(commit => commit.Model))
+        {
+            if (commits.Key != entry.Model) effects.Add($"also uses the name {commits.Key}");
+            effects.AddRange(ListForName([.. commits], view, accepted));
+        }
+        return effects.Distinct();
+    }
+
+    private static IEnumerable<string> ListForModel(CatalogueEntry entry, SwarmView view, bool wasWithdrawn)
+    {
         if (entry.Copies > 0 && entry.Copies != view.Policy.Copies)
             yield return $"asks for {Plural.Format(entry.Copies, "copy", "copies")} instead of {view.Policy.Copies}";
         if (wasWithdrawn) yield return "was withdrawn from the catalogue before";
         foreach (var hash in entry.Aliases.Torrents) yield return $"answers for the torrent {hash}";
+    }
 
+    private static IEnumerable<string> ListForName(
+        List<CatalogueEntry> commits, SwarmView view, ImmutableArray<ModelView> accepted)
+    {
+        var entry = commits[0];
         var before = CataloguedModelRevision.FindAll(entry.Repository, view.Models);
-        if (DescribeName(entry.Model, view, before) is { } clash) yield return clash;
+        var isOwnName = view.Find(entry.ModelId)?.Entry.Model == entry.Model;
+        if (!isOwnName && DescribeName(entry.Model, view, before) is { } clash) yield return clash;
         if (before.Count == 0) yield break;
         // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
-        var after = CataloguedModelRevision.FindAll(
-            entry.Repository, view.Models.Add(new ModelView(entry, [], []) { AddedMs = long.MaxValue }));
-        var commit = CataloguedModelRevision.GetCommit(entry);
-        if (before.Any(revision => revision.Commit == commit))
+        var after = CataloguedModelRevision.FindAll(entry.Repository, accepted);
+        var ids = commits.ConvertAll(CataloguedModelRevision.GetCommit);
+        foreach (var commit in ids.Intersect(before.Select(revision => revision.Commit)))
             yield return $"claims the catalogued commit {commit[..12]}, and may be served for it";
-        foreach (var name in entry.Aliases.Refs.Select(one => one.Name).Union([GitRef.Main, entry.Revision]))
+        var refs = commits.SelectMany(commit => commit.Aliases.Refs, (_, one) => one.Name);
+        foreach (var name in refs.Union([GitRef.Main, entry.Revision]))
         {
             var (old, next) = (CataloguedModelRevision.Find(before, name), CataloguedModelRevision.Find(after, name));
             if (old?.Commit == next?.Commit || old is null && name != GitRef.Main) continue;
-            yield return (next?.Commit == commit ? "becomes" : "changes") + $" {name} of {entry.Model}"
+            yield return (ids.Contains(next?.Commit ?? "") ? "becomes" : "changes") + $" {name} of {entry.Model}"
                 + (old is null ? "" : $", which is now {ModelReferenceResolver.FormatShortName(old.Best)}");
         }
     }

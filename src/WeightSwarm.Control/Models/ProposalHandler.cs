@@ -67,6 +67,7 @@ public sealed class ProposalHandler(
                 CommandExitCode.Refused, ErrorCode.ProposalChanged,
                 $"the proposal for {entry.Model} is not the one that you last saw: review it with " +
                 $"`weightswarm proposals show {ShellQuoting.Quote(request.Model)}`");
+        found = [.. found.Select(proposal => proposal.Select(request.Model))];
         await proposals.AcceptAsync(found, (int)Math.Min(request.Copies, 64), cancellation);
         reviews.SetReviewed(entry, isReviewed: false);
     }
@@ -85,6 +86,12 @@ public sealed class ProposalHandler(
             throw CommandException.Usage(
                 ErrorCode.BadReason, $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
         var found = await reviews.FindAsync(request.Model, cancellation);
+        if (found.Any(proposal => proposal.Select(request.Model).Commits.Count() < proposal.Commits.Count()))
+            throw CommandException.Usage(
+                ErrorCode.Ambiguous,
+                $"'{request.Model}' is one of several proposed commits: accept those that you want, and refuse the " +
+                $"rest with `weightswarm proposals refuse {found[0].Entry.ModelId} " +
+                $"--reason {ShellQuoting.Quote(request.Reason)}`");
         await proposals.RejectAsync(found, request.Reason, cancellation);
         reviews.SetReviewed(found[0].Entry, isReviewed: false);
     }
@@ -113,14 +120,16 @@ public sealed class ProposalHandler(
                 false);
         foreach (var offer in offers.Where(
             o => unlisted.ContainsKey(o.Entry.ModelId) && !OfferPlan.IsDecided(core, o)))
-            yield return (
-                new(core.Self, offer.Entry, "", offer.OfferedMs, offer.RejectionReason), offer.RejectionReason is null);
+        {
+            var queued = new CatalogueProposal(core.Self, offer.Entry, "", offer.OfferedMs, offer.RejectionReason);
+            yield return (queued.Except(core.View?.Find(offer.Entry.ModelId)?.Entry)!, offer.RejectionReason is null);
+        }
     }
 
     private static ProposalInfo MapProposal(CatalogueProposal proposal, SwarmSnapshot state, bool wasWithdrawn) => new()
     {
         Name = proposal.Entry.Model,
-        Revision = proposal.Entry.Revision,
+        Revision = (proposal.AddsOnlyCommits ? proposal.FindCommit() : proposal.Entry).Revision,
         InfoHashV2 = proposal.Entry.ModelId.ToString(),
         Bytes = (ulong)proposal.Entry.Bytes,
         Files = (uint)proposal.Entry.Files,

@@ -14,8 +14,9 @@ namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>show</c> and <c>proposals show</c>. Unlike the dashboard, they also find proposals.</summary>
 public sealed class ShowHandler(
-    ModelCommandHandler models, ModelFileLookup files, ProposalHandler proposals, ProposalReviews reviews,
-    RestoreMetadataSource metadata, SwarmHandle swarm, OutsiderReachDiagnostics outsiders) : IControlHandler
+    ModelCommandHandler models, ModelProposalService service, ProposalHandler proposals, ProposalReviews reviews,
+    RestoreMetadataSource metadata, SwarmHandle swarm, OutsiderReachDiagnostics outsiders, ModelFileLookup files)
+    : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Show", ShowAsync)];
@@ -49,14 +50,16 @@ public sealed class ShowHandler(
     private async Task<ShowReply> ReviewAsync(
         ShowRequest request, CatalogueProposal proposal, CancellationToken cancellation)
     {
-        var (content, problem) = await files.GetMetadataAsync(proposal.Entry, cancellation);
+        var (content, problem) = await service.LoadAsync([proposal], cancellation);
         if (content is null)
             throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
                 $"cannot show the proposal for {proposal.Entry.Model}: {problem}; is its proposer online?");
-        var now = (await swarm.RequireSnapshotAsync(cancellation)).Now;
-        var entry = proposal.ToAcceptedEntry(now.UnixMs, content.Manifest);
-        var reply = await models.ShowAsync(request, entry, cancellation);
+        var entry = content.Entry;
+        // A proposal's ID stands for all of it, so the commit that the name would lead to is shown.
+        var commit = (proposal with { Entry = entry }).FindCommit(request.Model.Contains('@') ? request.Model : "");
+        content = (await files.GetMetadataAsync(commit, cancellation)).Content ?? content;
+        var reply = await models.ShowAsync(request, commit, cancellation);
         reply.Model.State = ModelState.Proposed.ToName();
         reply.Model.TargetCopies = (uint)(entry.Copies > 0 ? entry.Copies : swarm.RequireCharter().Policy.Copies);
         reply.Proposal = (await proposals.DescribeAsync([proposal with { Entry = entry }], cancellation))[0];

@@ -57,7 +57,11 @@ internal sealed class CuratorCommandHandler(
             TakenOver = (uint)takeover.TakenOver,
             Dropped = (uint)takeover.Dropped,
             Curators = { ListCurators(snapshot, network.IsFounder, clock.Now) },
-            Notes = { rules.DeferredCurators.Select(curator => DescribeDeferred(snapshot, curator)) },
+            Notes =
+            {
+                takeover.WithdrawnCommits.Select(commit => $"withdrew the commit {commit}, which that key had added"),
+                rules.DeferredCurators.Select(curator => DescribeDeferred(snapshot, curator)),
+            },
         };
     }
 

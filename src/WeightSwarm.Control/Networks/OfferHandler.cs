@@ -6,6 +6,7 @@ using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -87,7 +88,8 @@ public sealed class OfferHandler(
         return
         [
             .. OfferPlan.CreateOverriding(core, named, nowMs),
-            .. others.Where(entry => core.FindEntryRecord(entry.ModelId) is null)
+            .. others.Where(entry => core.FindEntryRecord(entry.ModelId) is null
+                    || ModelListing.Find(core, entry.ModelId).LacksCommitsOf(entry))
                 .Select(entry => new PendingOffer(entry, nowMs)),
         ];
     }

@@ -22,7 +22,7 @@ public sealed class OfferReporter(
     internal Dictionary<Hash256, PendingOffer> LoadOffers() =>
         store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
 
-    /// <summary>Describes the selected models, and the shared ones that are neither catalogued nor withdrawn.</summary>
+    /// <summary>Describes the selected models, and the shared ones of which the catalogue lacks a commit.</summary>
     internal async Task<OffersReply> DescribeAsync(
         IReadOnlyList<OfferCandidate> models, HashSet<Hash256> selected, CancellationToken cancellation)
     {
@@ -34,9 +34,11 @@ public sealed class OfferReporter(
         var isCaughtUp = snapshot.Charter is not null && (snapshot.HasReconciled || network.IsFounder);
         var reply = new OffersReply { CaughtUp = isCaughtUp };
         foreach (var (model, (id, listing)) in models.Zip(listings))
-            if (selected.Contains(id)
-                || !model.IsUnshared && listing.State is ListingState.Local or ListingState.Proposed)
-                reply.Models.Add(Describe(model, offers.GetValueOrDefault(id), listing.State));
+        {
+            var state = listing.LacksCommitsOf(model.Entry) ? ListingState.Local : listing.State;
+            if (selected.Contains(id) || (!model.IsUnshared && state is ListingState.Local or ListingState.Proposed))
+                reply.Models.Add(Describe(model, offers.GetValueOrDefault(id), state));
+        }
         return reply;
     }
 

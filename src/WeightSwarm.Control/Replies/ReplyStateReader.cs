@@ -77,4 +77,9 @@ public static class ReplyStateReader
     /// <summary>Whether the network has no usable copy of a required model, and none is on its way.</summary>
     public static bool IsMissing(this NeededInfo needed) =>
         needed.GetState() == DependencyState.None || needed.GetRisk() == ModelLossRisk.Lost;
+
+    /// <summary>Returns the text that names only the shown commit: the ID, with the revision if attached.</summary>
+    public static string GetExactReference(this ShowReply reply) =>
+        reply.Commits is [var first, ..] && first.Revision != reply.Model.Revision
+            ? $"{reply.Model.InfoHashV2}@{reply.Model.Revision}" : reply.Model.InfoHashV2;
 }

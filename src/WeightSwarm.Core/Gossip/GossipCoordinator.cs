@@ -349,6 +349,7 @@ internal sealed class GossipCoordinator
         Handshake.SendHello(session);
         if (!ResolveDuplicateStream(session)) return null;
         session.KeepsCatalogue = hello.KeepsCatalogue;
+        session.KeepsCommits = hello.KeepsCatalogue && hello.KeepsCommits;
         session.ScalesLimits = hello.ScalesLimits;
         _sessions.MarkEstablished(session);
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
@@ -460,6 +461,8 @@ internal sealed class GossipCoordinator
     {
         // A node does not ban itself because a clone uses its key.
         if (record.Author == _services.Self) return;
+        // Several nodes may hold the founder's key, and number their amendments of an entry alike.
+        if (record.IsListing && record.Author.Hash == _records.Network.Hash) return;
         var violation = new ProtocolViolationReport(
             ProtocolViolation.Equivocation, $"two {record.Kind} records with sequence number {record.Seq}");
         if (_sessions.FindByPeer(record.Author) is { } session) Penalise(session, violation, now);

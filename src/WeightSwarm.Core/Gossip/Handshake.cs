@@ -73,6 +73,7 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutbox
                 ObservedIp = ByteString.CopyFrom(session.IsRelayed ? [] : session.Remote.Address.GetAddressBytes()),
                 Version = Version,
                 KeepsCatalogue = true,
+                KeepsCommits = true,
                 ScalesLimits = true,
             },
         });

@@ -52,6 +52,7 @@ internal sealed class PlumtreeBroadcaster(
         foreach (var session in sessions.All)
         {
             if (!session.Active || session.Id == from) continue;
+            if (!session.KeepsCommits && record.Kind == RecordKind.Commit) continue;
             if (!session.KeepsCatalogue && UnexpiredRecordIndex.HasLapsed(record, records.GetLeaseCutoffMs(now)))
                 continue;
             if (bucket != CatalogueBucket.None && !subscribers!.Wants(session.Peer, bucket)) continue;

@@ -321,6 +321,7 @@ public sealed class SwarmCore
     public IReadOnlyList<Record> ListRecords(Func<Record, bool> matches) => _parts.Records.List(matches);
     /// <summary>Returns every author's catalogue entry for a model, including those that withdraw it.</summary>
     public IReadOnlyList<AuthoredCatalogueEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
+    internal SignedCommits GetCommits(Hash256 model) => _parts.Views.GetCommits(model);
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
@@ -331,13 +332,14 @@ public sealed class SwarmCore
     /// <summary>Lists the withdrawals that are in effect.</summary>
     public IReadOnlyList<ModelWithdrawal> ListWithdrawals() => [.. _parts.Views.ListWithdrawals()];
     /// <summary>
-    /// Pending proposals to add a model to the catalogue, oldest first. Excludes models that are already listed or were
+    /// Pending proposals of models and commits, oldest first. Excludes what is already listed, models that were
     /// withdrawn after being proposed, and proposals of blocked members.
     /// </summary>
     public IReadOnlyList<CatalogueProposal> Proposals =>
     [
         .. CatalogueProposalListBuilder.Build(_parts.Records, View).Where(p => !Roster.IsBlocked(p.Proposer)).Where(
-            p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
+            p => p.AddsOnlyCommits
+                || !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>The models that each curator (a key allowed to add models) has added, and its quota left.</summary>
     public CuratorStorageBudgetChecker Curation => _parts.Views.Curation;

@@ -37,7 +37,7 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
 /// </summary>
 public sealed class CommitAttacher(
     SwarmHandle swarm, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
-    NetworkMembershipService network, PublishingTurns turns, Clock clock)
+    NetworkMembershipService network, PublishingTurns turns, OfferQueue offers, Clock clock)
 {
     private const int MaxCompared = 32;
 
@@ -49,13 +49,18 @@ public sealed class CommitAttacher(
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var models = (snapshot.View?.Models ?? [])
             .RemoveAll(model => !IsSameRepository(model.Entry, commit) || !HasWeights(snapshot, model, commit));
+        // A model that this node has proposed gains the commit too.
+        models = models.AddRange(offers.ListPending()
+            .Where(entry => IsSameRepository(entry, commit) && snapshot.View?.Find(entry.ModelId) is null)
+            .Select(entry => new ModelView(entry, [], [])));
         bool HasIt(CatalogueEntry entry) => entry.FindCommit(commit.Model, commit.Revision)?.Attachment is not null;
         foreach (var entry in models.OrderByDescending(model => (HasIt(model.Entry), model.AddedMs))
             .Select(model => model.Entry).Take(MaxCompared))
         {
             // Donors decline a model by its licence, so all commits of an entry must have the same.
-            var isCandidate = HasIt(entry) || GitCommitProofVerifier.GetCommitId(entry.Revision) is { } own && own != id
-                && ModelLicence.AreSame(entry.Licence, commit.Licence) && catalogue.CanAttach(entry, commit.Model);
+            var fits = GitCommitProofVerifier.GetCommitId(entry.Revision) is { } own && own != id
+                && ModelLicence.AreSame(entry.Licence, commit.Licence);
+            var isCandidate = HasIt(entry) || (fits && MayAttachOrPropose(snapshot, entry, commit.Model));
             if (!isCandidate || (await contents.GetAsync(entry, cancellation)).Content is not { } content) continue;
             if (AttachmentRule.Allows(commit.Files, commit.Revision == id, content.Manifest.Files)
                 && (HasIt(entry) || store.Attachments.CountBytes(entry) < CommitAttachment.MaxTotalBytes))
@@ -105,19 +110,43 @@ public sealed class CommitAttacher(
             ?? throw new IOException($"'{file.Path}' could not be read back from {store.Folder}; add the model again");
     }
 
-    /// <summary>Signs an attachment, unless the catalogue has it or this node may not. Returns the commit.</summary>
-    /// <exception cref="CommandException">The model has left the catalogue, or the budget is used up.</exception>
+    /// <summary>Signs or proposes an attachment, unless the catalogue has it. Returns the commit.</summary>
+    /// <exception cref="CommandException">The model or commit was withdrawn, or the budget is used up.</exception>
     internal async Task<CatalogueEntry> PublishAsync(
         CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
     {
         if (trigger != AddTrigger.Command) await turns.WaitAsync(entry.Model, cancellation);
         using var membership = await network.LockAsync(cancellation);
         if (trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
-        entry = (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId)?.Entry ?? entry;
+        var catalogued = (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId)?.Entry;
+        if (catalogued is null && offers.ListPending().Any(offered => offered.ModelId == entry.ModelId))
+            return await offers.ProposeCommitAsync(entry, attachment, cancellation);
+        entry = catalogued ?? entry;
         if (entry.FindCommit(attachment.Model, attachment.Revision) is { } known
             && (known.ProofHash is not null || attachment.ProofHash is null
                 || !await catalogue.IsAuthorAsync(entry, cancellation))) return known;
-        return await catalogue.AttachAsync(entry, attachment, cancellation);
+
+        var maySign = catalogue.CanAttach(entry, attachment.Model);
+        if (entry.Commits.Find(attachment) is { } earlier)
+        {
+            if (earlier.IsWithdrawn && (trigger != AddTrigger.Command || !maySign))
+                throw CatalogueService.CreateWithdrawnCommitError(entry.Describe(earlier));
+            attachment = earlier.IsWithdrawn ? attachment.Replace(earlier) : attachment with { Round = earlier.Round };
+        }
+        return maySign || catalogued is null
+            ? await catalogue.AttachAsync(entry, attachment, cancellation)
+            : await offers.ProposeCommitAsync(entry, attachment, cancellation);
+    }
+
+    private bool MayAttachOrPropose(SwarmSnapshot snapshot, CatalogueEntry entry, string model)
+    {
+        if (catalogue.CanAttach(entry, model)) return true;
+        // A curator of only the new name can catalogue the commit as a model, without waiting for anyone.
+        if (snapshot.Charter is not { } charter || charter.IsCurator(snapshot.Self, model, clock.Now.UnixMs))
+            return false;
+        // An older founder would not see the proposal of a commit.
+        return charter.FounderNode is { } founder
+            && snapshot.Nodes.GetValueOrDefault(founder)?.Version is not ['0', '.', < '6', '.', ..];
     }
 
     /// <summary>Tells the user what attaching a commit means.</summary>

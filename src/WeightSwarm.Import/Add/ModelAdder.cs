@@ -268,10 +268,15 @@ public sealed class ModelAdder(
                 return await JoinAsync(add, other, model, cancellation);
         }
         await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
-        await seeder.SeedNewAsync(add, entry, model, () => key is null
-            ? submissions.ProposeAsync(entry, cancellation) : catalogue.WriteAsync(key, entry, cancellation),
-            cancellation);
+        await seeder.SeedNewAsync(add, entry, model, PublishAsync, cancellation);
         return entry;
+
+        Task PublishAsync()
+        {
+            if (key is null) return submissions.ProposeAsync(entry, cancellation);
+            return isUnattended ? catalogue.WriteUnattendedAsync(key, entry, cancellation)
+                : catalogue.WriteAsync(key, entry, cancellation);
+        }
     }
 
     private static CommitProofSource ReadFromClone(string root) => (commit, paths, cancellation) =>

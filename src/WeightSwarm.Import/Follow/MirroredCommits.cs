@@ -20,7 +20,7 @@ public sealed partial class MirroredCommits(
         SiteReader site, CatalogueEntry listed, CatalogueEntry mirrored, IReadOnlyCollection<CatalogueEntry> own,
         CancellationToken cancellation)
     {
-        if (listed.Attachments.All(one => mirrored.FindCommit(one.Model, one.Revision) is not null)
+        if (listed.ListUncatalogued(mirrored).IsEmpty
             || (await contents.GetAsync(mirrored, cancellation)).Content is not { } content) return;
         foreach (var commit in await ReadNewAsync(site, listed, content, own, cancellation))
         {
@@ -47,10 +47,9 @@ public sealed partial class MirroredCommits(
         List<CommitAttachment> accepted = [];
         // Other stored content is fetched again, or a site could have this node publish a file whose hash it knows.
         var known = store.Attachments.ListStored(torrent.Entry).ToHashSet();
-        foreach (var commit in listed.Attachments
-            .Where(one => torrent.Entry.FindCommit(one.Model, one.Revision) is null))
+        foreach (var commit in listed.ListUncatalogued(torrent.Entry))
         {
-            if (!catalogue.CanAttach(torrent.Entry.Attach(accepted), commit.Model)) continue;
+            if (!catalogue.CanAttach(torrent.Entry, commit.Model)) continue;
             try
             {
                 var seen = MirroredNames.Restrict(listed.Describe(commit), own).Aliases

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -31,7 +30,7 @@ internal sealed class RecentModelsLoop(
             (backup, swarm.CatalogueVersion, store.OffersVersion, table.Count, swarm.Current?.Nodes.Count ?? 0);
         if (inputs == _inputs) return;
         var signed = await swarm.QueryAsync(
-            core => core?.ListRecords(record => record.Kind == RecordKind.Entry
+            core => core?.ListRecords(record => record.IsListing
                 && record.IssuedMs >= backup.StartedMs - OverlapMs
                 && (record.Author == core.Self || record.Author.Hash == core.Network.Hash)),
             stopping);

@@ -179,11 +179,13 @@ internal static class ShowModelCommand
         if (reply.Proposal.Refusal.Length > 0) text.Field("Refused", reply.Proposal.Refusal);
         text.Field("Copies", $"{reply.Model.TargetCopies} if accepted");
         foreach (var effect in reply.Proposal.Effects) text.Field("Effect", effect);
+        WriteCommits(text, reply);
         text.Line();
         // The small files that a long list omits are the ones that a reviewer must see.
         WriteFiles(text, reply.Files, int.MaxValue);
         text.Line();
-        text.Line($"To download the files and check their contents for hazards: weightswarm restore {id} FOLDER");
+        var shown = ShellQuoting.Quote(reply.GetExactReference());
+        text.Line($"To download the files and check their contents for hazards: weightswarm restore {shown} FOLDER");
         text.Line($"To accept: weightswarm proposals accept {id}");
     }
 

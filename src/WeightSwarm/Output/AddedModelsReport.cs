@@ -58,8 +58,14 @@ internal static class AddedModelsReport
 
     private static bool IsSameName(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 
-    private static string GetHeadline(AddResult result) =>
-        result.Preserved ? (result.Existing ? "Already in the network, so nothing was fetched:" : "Added")
-        : result.Held ? "Already shared and unchanged:"
-        : result.Existing ? "Joined" : result.Proposed ? "Proposed" : "Added";
+    private static string GetHeadline(AddResult result) => result switch
+    {
+        { Preserved: true, Proposed: true } => "Proposed",
+        { Preserved: true, Existing: true } => "Already in the network, so nothing was fetched:",
+        { Preserved: true } => "Added",
+        { Held: true } => "Already shared and unchanged:",
+        { Existing: true } => "Joined",
+        { Proposed: true } => "Proposed",
+        _ => "Added",
+    };
 }

@@ -48,6 +48,8 @@ internal sealed class FuzzRecords(FuzzModel model)
         yield return (RecordKind.DiskCheck, [0], DiskCheckCodec.Write([1, 2]));
         var page = MemberList.GetPage(Founder.Id);
         yield return (RecordKind.MemberList, [page], new MemberList([Founder.Id], [Founder.Id]).Write(page));
+        var commit = CommitCodec.Write(model.Entry.ModelId, new("org/m", new('a', 40), default, 1, 1, 1), signedMs: 1);
+        yield return (RecordKind.Commit, commit.Subject.ToArray(), commit.Body);
         yield return ((RecordKind)99, modelSubject, new V1.Observation { Down = true, SinceMs = 1 });
     }
 
@@ -80,6 +82,7 @@ internal sealed class FuzzRecords(FuzzModel model)
             case RecordKind.Sightings: return SightingReport.Read(record, Now.MonotonicMs).Sightings.Count > 0;
             case RecordKind.DiskCheck: return !DiskCheckCodec.Read(record).IsEmpty;
             case RecordKind.MemberList: return !MemberList.Read([record], Founder.Id).Approved.IsEmpty;
+            case RecordKind.Commit: return CommitCodec.Read(record).Commit.Files > 0;
             default: return true;
         }
     }

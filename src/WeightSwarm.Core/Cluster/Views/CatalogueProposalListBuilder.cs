@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <summary>Builds the list of models proposed for the catalogue from the gossiped records.</summary>
 internal static class CatalogueProposalListBuilder
 {
-    /// <summary>Lists models proposed but not yet catalogued, oldest first. Includes rejected ones.</summary>
+    /// <summary>Lists what is proposed but not yet catalogued, oldest first. Includes rejected ones.</summary>
     public static IReadOnlyList<CatalogueProposal> Build(GossipRecordSet records, SwarmView? view)
     {
         var all = records.List(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal);
@@ -16,7 +16,8 @@ internal static class CatalogueProposalListBuilder
         return
         [
             .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodyCodec.IsMisnamed(r))
-                .Select(RecordBodyCodec.MapProposal).Where(p => view?.Find(p.Entry.ModelId) is null)
+                .Select(RecordBodyCodec.MapProposal)
+                .Select(p => p.Except(view?.Find(p.Entry.ModelId)?.Entry)).OfType<CatalogueProposal>()
                 .Select(p => p with { RejectionReason = FindRejection(refusals[(p.Entry.ModelId, p.Proposer)], p) })
                 .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
         ];

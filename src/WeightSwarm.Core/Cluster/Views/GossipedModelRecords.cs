@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
@@ -8,6 +9,11 @@ namespace WeightSwarm.Core.Cluster.Views;
 internal sealed class GossipedModelRecords
 {
     public SortedDictionary<NodeId, AuthoredCatalogueEntry> Entries { get; } = [];
+    /// <summary>The statements of the model's commit records.</summary>
+    public ImmutableSortedDictionary<RecordKey, SignedCommit> Commits { get; set; } =
+        ImmutableSortedDictionary<RecordKey, SignedCommit>.Empty;
+    /// <summary>The cached result of the entries and commits; null if it is stale or the model is not listed.</summary>
+    public EffectiveCatalogueEntry? Listing { get; set; }
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
     /// <summary>The downloads of the model's slices that nodes have announced and not yet ended.</summary>
     public SortedDictionary<(int Slice, NodeId Node), FetchClaim> Claims { get; } = [];

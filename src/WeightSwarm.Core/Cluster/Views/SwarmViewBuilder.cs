@@ -72,8 +72,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 if (Members.Apply(record, now)) Version++;
                 break;
             case RecordKind.Entry:
-                GetForUpdate(record).Entries[record.Author] = RecordBodyCodec.ReadCuratedEntry(record);
+                GetForRelisting(record).Entries[record.Author] = RecordBodyCodec.ReadCuratedEntry(record);
                 InvalidateBudgets();
+                break;
+            case RecordKind.Commit:
+                var model = GetForRelisting(record);
+                model.Commits = model.Commits.SetItem(record.Key, CommitCodec.Read(record));
                 break;
             case RecordKind.Holding:
                 ApplyHolding(record, now);
@@ -103,8 +107,12 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 Version++;
                 break;
             case RecordKind.Entry:
-                GetForUpdate(record).Entries.Remove(record.Author);
+                GetForRelisting(record).Entries.Remove(record.Author);
                 InvalidateBudgets();
+                break;
+            case RecordKind.Commit:
+                var model = GetForRelisting(record);
+                model.Commits = model.Commits.Remove(record.Key);
                 break;
             case RecordKind.Holding:
                 GetForUpdate(record).Holdings.Remove(record.Author);
@@ -223,6 +231,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     internal IReadOnlyCollection<AuthoredCatalogueEntry> GetEntries(Hash256 model) =>
         _models.TryGetValue(model, out var records) ? records.Entries.Values : [];
 
+    internal SignedCommits GetCommits(Hash256 model) => _models.TryGetValue(model, out var records)
+        ? SignedCommits.Gather(records.Entries.Values, records.Commits.Values, _founder, Curation, _charter)
+        : new(_founder, []);
+
     /// <summary>Whether a node has announced the release of a slice, or has it in its trash.</summary>
     internal bool IsHandingOver(ReplicaKey copy) => _models.TryGetValue(copy.Model, out var records)
         && records.Holdings.TryGetValue(copy.Holder, out var holding) && !Members.Roster.IsBlocked(copy.Holder)
@@ -242,8 +254,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             entry = entry with
             {
                 Aliases = entry.Aliases.LimitToScope(scope),
-                Attachments = entry.ListAttachmentsIn(scope),
+                Attachments = entry.Attachments.RemoveAll(one => !one.Model.StartsWith(scope, StringComparison.Ordinal)),
             };
+        entry = entry.WithCommits(GetCommits(model).Decide().Overrule(entry.Commits));
         return new ModelWithdrawal(entry, signed.Author == _founder && !signed.IsInherited)
         {
             Author = signed.Author,
@@ -259,8 +272,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         if (!_models.TryGetValue(model, out var records)) return null;
         var entries = records.Entries;
-        if (EffectiveCatalogueEntry.Select(entries.Values, _founder, Curation, _charter) is { } choice)
-            return entries[choice.Author];
+        if (GetListing(records) is { } choice) return entries[choice.Author];
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
     }
 
@@ -278,7 +290,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         (_curation, _built) = (null, default);
         if (!_hasCachedViews) return;
-        foreach (var records in _models.Values) records.View = null;
+        foreach (var records in _models.Values) (records.View, records.Listing) = (null, null);
         _hasCachedViews = false;
     }
 
@@ -324,6 +336,21 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return records;
     }
 
+    private GossipedModelRecords GetForRelisting(Record record)
+    {
+        var records = GetForUpdate(record);
+        records.Listing = null;
+        return records;
+    }
+
+    // Cached apart from the view, because a model may have thousands of commits, and its holdings change often.
+    private EffectiveCatalogueEntry? GetListing(GossipedModelRecords records)
+    {
+        _hasCachedViews = true;
+        return records.Listing ??= EffectiveCatalogueEntry.Select(
+            records.Entries.Values, _founder, Curation, _charter, records.Commits.Values);
+    }
+
     private void ChangeClaim(ReplicaKey claim, Func<FetchClaimProgress, FetchClaimProgress> change)
     {
         if (_models.TryGetValue(claim.Model, out var records) && FetchClaimTracker.Change(records, claim, change))
@@ -362,8 +389,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private ModelView? GetView(GossipedModelRecords records)
     {
         if (records.View is not null) return UpdateWatched(records.View, records);
-        if (EffectiveCatalogueEntry.Select(records.Entries.Values, _founder, Curation, _charter) is not { } choice)
-            return null;
+        if (GetListing(records) is not { } choice) return null;
         var entry = choice.Entry;
         var holders = records.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();

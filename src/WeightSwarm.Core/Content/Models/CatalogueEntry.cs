@@ -28,7 +28,14 @@ public sealed record CatalogueEntry
     public string RepositoryId { get; init; } = "";
 
     /// <summary>The other commits that have these weights. See <see cref="EntryCommits"/>.</summary>
-    public ImmutableArray<CommitAttachment> Attachments { get; init; } = [];
+    public CommitList Commits { get; internal init; } = CommitList.Empty;
+
+    /// <summary>The <see cref="Commits"/> that are in effect, oldest first. Setting them drops all others.</summary>
+    public ImmutableArray<CommitAttachment> Attachments
+    {
+        get => Commits.Listed;
+        init => Commits = value.IsEmpty ? CommitList.Empty : CommitList.Create(value);
+    }
 
     /// <summary>The attached commit that this value describes; null in every entry that is signed or stored.</summary>
     public CommitAttachment? Attachment { get; internal init; }

@@ -38,6 +38,31 @@ public sealed record CommitAttachment(
     /// <summary>The <see cref="ModelSafetyLabels"/> of the attached files.</summary>
     public ImmutableArray<string> Hazards { get; init => field = ModelSafetyLabels.SelectHazards(value); } = [];
 
+    /// <summary>Raised by each withdrawal and each relisting, so that the later decision wins without a clock.</summary>
+    public uint Round { get; init; }
+
+    /// <summary>Whether this value is the commit's withdrawal.</summary>
+    public bool IsWithdrawn => uint.IsOddInteger(Round);
+
+    /// <summary>Identifies the commit. A false file list under the same revision is another commit.</summary>
+    internal (string Model, string Revision, Hash256 Manifest) Key => (Model, Revision, ManifestHash);
+
+    /// <summary>Returns the statement that withdraws this commit.</summary>
+    public CommitAttachment Withdraw() => this with { Round = Round | 1 };
+
+    /// <summary>Returns this statement in a later round than another's, so that it replaces that one.</summary>
+    public CommitAttachment Replace(CommitAttachment other) => AtLeast(other.Round + 1);
+
+    /// <summary>Returns the same decision in the given round or a later one.</summary>
+    internal CommitAttachment AtLeast(uint round) =>
+        Round >= round ? this : this with { Round = round + (round - Round) % 2 };
+
+    /// <summary>Adds the safety labels that the names of its attached files imply.</summary>
+    public CommitAttachment WithImpliedHazards(Manifest commit, Manifest torrent) => this with
+    {
+        Hazards = ModelSafetyLabels.AddImplied(Hazards, ListFiles(commit, torrent).Select(file => file.Path)),
+    };
+
     /// <summary>Whether files are few and small enough to be attached, given their sizes in bytes.</summary>
     public static bool AreSmall(IReadOnlyCollection<long> sizes) =>
         sizes.Count <= MaxFiles && sizes.All(bytes => bytes <= MaxFileBytes) && sizes.Sum() <= MaxTotalBytes;

@@ -15,26 +15,25 @@ internal sealed record EffectiveCatalogueEntry(CatalogueEntry Entry, NodeId Auth
     /// Selects the entry that applies to a model; null if all are withdrawn or over budget. The founder's entry or
     /// withdrawal overrides all others. Curators can withdraw only their own entries. Without a founder's entry, the
     /// result has every curator's aliases for the model, except names outside that curator's permitted prefix.
-    /// Every curator's attached commits count, since each could have been an entry.
+    /// The commits are those of all entries and of the <paramref name="recorded"/> statements.
     /// </summary>
     public static EffectiveCatalogueEntry? Select(
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, NodeId founder, CuratorStorageBudgetChecker curation,
-        Charter? charter)
+        Charter? charter, params IEnumerable<SignedCommit> recorded)
     {
         var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);
         if (founderEntry is { Entry.Active: false }) return null;
         var active = entries.Where(e => e.Entry.Active && curation.IsWithinBudget(e)).ToImmutableArray();
         if (active.IsEmpty) return null;
         var (changed, added) = (entries.Max(e => e.Dates.ChangedMs), active.Min(e => e.Dates.AddedMs));
-        var attachments = active.Where(e => e.Author != founder && !e.Entry.Attachments.IsEmpty).SelectMany(
-            e => charter?.FindCurator(e.Author) is { } curator ? e.Entry.ListAttachmentsIn(curator.Scope) : []);
-        if (founderEntry is not null) return new(founderEntry.Entry.Attach(attachments), founder, changed, added);
+        var commits = SignedCommits.Gather(entries, recorded, founder, curation, charter).Decide();
+        if (founderEntry is not null) return new(founderEntry.Entry.WithCommits(commits), founder, changed, added);
         // 0 means the policy's copy count, which no curator can lower either.
         var copies = active.Any(e => e.Entry.Copies == 0) ? 0 : active.Max(e => e.Entry.Copies);
         var aliases = active.Where(e => e.Entry.Model == active[0].Entry.Model && e.Entry.Aliases != ModelAliases.None)
             .Aggregate(ModelAliases.None, (all, e) => charter?.FindCurator(e.Author) is { } curator
                 ? all.Add(e.Entry.Aliases.LimitToScope(curator.Scope)) : all);
-        var entry = active[0].Entry with { Copies = copies, Aliases = aliases, Attachments = [] };
-        return new(entry.Attach(attachments), active[0].Author, changed, added);
+        var entry = active[0].Entry with { Copies = copies, Aliases = aliases };
+        return new(entry.WithCommits(commits), active[0].Author, changed, added);
     }
 }

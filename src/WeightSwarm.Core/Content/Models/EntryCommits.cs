@@ -51,38 +51,46 @@ public static class EntryCommits
             ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
     };
 
+    /// <summary>Lists the commits that were withdrawn from an entry, oldest first.</summary>
+    public static IEnumerable<CatalogueEntry> ListWithdrawnCommits(this CatalogueEntry entry) =>
+        entry.Commits.All.Where(one => one.IsWithdrawn).Select(entry.Describe);
+
     /// <summary>
     /// Attaches commits, and adds their safety labels to the entry's. A commit that is attached already keeps its
-    /// files, and can only gain branches, tags and a proof.
+    /// files, and can only gain branches, tags and a proof. One that was withdrawn stays so.
     /// </summary>
-    public static CatalogueEntry Attach(this CatalogueEntry entry, IEnumerable<CommitAttachment> attachments)
-    {
-        var all = entry.Attachments.ToList();
-        foreach (var added in attachments.Where(one => (one.Model, one.Revision) != (entry.Model, entry.Revision)))
-        {
-            var at = all.FindIndex(one => (one.Model, one.Revision) == (added.Model, added.Revision));
-            if (at < 0) all.Add(added);
-            else if (all[at].ManifestHash == added.ManifestHash)
-                all[at] = all[at] with
-                {
-                    Aliases = all[at].Aliases.Add(added.Aliases),
-                    ProofHash = all[at].ProofHash ?? added.ProofHash,
-                    WasPublic = all[at].WasPublic || added.WasPublic,
-                };
-        }
-        if (all.Count == 0) return entry;
+    public static CatalogueEntry Attach(this CatalogueEntry entry, IEnumerable<CommitAttachment> attachments) =>
+        entry.WithCommits(entry.Commits.Merge(attachments));
 
+    /// <summary>Adds the commits and withdrawals of another copy of the entry. The order does not matter.</summary>
+    public static CatalogueEntry MergeCommits(this CatalogueEntry entry, CatalogueEntry other) =>
+        entry.Attach(other.Commits.All);
+
+    /// <summary>Adds the commits of the entry that this one replaces, except those that this one withdraws.</summary>
+    public static CatalogueEntry KeepCommitsOf(this CatalogueEntry entry, CatalogueEntry? replaced) =>
+        replaced is null ? entry : entry.WithCommits(entry.Commits.Overrule(replaced.Commits));
+
+    /// <summary>Lists an entry's commits that the catalogue's entry neither lists nor has withdrawn.</summary>
+    public static ImmutableArray<CommitAttachment> ListUncatalogued(
+        this CatalogueEntry entry, CatalogueEntry catalogued) =>
+        entry.Attachments.RemoveAll(one => catalogued.Commits.HasDecided(one) || IsOwnCommit(catalogued, one));
+
+    /// <summary>Replaces an entry's commits, and adds their safety labels to its own.</summary>
+    internal static CatalogueEntry WithCommits(this CatalogueEntry entry, CommitList commits)
+    {
+        if (ReferenceEquals(entry.Commits, commits)) return entry;
+        if (commits.All.Any(one => IsOwnCommit(entry, one)))
+            commits = CommitList.Create(commits.All.Where(one => !IsOwnCommit(entry, one)));
         var facts = entry.WeightMetadata ?? new ModelWeightMetadata();
-        var hazards = all.SelectMany(one => one.Hazards).Except(facts.Hazards).ToList();
+        var hazards = commits.Listed.SelectMany(one => one.Hazards).Except(facts.Hazards).ToList();
         return entry with
         {
-            Attachments = [.. all],
+            Commits = commits,
             WeightMetadata = hazards.Count == 0 ? entry.WeightMetadata
                 : facts with { Hazards = ModelSafetyLabels.SelectHazards(facts.Hazards.Concat(hazards)) },
         };
     }
 
-    /// <summary>Lists the attachments whose names start with a curator's scope.</summary>
-    public static ImmutableArray<CommitAttachment> ListAttachmentsIn(this CatalogueEntry entry, string scope) =>
-        entry.Attachments.RemoveAll(one => !one.Model.StartsWith(scope, StringComparison.Ordinal));
+    private static bool IsOwnCommit(CatalogueEntry entry, CommitAttachment commit) =>
+        (commit.Model, commit.Revision) == (entry.Model, entry.Revision);
 }

@@ -109,8 +109,9 @@ internal sealed class BucketReconciler(
         if (scope == AntiEntropy.AllScope || subscribers is null) return null;
         if (scope >= FirstBucketScope && !subscribers.Own.Has((int)(scope - FirstBucketScope))) return null;
         _lastRequestMs = now.MonotonicMs;
-        if (scope == AntiEntropy.GlobalScope && !session.KeepsCatalogue)
-            return records.Indexes.LeasedGlobal.Get(records.GetLeaseCutoffMs(now));
+        if (scope == AntiEntropy.GlobalScope && !session.KeepsCommits)
+            return records.Indexes.GetForOlderPeer(
+                isGlobal: true, session.KeepsCatalogue, records.GetLeaseCutoffMs(now));
         var bits = subscribers.Own.Rules.Bits;
         return scope == AntiEntropy.GlobalScope ? records.Indexes.GetGlobal(bits)
             : scope - FirstBucketScope < 1u << bits ? records.Indexes.GetBucket((int)(scope - FirstBucketScope), bits)

@@ -127,8 +127,8 @@ internal sealed class AntiEntropy(
     private RecordSetReconciler GetReconciler(GossipSession session, Instant now)
     {
         // Fetched every time, because that also drops the records that have lapsed since.
-        var leased = records.IsSharded ? records.Indexes.LeasedGlobal : records.Indexes.LeasedAll;
-        var index = session.KeepsCatalogue ? records.Index : leased.Get(records.GetLeaseCutoffMs(now));
+        var index = session.KeepsCommits ? records.Index
+            : records.Indexes.GetForOlderPeer(records.IsSharded, session.KeepsCatalogue, records.GetLeaseCutoffMs(now));
         return session.ReconcileState.Reconciler ??= exchange.CreateReconciler(index);
     }
 }

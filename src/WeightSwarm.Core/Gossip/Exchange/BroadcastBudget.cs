@@ -19,7 +19,7 @@ internal sealed class BroadcastBudget
         !IsAboutModel(record) || _ids.TryTake(GetShare(limit), 1, nowMs);
 
     private static bool IsAboutModel(Record record) =>
-        record.Kind == RecordKind.Entry || RecordCensus.IsPerModel(record.Kind);
+        record.IsListing || RecordCensus.IsPerModel(record.Kind);
 
     private static TokenBucketRate GetShare(TokenBucketRate limit) =>
         new(limit.Burst * 3 / 4, limit.MilliPerSecond * 3 / 4);

@@ -12,8 +12,8 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal static class CatalogueEntryCodec
 {
-    private const ulong MaxSeenMs = 1UL << 62, MaxDateMs = 1UL << 47;
     private const int MaxBytesWithoutAliases = RecordEnvelopeCodec.MaxBytes - 2048;
+    private const int MaxBytesInRecord = RecordEnvelopeCodec.MaxBytes - 768, MaxUnlistedInRecord = 8;
 
     /// <summary>
     /// Decodes a valid catalogue entry body. Names end up in paths and commands, so an invalid model name or revision
@@ -23,8 +23,9 @@ internal static class CatalogueEntryCodec
     public static CatalogueEntry Map(V1.Entry body)
     {
         var entry = MapWithoutAttachments(body);
-        return body.Attachments.Count == 0 ? entry
-            : entry.Attach(body.Attachments.Select(one => Map(one, entry.Model)).OfType<CommitAttachment>());
+        if (body.Attachments.Count + body.UnlistedCommits.Count == 0) return entry;
+        var commits = body.Attachments.Concat(body.UnlistedCommits).Select(one => CommitCodec.Map(one, entry.Model));
+        return entry.Attach(commits.OfType<CommitAttachment>());
     }
 
     private static CatalogueEntry MapWithoutAttachments(V1.Entry body) => new()
@@ -66,13 +67,43 @@ internal static class CatalogueEntryCodec
         SharedFiles = SharedFilesCodec.Map(body.SharedFiles),
         WeightMetadata = body.Facts is null ? null : WeightMetadataCodec.Map(body.Facts),
         Aliases = ModelAliases.Create(
-            body.Refs.Select(Map), body.OtherNames, body.OffMain,
+            body.Refs.Select(CommitCodec.Map), body.OtherNames, body.OffMain,
             body.OtherCommits.Select(one => new CommitAlias(one.Model, one.Commit, one.OffMain)), body.SourceTorrents),
     };
 
-    /// <summary>Encodes an entry. Aliases and attachments that would make the record too large are left out.</summary>
+    /// <summary>Encodes an entry with all its commits. Aliases that would not fit in a record are left out.</summary>
     /// <exception cref="ArgumentException">The entry only describes an attached commit.</exception>
     public static V1.Entry Map(CatalogueEntry entry)
+    {
+        var body = MapWithoutAttachments(entry);
+        body.Attachments.AddRange(entry.Attachments.Select(one => CommitCodec.Map(one, entry.Model)));
+        body.UnlistedCommits.AddRange(entry.Commits.Unlisted.Select(one => CommitCodec.Map(one, entry.Model)));
+        return body;
+    }
+
+    /// <summary>
+    /// Returns a copy of an entry with as many of the given commits as fit in a record: the last main first, then the
+    /// latest withdrawals, then the others from the newest back.
+    /// </summary>
+    public static V1.Entry FitCommits(V1.Entry entry, CommitList commits)
+    {
+        var body = entry.Clone();
+        body.Attachments.Clear();
+        body.UnlistedCommits.Clear();
+        var main = commits.Listed.OrderBy(one => one.Aliases.FindRef(GitRef.Main)?.SeenMs).TakeLast(1);
+        var ranked = main.Concat(commits.Unlisted.TakeLast(MaxUnlistedInRecord)).Union(commits.Listed.Reverse());
+        // Each has a field tag of two bytes.
+        var bytes = body.CalculateSize();
+        var fitting = ranked.TakeWhile(
+            one => (bytes += 2 + CodedOutputStream.ComputeMessageSize(Encode(one))) <= MaxBytesInRecord).ToList();
+        body.Attachments.AddRange(commits.Listed.Intersect(fitting).Select(Encode));
+        body.UnlistedCommits.AddRange(commits.Unlisted.Intersect(fitting).Select(Encode));
+        return body;
+
+        V1.Attachment Encode(CommitAttachment commit) => CommitCodec.Map(commit, body.Model);
+    }
+
+    private static V1.Entry MapWithoutAttachments(CatalogueEntry entry)
     {
         if (entry.Attachment is not null)
             throw new ArgumentException($"{entry.Revision} is an attached commit, not an entry", nameof(entry));
@@ -113,10 +144,9 @@ internal static class CatalogueEntryCodec
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         // Only the entry of a model of several terabytes can be too large for its aliases.
         if (body.CalculateSize() > MaxBytesWithoutAliases) return body;
-        body.Refs.AddRange(entry.Aliases.Refs.Select(Map));
+        body.Refs.AddRange(entry.Aliases.Refs.Select(CommitCodec.Map));
         body.OtherNames.AddRange(entry.Aliases.Names);
         body.RepositoryId = entry.RepositoryId;
-        AddWhatFits(body.Attachments, entry.Attachments.Select(one => Map(one, entry.Model)));
         AddWhatFits(body.OllamaLayers, entry.OllamaLayers);
         AddWhatFits(body.SourceTorrents, entry.Aliases.Torrents);
         AddWhatFits(body.OtherCommits, entry.Aliases.Commits.Select(
@@ -177,50 +207,9 @@ internal static class CatalogueEntryCodec
     /// </summary>
     public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
 
-    private static GitRef Map(V1.GitRef one) => new(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs));
+    public static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
 
-    private static V1.GitRef Map(GitRef one) => new() { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs };
-
-    // Older daemons accept any attachment, and all nodes must keep the same records, so an invalid one is skipped.
-    private static CommitAttachment? Map(V1.Attachment body, string model)
-    {
-        if (body.Model.Length > 0) model = body.Model;
-        if (!IsName(model) || !IsRevision(body.Revision) || !ModelName.IsCommit(body.Revision.Split('+')[0])
-            || body is not { Bytes: >= 1 and <= 1UL << 50, Files: >= 1 and <= 200_000, AddedMs: <= MaxDateMs }
-            || !Hash256.TryRead(body.ManifestHash.Span, out var manifest)) return null;
-        return new(model, body.Revision, manifest, (long)body.Bytes, (int)body.Files, (long)body.AddedMs)
-        {
-            ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
-            Aliases = ModelAliases.Create(body.Refs.Select(Map), [], body.OffMain),
-            Hazards = [.. body.Hazards],
-            WasPublic = body.WasPublic,
-            LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
-        };
-    }
-
-    private static V1.Attachment Map(CommitAttachment attachment, string model)
-    {
-        var body = new V1.Attachment
-        {
-            Model = attachment.Model == model ? "" : attachment.Model,
-            Revision = attachment.Revision,
-            ManifestHash = ByteString.CopyFrom(attachment.ManifestHash.ToArray()),
-            ProofHash = ByteString.CopyFrom(attachment.ProofHash?.ToArray() ?? []),
-            Bytes = (ulong)attachment.Bytes,
-            Files = (uint)attachment.Files,
-            AddedMs = (ulong)attachment.AddedMs,
-            Refs = { attachment.Aliases.Refs.Select(Map) },
-            OffMain = attachment.Aliases.IsOffMain,
-            Hazards = { attachment.Hazards },
-            WasPublic = attachment.WasPublic,
-        };
-        if (attachment.LicenceTag is { } tag) body.LicenceTag = tag;
-        return body;
-    }
-
-    private static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
-
-    private static bool IsRevision(string text) => ModelName.ValidateRevision(text) is null;
+    public static bool IsRevision(string text) => ModelName.ValidateRevision(text) is null;
 
     private static bool IsValidGeometry(V1.Entry body) =>
         body.PieceLength is >= 16 << 10 and <= 256 << 20 && ulong.IsPow2(body.PieceLength) &&

@@ -17,7 +17,7 @@ public static class ExpiringCatalogueRecordSelector
         bool IsDue(Record record) => ExpiringCatalogueRecordSelector.IsDue(record, unixMs, clockSkewMs);
 
         if (!records.Any(IsDue)) return [];
-        List<Record> due = [.. records.Where(r => r.Kind != RecordKind.Entry && IsDue(r))];
+        List<Record> due = [.. records.Where(r => r.Kind != RecordKind.Entry && IsDue(r)).Take(BatchSize)];
         // A 0.1 daemon treats the revision signed last as `main`, so renew a model's later revisions too.
         var models = records.Where(r => r.Kind == RecordKind.Entry)
             .OrderBy(r => CatalogueEntryCodec.ReadDates(r).AddedMs).ThenBy(r => r.Seq)
@@ -34,6 +34,10 @@ public static class ExpiringCatalogueRecordSelector
     /// Whether network rules or a catalogue entry must be re-signed, because half of the record's lifetime has passed
     /// or it is dated in the future. Version 0.1 daemons drop expired records, and all peers reject future ones.
     /// </summary>
-    public static bool IsDue(Record record, long unixMs, long clockSkewMs) => record.IsPermanent &&
-        (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
+    public static bool IsDue(Record record, long unixMs, long clockSkewMs)
+    {
+        // Every daemon that receives commit records keeps them.
+        var isExpiring = record.Kind != RecordKind.Commit && record.IssuedMs + record.TtlMs / 2 <= unixMs;
+        return record.IsPermanent && (isExpiring || record.IsDatedAfter(unixMs + clockSkewMs));
+    }
 }

@@ -226,7 +226,7 @@ public sealed class GossipRecordSet
 
     internal static long GetMaxTtlMs(RecordKind kind) => kind switch
     {
-        RecordKind.Charter or RecordKind.Entry => CatalogueTtlMs,
+        RecordKind.Charter or RecordKind.Entry or RecordKind.Commit => CatalogueTtlMs,
         RecordKind.Proposal or RecordKind.Refusal => ProposalTtlMs,
         _ => LeaseTtlMs,
     };
@@ -235,6 +235,7 @@ public sealed class GossipRecordSet
     {
         RecordKind.Charter => record.Author.Hash == Network.Hash,
         RecordKind.Entry => MayCurate(record, record.GetBody(V1.Entry.Parser).Model),
+        RecordKind.Commit => MayCurate(record, CommitCodec.Read(record).Commit.Model),
         RecordKind.Refusal => MayCurate(record, RecordBodyCodec.ReadRefusal(record).Model),
         RecordKind.MemberList => record.Subject is [< MemberList.Pages]
             && MayCurate(record, Charter?.FindCurator(record.Author)?.Scope ?? ""),

@@ -11,18 +11,24 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 internal sealed class ReconciliationIndexes(RecordTable table)
 {
+    private readonly UnexpiredRecordIndex _leasedAll = new(table, static _ => true);
+    private readonly UnexpiredRecordIndex _leasedGlobal = new(table, IsGlobal);
+    private readonly UnexpiredRecordIndex _keptAll = new(table, static _ => true);
+    private readonly UnexpiredRecordIndex _keptGlobal = new(table, IsGlobal);
     private BucketRecordIndexes? _scopes;
     private bool _isSharded;
 
     /// <summary>The record index reconciled with every peer. In sharded mode it excludes per-bucket records.</summary>
     public RecordReconciliationIndex Main { get; private set; } = new();
 
-    /// <summary>The records to reconcile with a version 0.1 daemon: only those whose lease has not ended.</summary>
-    public UnexpiredRecordIndex LeasedAll { get; } = new(table, static _ => true);
-
-    /// <summary>The same unexpired records as <see cref="LeasedAll"/>, but without those of buckets.</summary>
-    public UnexpiredRecordIndex LeasedGlobal { get; } =
-        new(table, static r => CatalogueBucket.Compute(r, CatalogueBucket.MaxBits) == CatalogueBucket.None);
+    /// <summary>Returns the records to reconcile with a daemon before 0.6.</summary>
+    /// <param name="isGlobal">Whether to omit the records of buckets.</param>
+    /// <param name="keepsCatalogue">False for version 0.1, which drops permanent records when their lease ends.</param>
+    /// <param name="cutoffMs">The Unix time by which a lease counts as ended.</param>
+    public RecordReconciliationIndex GetForOlderPeer(bool isGlobal, bool keepsCatalogue, long cutoffMs) =>
+        keepsCatalogue
+            ? (isGlobal ? _keptGlobal : _keptAll).Get(long.MinValue)
+            : (isGlobal ? _leasedGlobal : _leasedAll).Get(cutoffMs);
 
     /// <summary>Enters sharded mode, splitting the catalogue into 2^<paramref name="bits"/> buckets.</summary>
     public void Shard(int bits)
@@ -54,17 +60,24 @@ internal sealed class ReconciliationIndexes(RecordTable table)
     {
         if (!_isSharded) Main.Add(record.IndexItem);
         _scopes?.Add(record);
-        LeasedAll.Add(record);
-        LeasedGlobal.Add(record);
+        _leasedAll.Add(record);
+        _leasedGlobal.Add(record);
+        _keptAll.Add(record);
+        _keptGlobal.Add(record);
     }
 
     public void Remove(Record record)
     {
         if (!_isSharded) Main.Remove(record.IndexItem);
         _scopes?.Remove(record);
-        LeasedAll.Remove(record);
-        LeasedGlobal.Remove(record);
+        _leasedAll.Remove(record);
+        _leasedGlobal.Remove(record);
+        _keptAll.Remove(record);
+        _keptGlobal.Remove(record);
     }
+
+    private static bool IsGlobal(Record record) =>
+        CatalogueBucket.Compute(record, CatalogueBucket.MaxBits) == CatalogueBucket.None;
 
     private BucketRecordIndexes GetScopes(int bits) => _scopes ??= BuildScopes(bits);
 

@@ -49,10 +49,16 @@ public sealed class Record
     internal RecordIndexItem IndexItem => new(IssuedDay, Id);
 
     /// <summary>
-    /// Whether the record holds network rules, a catalogue entry or a member list. These are kept after they expire,
-    /// except by older daemons.
+    /// The kinds that are kept after they expire, except by older daemons. Backups and archives keep exactly these.
     /// </summary>
-    public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry or RecordKind.MemberList;
+    public static ReadOnlySpan<RecordKind> PermanentKinds =>
+        [RecordKind.Charter, RecordKind.Entry, RecordKind.MemberList, RecordKind.Commit];
+
+    /// <summary>Whether the record is of one of the <see cref="PermanentKinds"/>.</summary>
+    public bool IsPermanent => PermanentKinds.Contains(Kind);
+
+    /// <summary>Whether the record lists or withdraws a model, or one of its commits.</summary>
+    public bool IsListing => Kind is RecordKind.Entry or RecordKind.Commit;
 
     /// <summary>Whether the record only cancels an earlier one with the same key. It expires almost at once.</summary>
     public bool IsRetraction => TtlMs == GossipRecordSet.RetractionTtlMs;

@@ -27,6 +27,7 @@ public static class RecordBodyCodec
             {
                 RecordKind.Charter => record.Subject.IsEmpty && IsValid(record.GetBody(V1.Charter.Parser)),
                 RecordKind.Entry => CatalogueEntryCodec.IsValid(record.GetBody(V1.Entry.Parser), record.Subject),
+                RecordKind.Commit => CommitCodec.IsValid(record),
                 RecordKind.Node => record.Subject.IsEmpty && IsValid(record.GetBody(V1.Node.Parser)),
                 RecordKind.Holding => record.Subject.Length == 32 && IsValid(record.GetBody(V1.Holding.Parser)),
                 RecordKind.Claim => record.Subject.Length == 36 && record.GetBody(V1.Claim.Parser) is not null,
@@ -99,8 +100,12 @@ public static class RecordBodyCodec
     public static CatalogueEntry MapEntry(Record record) =>
         CatalogueEntryCodec.Map(V1.Entry.Parser.ParseFrom(record.Body));
 
-    /// <summary>Encodes a catalogue entry.</summary>
+    /// <summary>Encodes a catalogue entry with all its commits, which may be too many for a record.</summary>
     public static V1.Entry MapEntry(CatalogueEntry entry) => CatalogueEntryCodec.Map(entry);
+
+    /// <summary>Encodes a catalogue entry in at most a record's size, by leaving out its oldest commits.</summary>
+    public static V1.Entry MapBoundedEntry(CatalogueEntry entry) =>
+        CatalogueEntryCodec.FitCommits(MapEntry(entry with { Attachments = [] }), entry.Commits);
 
     /// <summary>Encodes a catalogue entry with explicit dates, such as those of the entry that it replaces.</summary>
     public static V1.Entry MapEntry(CatalogueEntry entry, CatalogueEntryDates dates)
@@ -166,7 +171,7 @@ public static class RecordBodyCodec
 
     /// <summary>Encodes a request to add a model to the catalogue.</summary>
     public static V1.Proposal MapProposal(CatalogueEntry entry, string note) =>
-        new() { Entry = MapEntry(entry), Note = note };
+        new() { Entry = MapBoundedEntry(entry), Note = note };
 
     /// <summary>Parses the body of a refusal record, which rejects a model proposed for the catalogue.</summary>
     public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);

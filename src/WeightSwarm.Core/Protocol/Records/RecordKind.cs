@@ -35,4 +35,6 @@ public enum RecordKind
     MemberList = 14,
     /// <summary>The models that a node has found on its disks, and has yet to verify.</summary>
     DiskCheck = 16,
+    /// <summary>Attaches a commit to a catalogued model, amends it or withdraws it.</summary>
+    Commit = 17,
 }

@@ -67,6 +67,10 @@ public sealed class RecordSigner(ISigner signer, NetworkId network, ISequenceNum
             (current?.Seq ?? 0) + step ?? Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
             Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), GossipRecordSet.GetMaxTtlMs(kind));
 
+    /// <summary>Signs records that replace no others, such as those of commits.</summary>
+    public IReadOnlyList<Record> CreateAll(IReadOnlyList<UnsignedRecord> drafts, Instant now) =>
+        drafts.Count == 0 ? [] : UnsignedRecord.SignAll(drafts, signer, network, sequence.Next(now.UnixMs), now.UnixMs);
+
     /// <summary>
     /// Extends the lifetime of a network rules record or catalogue entry by signing it again with the same key. An
     /// entry keeps its added and changed dates, and any unknown fields. The new lifetime starts at

@@ -3,8 +3,9 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// A reconciliation index of the records that <paramref name="includes"/> selects, for version 0.1 peers. It omits
-/// expired network rules and catalogue entries: such peers reject them, so the two sets would never converge.
+/// A reconciliation index of the records that <paramref name="includes"/> selects, for older peers. It omits
+/// commit records, and permanent records that expired by a cutoff. Those peers reject them, so the two sets would
+/// never converge.
 /// </summary>
 internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool> includes)
 {
@@ -33,7 +34,8 @@ internal sealed class UnexpiredRecordIndex(RecordTable table, Func<Record, bool>
 
     public void Add(Record record)
     {
-        if (_index is null || !includes(record) || HasLapsed(record, _cutoffMs)) return;
+        if (_index is null || record.Kind == RecordKind.Commit) return;
+        if (!includes(record) || HasLapsed(record, _cutoffMs)) return;
         _index.Add(record.IndexItem);
         if (record.IsPermanent) _nextLapseMs = Math.Min(_nextLapseMs, record.IssuedMs + record.TtlMs);
     }

@@ -19,9 +19,7 @@ public static class CrossNetworkCatalogueCopier
         var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodyCodec.GetModel);
         foreach (var model in models.Distinct())
             if (core.FindEntryRecord(model) is { } record)
-                drafts.Add(new UnsignedRecord(
-                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodyCodec.ReadEntryDates(record)),
-                    GossipRecordSet.CatalogueTtlMs));
+                drafts.AddRange(DraftModel(DraftBody(core, model, RecordBodyCodec.ReadEntryDates(record))));
         var members = core.GetMemberList(new NodeId(core.Network.Hash)).Inherit(core.Roster.Listed.Approved);
         // The former founder and curators lose their roles, but their copies must still count.
         if (core.Charter is { Policy.RequiresApproval: true })
@@ -32,6 +30,15 @@ public static class CrossNetworkCatalogueCopier
                     RecordKind.MemberList, new[] { page }, members.Write(page),
                     GossipRecordSet.GetMaxTtlMs(RecordKind.MemberList)));
         return drafts;
+    }
+
+    private static IEnumerable<UnsignedRecord> DraftModel(V1.Entry body)
+    {
+        var entry = CatalogueEntryCodec.Map(body);
+        yield return new(
+            RecordKind.Entry, entry.ModelId.ToArray(), CatalogueEntryCodec.FitCommits(body, entry.Commits),
+            GossipRecordSet.CatalogueTtlMs);
+        foreach (var commit in entry.Commits.All) yield return CommitCodec.Write(entry.ModelId, commit, signedMs: null);
     }
 
     private static V1.Entry DraftBody(SwarmCore core, Hash256 model, CatalogueEntryDates dates)

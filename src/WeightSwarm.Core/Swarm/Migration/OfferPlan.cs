@@ -46,10 +46,14 @@ public sealed class OfferPlan
         List<PendingOffer> open = [];
         foreach (var submission in submissions)
         {
-            var (entry, model) = (submission.Entry, submission.Entry.ModelId);
+            var model = submission.Entry.ModelId;
+            var catalogued = core.View?.Find(model)?.Entry;
+            var entry = catalogued is null ? submission.Entry
+                : submission.Entry with { Attachments = submission.Entry.ListUncatalogued(catalogued) };
             var proposal = live.Find(r => RecordBodyCodec.GetModel(r) == model);
             if (IsDecided(core, submission)) plan._finished.Add(model);
-            else if (!shared.Contains(model))
+            // Commits of a catalogued model need no local copy of its weights.
+            else if (catalogued is null && !shared.Contains(model))
             {
                 plan._finished.Add(model);
                 if (proposal is not null && submission.RejectionReason is null) plan._retract.Add(entry);
@@ -67,16 +71,17 @@ public sealed class OfferPlan
                 plan._catalogue.Add(entry);
                 budget -= entry.Bytes;
             }
-            else open.Add(submission);
+            else open.Add(submission with { Entry = entry });
         }
         plan.ChooseProposals(open, live, core.Now.UnixMs);
         return plan;
     }
 
-    /// <summary>Whether a model that this node submitted has since been catalogued or withdrawn.</summary>
+    /// <summary>Whether a model that this node submitted is withdrawn, or catalogued with its commits.</summary>
     public static bool IsDecided(SwarmCore core, PendingOffer submission) =>
-        core.View?.Find(submission.Entry.ModelId) is not null
-        || GetWithdrawnMs(core, submission.Entry.ModelId) > submission.OverridesMs;
+        core.View?.Find(submission.Entry.ModelId) is { } catalogued
+            ? submission.Entry.ListUncatalogued(catalogued.Entry).IsEmpty
+            : GetWithdrawnMs(core, submission.Entry.ModelId) > submission.OverridesMs;
 
     /// <summary>
     /// Creates offers that disregard any earlier rejection or withdrawal of their models.
@@ -116,10 +121,10 @@ public sealed class OfferPlan
         proposal.IssuedMs + proposal.TtlMs - nowMs < GossipRecordSet.ProposalTtlMs / 2
         || proposal.IssuedMs < submission.OverridesMs && submission.OverridesMs <= nowMs
         || !RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry)
-            .Equals(RecordBodyCodec.MapEntry(submission.Entry));
+            .Equals(RecordBodyCodec.MapBoundedEntry(submission.Entry));
 
     private static bool MayCurate(SwarmCore core, CatalogueEntry entry) =>
-        core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
+        entry.ListCommits().All(commit => core.Charter!.IsCurator(core.Self, commit.Model, core.Now.UnixMs))
         && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
 
     private static bool IsRefusalForSelf(SwarmCore core, Record record) =>

@@ -15,9 +15,6 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm, NodeStore store, Clock clock)
     : IDisposable
 {
-    // Leaves room in the record for the new commit, and for the proofs and tags that earlier ones may gain.
-    private const int MaxBytesBeforeAttaching = 12 << 10;
-
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly ConcurrentDictionary<RecordKey, Record> _signedRules = [];
@@ -31,16 +28,23 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     /// curator's size limit is allotted to its oldest models first.
     /// </summary>
     public Task WriteAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) => WriteAsync(
-        key, entry.ModelId,
+        key,
         core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
             ? RecordBodyCodec.MapEntry(entry, dates) : RecordBodyCodec.MapEntry(entry),
         cancellation);
 
-    /// <summary>Writes a catalogue entry if this node has a key that may sign it.</summary>
+    /// <summary>Writes an entry for a follow rule. It loses to a withdrawal that this node has not seen.</summary>
+    public async Task WriteUnattendedAsync(
+        CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) =>
+        await WriteAsync(await ForAmendmentAsync(key, cancellation), entry, cancellation);
+
+    /// <summary>Catalogues a model, or adds its commits to the entry that it has, if this node may.</summary>
     internal async Task WriteIfAllowedAsync(CatalogueEntry entry, CancellationToken cancellation)
     {
         using var key = keys.FindForModel(entry.Model);
-        if (key is not null) await WriteAsync(key, entry, cancellation);
+        if (key is null) return;
+        if (await AmendAsync(key, entry.ModelId, current => current.Attach(entry.Attachments), cancellation) is null)
+            await WriteAsync(key, entry, cancellation);
     }
 
     /// <summary>
@@ -58,7 +62,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         var body = newer.Select((id, index) => view?.Find(new(Convert.FromHexString(id)))?.AddedMs - index - 1).Min()
             is { } addedMs
             ? RecordBodyCodec.MapEntry(entry, new(addedMs, ulong.MaxValue, nowMs)) : RecordBodyCodec.MapEntry(entry);
-        await WriteAsync(key, entry.ModelId, _ => body, cancellation);
+        await WriteAsync(await ForAmendmentAsync(key, cancellation), _ => body, cancellation);
     }
 
     /// <summary>Publishes this node's proposal of a model, or its retraction, depending on the lifetime.</summary>
@@ -72,37 +76,75 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     /// Runs <paramref name="compose"/> on the swarm event loop and publishes the catalogue entry it returns, if any.
     /// </summary>
     internal Task WriteAsync(
-        CatalogueSigningKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
-        ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
+        CatalogueSigningKey key, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
+        SignAsync(
+            key, core => compose(core) is { } body ? [ListingDraft.ForEntry(core, key.Author.Id, body)] : [],
+            cancellation);
+
+    /// <summary>Signs the statements about a model's commits that <paramref name="compose"/> returns.</summary>
+    internal async Task WriteCommitsAsync(
+        CatalogueSigningKey key, Hash256 model, Func<SwarmCore, IEnumerable<CommitAttachment>> compose,
+        CancellationToken cancellation) => await SignAsync(
+        await ForAmendmentAsync(key, cancellation),
+        core => [ListingDraft.ForCommits(core, key.Author.Id, model, compose(core))], cancellation);
+
+    /// <summary>The one way to sign entries and commits. <paramref name="draft"/> runs on the event loop.</summary>
+    private Task SignAsync(
+        CatalogueSigningKey key, Func<SwarmCore, List<ListingDraft>> draft, CancellationToken cancellation) =>
+        PublishAllAsync(async () =>
+        {
+            var (drafts, view) = await swarm.QueryNetworkAsync(core => (draft(core), core.View), cancellation);
+            List<Record> records = [];
+            foreach (var (commits, body, current) in drafts)
+            {
+                // The commits come first, because the entry may be all that has kept some of them so far.
+                records.AddRange(key.Author.CreateAll(commits, clock.Now));
+                if (body is null) continue;
+                records.Add(key.Author.CreatePermanent(
+                    RecordKind.Entry, body.InfoHashV2.Span, body, current, clock.Now, GetEarliestDateMs(body, view),
+                    key.Step));
+            }
+            return records;
+        }, cancellation);
 
     /// <summary>
-    /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued, or
-    /// the change would push an attached commit out of the record. <paramref name="change"/> must not block.
+    /// Makes a key's entries lose to any withdrawal or new target that this node has not seen. A curator that is
+    /// synchronised has seen all of its own, and two of its records with one number would pass for a cloned node.
+    /// </summary>
+    private async Task<CatalogueSigningKey> ForAmendmentAsync(
+        CatalogueSigningKey key, CancellationToken cancellation) =>
+        key.Curator is not null && await swarm.QueryNetworkAsync(core => core.IsSynchronised, cancellation)
+            ? key : key with { Step = 1 };
+
+    /// <summary>Like <see cref="UpdateAsync"/>, for additions that must not undo a decision.</summary>
+    internal async Task<CatalogueEntry?> AmendAsync(
+        CatalogueSigningKey key, Hash256 model, Func<CatalogueEntry, CatalogueEntry> change,
+        CancellationToken cancellation) =>
+        await UpdateAsync(await ForAmendmentAsync(key, cancellation), model, change, cancellation);
+
+    /// <summary>
+    /// Changes a catalogued model's entry atomically and returns it; null if the model is no longer catalogued.
+    /// <paramref name="change"/> must not block.
     /// </summary>
     internal async Task<CatalogueEntry?> UpdateAsync(
         CatalogueSigningKey key, Hash256 model, Func<CatalogueEntry, CatalogueEntry> change,
         CancellationToken cancellation)
     {
         CatalogueEntry? updated = null;
-        await WriteAsync(key, model, core =>
+        await WriteAsync(key, core =>
         {
             if (GetDatesToKeep(core, key.Author.Id, model) is not { } dates) return null;
-            var current = core.View!.Find(model)!.Entry;
-            var changed = change(current);
-            var body = RecordBodyCodec.MapEntry(changed, dates);
-            if (body.Attachments.Count < RecordBodyCodec.MapEntry(current).Attachments.Count) return null;
-            updated = changed;
-            return body;
+            updated = change(core.View!.Find(model)!.Entry);
+            return RecordBodyCodec.MapEntry(updated, dates);
         }, cancellation);
         return updated;
     }
 
-    /// <summary>Whether this node may attach commits to an entry, and its record has room for another.</summary>
+    /// <summary>Whether this node may attach commits to an entry under a name.</summary>
     public bool CanAttach(CatalogueEntry entry, string model)
     {
         using CatalogueSigningKey? key = keys.FindForModel(entry.Model), renamed = keys.FindForModel(model);
-        return key is not null && renamed is not null
-            && RecordBodyCodec.MapEntry(entry).CalculateSize() <= MaxBytesBeforeAttaching;
+        return key is not null && renamed is not null;
     }
 
     /// <summary>
@@ -114,6 +156,8 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         CatalogueEntry entry, CommitAttachment commit, CancellationToken cancellation)
     {
         using var key = keys.RequireForModel(entry.Model);
+        if (!await TakesEffectAsync(key, entry, commit, cancellation))
+            throw CreateWithdrawnCommitError(entry.Describe(commit));
         if (!await IsAuthorAsync(key, entry, cancellation))
             await CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         // Older versions see no attachments, so after a revert the entry itself must take main back for them.
@@ -125,12 +169,42 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
             seen = ModelAliases.Create([main], []);
             commit = commit with { Aliases = commit.Aliases.WithTimes(one => one.SeenMs + 1) };
         }
-        var updated = await UpdateAsync(
+        var updated = await AmendAsync(
             key, entry.ModelId, current => current.Attach([commit]) with { Aliases = current.Aliases.Add(seen) },
             cancellation);
         return updated?.FindCommit(commit.Model, commit.Revision) ?? throw new CommandException(
             CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
+
+    /// <summary>Withdraws one attached commit. The model's other commits stay, and no file is deleted.</summary>
+    /// <exception cref="CommandException">This node is not the founder, and another key lists the commit.</exception>
+    public async Task WithdrawCommitAsync(CatalogueEntry commit, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(commit.Model);
+        var withdrawal = commit.Attachment!.Withdraw();
+        if (!await TakesEffectAsync(key, commit, withdrawal, cancellation))
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.NotYours,
+                $"{ModelReferenceResolver.FormatShortName(commit)} was catalogued by another node: ask the founder " +
+                "to withdraw it");
+        await WriteCommitsAsync(key, commit.ModelId, _ => [withdrawal], cancellation);
+    }
+
+    /// <summary>Lists a withdrawn commit again, with the branches and tags that it had.</summary>
+    /// <exception cref="CommandException">This node may not, or the model is withdrawn too.</exception>
+    public Task UndoCommitWithdrawalAsync(CatalogueEntry commit, CancellationToken cancellation) => AttachAsync(
+        commit.GetStored(), (commit.Attachment! with { Round = 0 }).Replace(commit.Attachment), cancellation);
+
+    /// <summary>Creates the error for a withdrawn commit that this node may not list again.</summary>
+    public static CommandException CreateWithdrawnCommitError(CatalogueEntry commit) => new(
+        CommandExitCode.Refused, ErrorCode.Withdrawn,
+        $"{ModelReferenceResolver.FormatShortName(commit)} was withdrawn from the catalogue; ask the founder to add " +
+        "it again");
+
+    private Task<bool> TakesEffectAsync(
+        CatalogueSigningKey key, CatalogueEntry entry, CommitAttachment statement, CancellationToken cancellation) =>
+        swarm.QueryNetworkAsync(
+            core => ListingDraft.TakesEffect(core, key.Author.Id, entry.ModelId, statement), cancellation);
 
     /// <summary>
     /// Signs new network rules, and returns false instead if <paramref name="before"/> is no longer current. Only for
@@ -232,16 +306,15 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         CancellationToken cancellation) => PublishAsync(
         async () =>
         {
-            var (body, current, view) = await swarm.QueryNetworkAsync(
-                core => (compose(core), core.FindRecord(RecordKey.Create(key.Author.Id, kind, subject)), core.View),
-                cancellation);
-            return body is null ? null : key.Author.CreatePermanent(
-                kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view), key.Step);
+            var (body, current) = await swarm.QueryNetworkAsync(
+                core => (compose(core), core.FindRecord(RecordKey.Create(key.Author.Id, kind, subject))), cancellation);
+            return body is null ? null
+                : key.Author.CreatePermanent(kind, subject, body, current, clock.Now, step: key.Step);
         },
         cancellation);
 
     // Without a recorded `main`, the newest revision is served, so a wrong clock must not backdate a new one.
-    private static long GetEarliestDateMs(IMessage body, SwarmView? view) => body is V1.Entry { Dates: null } added
+    private static long GetEarliestDateMs(V1.Entry added, SwarmView? view) => added.Dates is null
         ? view?.Models.Where(other => other.Entry.Model == added.Model).Max(other => (long?)other.AddedMs + 1) ?? 0
         : 0;
 
@@ -254,7 +327,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         try
         {
             var records = await sign();
-            foreach (var record in records.Where(r => r.Kind != RecordKind.Entry)) _signedRules[record.Key] = record;
+            foreach (var record in records.Where(r => !r.IsListing)) _signedRules[record.Key] = record;
             await Task.WhenAll(records.Select(record => swarm.PublishAsync(record, cancellation)));
         }
         finally
@@ -286,7 +359,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
                 CommandExitCode.Refused, ErrorCode.NotYours,
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
         if (!isFounder) await WithdrawTakenOverAsync(key, cancellation);
-        await WriteAsync(key, entry with { Active = false }, cancellation);
+        await WriteAsync(key, entry with { Active = false, Attachments = [] }, cancellation);
         store.Values.WithdrawnHere(entry.ModelId).Save(clock.Now.UnixMs);
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
@@ -300,22 +373,16 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     {
         using var key = keys.LoadFounder();
         foreach (var batch in models.Chunk(ExpiringCatalogueRecordSelector.BatchSize))
-            await PublishAllAsync(async () =>
-            {
-                var drafts = await swarm.QueryNetworkAsync(core => Draft(core, batch).ToList(), cancellation);
-                return drafts.ConvertAll(draft => key.Author.CreatePermanent(
-                    RecordKind.Entry, draft.Body.InfoHashV2.Span, draft.Body, draft.Current, clock.Now));
-            }, cancellation);
+            await SignAsync(key, core => [.. Draft(core, batch)], cancellation);
 
-        IEnumerable<(V1.Entry Body, Record? Current)> Draft(SwarmCore core, Hash256[] batch)
+        IEnumerable<ListingDraft> Draft(SwarmCore core, Hash256[] batch)
         {
             foreach (var (entry, _) in batch.Select(core.FindWithdrawal).OfType<ModelWithdrawal>())
             {
                 var first = core.GetEntries(entry.ModelId).MinBy(signed => signed.Dates.AddedMs)!;
                 var dates = first.Dates with { ChangedMs = clock.Now.UnixMs };
-                yield return (
-                    RecordBodyCodec.MapEntry(entry with { Active = true }, dates),
-                    core.FindRecord(RecordKey.Create(key.Author.Id, RecordKind.Entry, entry.ModelId.ToArray())));
+                yield return ListingDraft.ForAdoption(
+                    core, key.Author.Id, RecordBodyCodec.MapEntry(entry with { Active = true }, dates));
             }
         }
     }
@@ -330,7 +397,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         foreach (var over in records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodyCodec.ReadCuratedEntry)
             .Where(own => !budgets.IsWithinBudget(own)))
             await WriteAsync(
-                key, over.Entry.ModelId,
+                key,
                 core => core.GetEntries(over.Entry.ModelId).Any(e => e.Author.Hash == core.Network.Hash)
                     ? RecordBodyCodec.MapEntry(over.Entry with { Active = false }, over.Dates) : null,
                 cancellation);
@@ -381,7 +448,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     {
         using var key = keys.FindForModel(entry.Model);
         return key is not null && await IsAuthorAsync(key, entry, cancellation)
-            && await UpdateAsync(key, entry.ModelId, change, cancellation) is not null;
+            && await AmendAsync(key, entry.ModelId, change, cancellation) is not null;
     }
 
     /// <summary>

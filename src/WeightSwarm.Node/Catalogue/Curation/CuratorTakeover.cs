@@ -10,7 +10,11 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// How many of a curator's catalogue entries the founder re-signed, and how many were dropped. Existing replicas of
 /// dropped entries stay where they are.
 /// </summary>
-public readonly record struct CuratorTakeoverResult(int TakenOver, int Dropped);
+public readonly record struct CuratorTakeoverResult(int TakenOver, int Dropped)
+{
+    /// <summary>The names of the commits that were withdrawn from models, as NAME@REVISION.</summary>
+    public IReadOnlyList<string> WithdrawnCommits { get => field ?? []; init; }
+}
 
 /// <summary>Re-signs with the founder's key the entries of a curator that new network rules would drop.</summary>
 internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle swarm)
@@ -26,7 +30,12 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
         var entries = records.Where(r => r.Kind == RecordKind.Entry && !RecordBodyCodec.IsMisnamed(r))
             .Select(r => (RecordBodyCodec.ReadCuratedEntry(r), r.IssuedMs));
         var (takenOver, dropped) = (0, 0);
-        foreach (var old in CuratorRevocationPolicy.SelectAffected([.. entries], after))
+        var affected = CuratorRevocationPolicy.SelectAffected([.. entries], after);
+        List<string> withdrawn = [];
+        var models = affected.Select(old => old.Entry.ModelId).Union(ListingDraft.ListAffectedModels(records, after));
+        foreach (var model in models)
+            await catalogue.WriteCommitsAsync(founder, model, core => ComposeCommits(core, model), cancellation);
+        foreach (var old in affected)
         {
             if (CuratorRevocationPolicy.Decide(old, budgets.IsWithinBudget(old), sinceMs) is not { } kept)
             {
@@ -37,14 +46,28 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
             kept = kept with
             {
                 Aliases = kept.Aliases.LimitToScope(curator.Scope),
-                Attachments = kept.ListAttachmentsIn(curator.Scope),
+                Attachments = kept.Attachments.RemoveAll(one => !IsKeptWithEntry(old, one)),
             };
             await catalogue.WriteAsync(
-                founder, kept.ModelId, core => ComposeTakeover(core, founder.Author.Id, old with { Entry = kept }),
-                cancellation);
+                founder, core => ComposeTakeover(core, founder.Author.Id, old with { Entry = kept }), cancellation);
             if (kept.Active) takenOver++;
         }
-        return new CuratorTakeoverResult(takenOver, dropped);
+        return new CuratorTakeoverResult(takenOver, dropped) { WithdrawnCommits = withdrawn };
+
+        ImmutableArray<CommitAttachment> ComposeCommits(SwarmCore core, Hash256 model)
+        {
+            var statements = ListingDraft.ListForTakeover(core, curator.Key, model, sinceMs);
+            if (core.View?.Find(model)?.Entry is { } entry)
+                withdrawn.AddRange(statements
+                    .Where(one => one.IsWithdrawn && entry.Commits.Find(one) is { IsWithdrawn: false })
+                    .Select(one => ModelReferenceResolver.FormatShortName(entry.Describe(one))));
+            return statements;
+        }
+
+        // The commits of a withdrawal do not count, so the statements above lack those that version 0.5 listed.
+        bool IsKeptWithEntry(AuthoredCatalogueEntry old, CommitAttachment commit) =>
+            !old.Entry.Active && commit.Model.StartsWith(curator.Scope, StringComparison.Ordinal)
+            && (sinceMs == 0 || commit.AddedMs < sinceMs);
 
         async Task<bool> HasFounderEntryAsync(AuthoredCatalogueEntry old) =>
             (await swarm.GetEntriesByAuthorAsync(old.Entry.ModelId, cancellation)).ContainsKey(founder.Author.Id);
@@ -52,15 +75,13 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
 
     /// <summary>
     /// Builds the entry that the founder signs to take over <paramref name="kept"/> from a curator. Returns
-    /// null if the founder already has an entry for the model and the curator attached no commit, or if the curator
-    /// withdrew a model that another key still lists.
+    /// null if the founder already has an entry for the model, or if the curator withdrew a model that another key
+    /// still lists.
     /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, AuthoredCatalogueEntry kept)
     {
         var entries = core.GetEntries(kept.Entry.ModelId);
-        if (entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited) is { } own)
-            return own.Entry.Active && kept.Entry is { Active: true, Attachments.IsEmpty: false }
-                ? RecordBodyCodec.MapEntry(own.Entry.Attach(kept.Entry.Attachments), own.Dates) : null;
+        if (entries.Any(e => e.Author == founder && !e.IsInherited)) return null;
         // The founder's entry overrides those of the remaining curators, so it must not change what they catalogued.
         var shared = entries.Any(e => e.Author != kept.Author && e.Entry.Active)
             ? core.View?.Find(kept.Entry.ModelId) : null;

@@ -30,7 +30,7 @@ public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService
             return (entry, unknown is null ? "" : FormatNote(unknown));
         if (entry.Attachment is { } attached)
             return (await catalogue.AttachAsync(entry.GetStored(), attached with { Aliases = seen }, cancellation), "");
-        var updated = await catalogue.UpdateAsync(
+        var updated = await catalogue.AmendAsync(
             key, entry.ModelId, current => current with { Aliases = current.Aliases.Add(seen) }, cancellation);
         return (updated ?? entry, "");
     }
@@ -67,8 +67,10 @@ public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService
     /// </summary>
     private static (bool IsNew, string? Unknown) Compare(SwarmView? view, CatalogueEntry entry, ModelAliases seen)
     {
-        if (view?.Find(entry.ModelId)?.Entry is not { } current) return (false, null);
-        if (entry.Attachment is not null) current = current.FindCommit(entry.Model, entry.Revision) ?? entry;
+        if (view?.Find(entry.ModelId)?.Entry is not { } stored) return (false, null);
+        var current = entry.Attachment is null ? stored : stored.FindCommit(entry.Model, entry.Revision);
+        // A commit that is only proposed carries its own aliases.
+        if (current is null) return (false, null);
         var entries = view.Models.Select(model => model.Entry).ListCommits()
             .RemoveAll(one => one.Model != current.Model);
         var refs = seen.Refs.RemoveAll(one => ModelReferenceResolver.FindByRef(entries, one.Name).Contains(current));

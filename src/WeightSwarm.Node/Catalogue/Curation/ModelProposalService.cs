@@ -2,40 +2,99 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Reviews proposals: requests to add a model to the catalogue, made by members that may not add it themselves.
+/// Reviews proposals: requests to add a model or a commit, made by members that may not add it themselves.
 /// </summary>
 public sealed class ModelProposalService(
     SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelContentProvider contents,
-    CommitProofProvider proofs, Clock clock)
+    CommitProofProvider proofs, AttachmentFetcher attachments, ContentAddressedStore store, Clock clock)
 {
-    /// <summary>Catalogues the first of a model's proposals, after checking its manifest and .torrent.</summary>
+    /// <summary>
+    /// Fetches the file lists of the first of a model's proposals, and returns the entry that accepting would sign.
+    /// Returns null and the reason if one is unavailable or does not match.
+    /// </summary>
+    public async Task<(ModelContent? Content, string Problem)> LoadAsync(
+        IReadOnlyList<CatalogueProposal> proposals, CancellationToken cancellation)
+    {
+        var sources = await ListSourcesAsync(proposals, cancellation);
+        var (content, problem) = await contents.GetAsync(proposals[0].Entry, sources, cancellation);
+        if (content is null) return (null, problem);
+        var entry = proposals[0].ToAcceptedEntry(clock.Now.UnixMs, content.Manifest);
+        foreach (var commit in entry.Attachments)
+        {
+            (var listed, problem) = await contents.GetAsync(entry.Describe(commit), sources, cancellation);
+            if (listed is null) return (null, problem);
+            entry = entry.Attach([commit.WithImpliedHazards(listed.CommitManifest, content.Manifest)]);
+        }
+        return (content with { Entry = entry }, "");
+    }
+
+    /// <summary>Catalogues the first of a model's proposals, after fetching and checking all but its weights.</summary>
     /// <exception cref="CommandException">This node may not accept it, the model exceeds this curator's size budget, or
-    /// its metadata is unavailable or does not match.</exception>
+    /// its metadata or an attached file is unavailable or does not match.</exception>
     public async Task AcceptAsync(
         IReadOnlyList<CatalogueProposal> proposals, int copies, CancellationToken cancellation)
     {
         var entry = proposals[0].Entry;
         using var key = keys.RequireForModel(entry.Model);
-        await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
-        var proposers = proposals.Select(p => p.Proposer).ToList();
-        var (content, problem) = await contents.GetAsync(entry, proposers, cancellation);
-        if (content is null)
-            throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NoContent,
-                $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
-        entry = proposals[0].ToAcceptedEntry(clock.Now.UnixMs, content.Manifest);
+        foreach (var name in entry.Attachments.Select(one => one.Model).Distinct())
+            keys.RequireForModel(name).Dispose();
+        if (!await catalogue.IsAuthorAsync(key, entry, cancellation))
+            await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+        var (content, problem) = await LoadAsync(proposals, cancellation);
+        entry = content?.Entry ?? throw CreateUnavailableError(entry, problem);
+        var sources = await ListSourcesAsync(proposals, cancellation);
+        foreach (var commit in entry.Attachments) await FetchCommitAsync(content, commit, sources, cancellation);
+
+        if (proposals[0].AddsOnlyCommits)
+        {
+            foreach (var commit in entry.Attachments) await catalogue.AttachAsync(entry, commit, cancellation);
+            if (copies > 0)
+                await catalogue.UpdateAsync(key, entry.ModelId, now => now with { Copies = copies }, cancellation);
+            return;
+        }
         if (copies > 0) entry = entry with { Copies = copies };
-        await proofs.GetAsync(content, proposers, cancellation);
+        await proofs.GetAsync(content, sources, cancellation);
         // An invalid commit proof is no reason to reject the model.
         if (proofs.FindRejection(entry) is not null) entry = entry with { ProofHash = null };
         await catalogue.WriteAsync(key, entry, cancellation);
     }
+
+    // The proposer may store no part of the model, so the holders would not ask it for these files later.
+    private async Task FetchCommitAsync(
+        ModelContent torrent, CommitAttachment attached, IReadOnlyList<NodeId> sources, CancellationToken cancellation)
+    {
+        var (entry, commit) = (torrent.Entry, torrent.Entry.Describe(attached));
+        var name = ModelReferenceResolver.FormatShortName(commit);
+        // An entry can exceed its limit by one commit.
+        var maxBytes = 2 * CommitAttachment.MaxTotalBytes - store.Attachments.CountBytes(entry);
+        if (!await attachments.FetchAsync(entry, attached, sources, maxBytes, cancellation)
+            || torrent.ForCommit(commit, store.Read(attached.ManifestHash).Bytes) is not { } content)
+            throw CreateUnavailableError(entry, $"the files of {name} could not be fetched");
+        var proof = await proofs.VerifyAsync(content, sources, store.Attachments.FindPath, false, cancellation);
+        if (proof.IsRejected)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                $"cannot accept {name}: {PlainText.Sanitise(proof.Problem)}; refuse it with " +
+                $"`weightswarm proposals refuse {entry.ModelId} --reason 'contradicts its proof'`");
+    }
+
+    private async Task<IReadOnlyList<NodeId>> ListSourcesAsync(
+        IReadOnlyList<CatalogueProposal> proposals, CancellationToken cancellation) =>
+    [
+        .. proposals.Select(proposal => proposal.Proposer)
+            .Union(await swarm.GetHoldersAsync(proposals[0].Entry.ModelId, cancellation)),
+    ];
+
+    private static CommandException CreateUnavailableError(CatalogueEntry entry, string problem) => new(
+        CommandExitCode.Incomplete, ErrorCode.NoContent,
+        $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
 
     /// <summary>Rejects all proposals for a model, and publishes the reason.</summary>
     /// <exception cref="CommandException">This node may not reject them.</exception>

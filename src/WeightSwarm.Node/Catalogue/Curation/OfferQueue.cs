@@ -35,7 +35,9 @@ public sealed partial class OfferQueue(
     /// </summary>
     public async Task AddAsync(IEnumerable<PendingOffer> offers, CancellationToken cancellation)
     {
-        store.Offers.Save(offers);
+        var pending = ListPending().ToDictionary(entry => entry.ModelId);
+        store.Offers.Save(offers.Select(
+            offer => offer with { Entry = offer.Entry.KeepCommitsOf(pending.GetValueOrDefault(offer.Entry.ModelId)) }));
         ScheduleIn(0);
         await RunRoundAsync(cancellation);
     }
@@ -47,6 +49,24 @@ public sealed partial class OfferQueue(
         await swarm.QueryNetworkAsync(
             core => OfferPlan.CreateOverriding(core, [entry], Clock.Now.UnixMs), cancellation),
         cancellation);
+
+    /// <summary>
+    /// Queues a proposal of one commit of a catalogued or proposed model, and returns the commit. The caller must hold
+    /// <see cref="NetworkMembershipService.LockAsync"/>.
+    /// </summary>
+    public async Task<CatalogueEntry> ProposeCommitAsync(
+        CatalogueEntry entry, CommitAttachment commit, CancellationToken cancellation)
+    {
+        // The local copy keeps it even if it is refused, so there it must not take the name.
+        store.Entries.Attach(entry.ModelId, [commit with { Aliases = ModelAliases.None.WithoutMain() }]);
+        var proposed = (entry with { Attachments = [] }).Attach([commit]);
+        await ProposeAsync(proposed, cancellation);
+        return proposed.Describe(commit);
+    }
+
+    /// <summary>Lists the entries of this node's offers that have not been refused.</summary>
+    public IEnumerable<CatalogueEntry> ListPending() =>
+        store.Offers.List().Where(offer => offer.RejectionReason is null).Select(offer => offer.Entry);
 
     /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
@@ -73,7 +93,7 @@ public sealed partial class OfferQueue(
 
     private async Task RunRoundAsync(CancellationToken cancellation)
     {
-        var (offers, isFounder) = (store.Offers.List(), network.IsFounder);
+        var (offers, isFounder) = (store.Offers.List().Select(KeepCompleteCommits).ToList(), network.IsFounder);
         var shared = store.Offers.ListHeld().Except(store.Unshared.List()).ToHashSet();
         var plan = await swarm.QueryAsync(
             core => core?.Charter is null
@@ -87,6 +107,14 @@ public sealed partial class OfferQueue(
             await catalogue.WriteProposalAsync(entry, GossipRecordSet.RetractionTtlMs, cancellation);
         if (plan.Refused.Count > 0) store.Offers.Save(plan.Refused);
         if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
+    }
+
+    // One commit that nobody can supply would block the whole proposal. Withdrawals concern only their own network.
+    private PendingOffer KeepCompleteCommits(PendingOffer offer)
+    {
+        var complete = offer.Entry.Attachments
+            .RemoveAll(one => !store.Content.Attachments.IsComplete(offer.Entry, one));
+        return offer with { Entry = offer.Entry with { Attachments = complete } };
     }
 
     [LoggerMessage(2470, LogLevel.Warning, "Could not submit queued models to the catalogue; will retry: {Problem}")]

@@ -143,7 +143,7 @@ internal sealed class SwarmEventLoop(
 
     private static bool ChangesCatalogue(CoreOutput output) =>
         output is CoreOutput.SaveRecordRequest save
-        && save.Record.Kind is RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal;
+        && save.Record.Kind is RecordKind.Charter or RecordKind.Entry or RecordKind.Commit or RecordKind.Refusal;
 
     /// <summary>
     /// Returns false for a free-space report that equals the previous one. These arrive every second and would keep the

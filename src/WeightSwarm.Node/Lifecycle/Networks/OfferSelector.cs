@@ -42,10 +42,14 @@ public static class OfferSelector
         {
             Restriction = core.FindWithdrawal(model.Entry.ModelId) is not null
                 ? OfferRestriction.Withdrawn
-                : view.Find(model.Entry.ModelId) is not null || model.Restriction == OfferRestriction.None
+                : IsCatalogued(model.Entry) || model.Restriction == OfferRestriction.None
                     ? inherited
                 : model.Restriction,
         })];
+
+        // A commit that only an earlier private network listed keeps its model restricted.
+        bool IsCatalogued(CatalogueEntry local) =>
+            view.Find(local.ModelId) is { } found && local.ListUncatalogued(found.Entry).IsEmpty;
     }
 
     /// <summary>

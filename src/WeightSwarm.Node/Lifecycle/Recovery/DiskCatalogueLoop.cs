@@ -213,12 +213,12 @@ internal sealed partial class DiskCatalogueLoop(
         var withdrawn = core.ListWithdrawn().Select(entry => entry.ModelId).ToHashSet();
         var models = stored.Concat(withdrawn).ToHashSet();
         NodeId[] ownKeys = membership.IsFounder ? [core.Self, new(core.Network.Hash)] : [core.Self];
-        var records = core.ListRecords(record => record.Kind == RecordKind.Entry
+        var records = core.ListRecords(record => record.IsListing
             ? ownKeys.Contains(record.Author) || models.Contains(RecordBodyCodec.GetModel(record))
             : record.IsPermanent);
         return [.. records.Select(each => new SavedRecord(each, FindAdded(each), ownKeys.Contains(each.Author)))];
 
-        Hash256? FindAdded(Record record) => record.Kind == RecordKind.Entry
+        Hash256? FindAdded(Record record) => record.IsListing
             && RecordBodyCodec.GetModel(record) is var model && !withdrawn.Contains(model) ? model : null;
     }
 

@@ -26,7 +26,7 @@ public sealed class FinderService(
         if (entries.Count == 0) return new V1.FinderAnswer();
         var answer = new V1.FinderAnswer
         {
-            Entries = { entries.Select(entry => RecordBodyCodec.MapEntry(entry).ToByteString()) },
+            Entries = { entries.Select(entry => RecordBodyCodec.MapBoundedEntry(entry).ToByteString()) },
             TorrentPort = (uint)endpoints().OutsidePorts.Torrent,
         };
         await limiter.SendAsync(answer.CalculateSize(), context.CancellationToken);

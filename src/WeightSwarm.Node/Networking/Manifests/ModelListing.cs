@@ -55,6 +55,10 @@ public readonly record struct ModelListing(ListingState State, CatalogueEntry? E
             : default;
     }
 
+    /// <summary>Whether the model is catalogued, but without some commits of a local entry.</summary>
+    public bool LacksCommitsOf(CatalogueEntry local) =>
+        State == ListingState.Catalogued && !local.ListUncatalogued(Entry!).IsEmpty;
+
     /// <summary>
     /// Whether this node may seed and advertise its replicas of the model: <see cref="IsSeeded"/> is true, and the
     /// locally stored entry has the same slice boundaries as the network's.

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>
 /// Stores the catalogue entry of every model that has files on this node, so that the files stay usable when no
 /// catalogue lists the model. The stored entry defines the slice numbers in all other tables, and is never marked as
-/// withdrawn. Thread-safe.
+/// withdrawn. It keeps each commit until a later entry withdraws it. Thread-safe.
 /// </summary>
 public sealed class LocalCatalogueEntryStore(Database database)
 {
@@ -34,6 +34,14 @@ public sealed class LocalCatalogueEntryStore(Database database)
                 Replace(entry);
     }
 
+    /// <summary>Durably adds commits to a model's stored entry, if it has one.</summary>
+    public void Attach(Hash256 model, IEnumerable<CommitAttachment> commits)
+    {
+        lock (_lock)
+            if (Get(model) is { } stored)
+                Replace(stored.Attach(commits));
+    }
+
     /// <summary>Removes a model's catalogue entry, unless the database still lists a folder for that model.</summary>
     internal void Remove(Hash256 model)
     {
@@ -56,6 +64,7 @@ public sealed class LocalCatalogueEntryStore(Database database)
         lock (_lock)
         {
             var stored = Get(entry.ModelId);
+            entry = entry.KeepCommitsOf(stored);
             if (AreEqual(stored, entry)) return;
             database.Write(session =>
             {

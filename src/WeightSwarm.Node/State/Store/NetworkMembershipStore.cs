@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Platform.Runtime;
 
@@ -52,6 +53,10 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
                 new NetworkId(row.ReadHash(0)), row.ReadBytes(1), [.. peers], row.GetInt64(2)));
     });
 
+    /// <summary>The SQL condition for records of the <see cref="Record.PermanentKinds"/>.</summary>
+    internal static string IsPermanent =>
+        $"kind IN ({string.Join(", ", Record.PermanentKinds.ToArray().Select(kind => (int)kind))})";
+
     /// <summary>
     /// Durably joins a network. Joining the same one again adds the peers, and keeps the stored charter (network rules)
     /// unless a new one is given.
@@ -74,9 +79,7 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
     {
         session.Execute(
             $"INSERT OR REPLACE INTO former_record (network, {RecordColumns}) " +
-            $"SELECT network, {RecordColumns} FROM membership, record WHERE kind IN ($charter, $entry, $members)",
-            ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry),
-            ("$members", (int)RecordKind.MemberList));
+            $"SELECT network, {RecordColumns} FROM membership, record WHERE {IsPermanent}");
         // Without a WHERE clause SQLite does not call the hook that refreshes the database's backup.
         foreach (var table in _networkTables) session.Execute($"DELETE FROM {table} WHERE true");
         session.Execute(
@@ -94,6 +97,14 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         "SELECT subject FROM membership, former_record WHERE joined_ms > $since AND kind = $entry",
         row => row.ReadHash(0), ("$entry", (int)RecordKind.Entry),
         ("$since", time.GetUtcNow().ToUnixTimeMilliseconds() - TimingProfile.Real.LostMs))).ToHashSet();
+
+    /// <summary>Lists the entries that the networks which this node has left had for its local models.</summary>
+    internal IEnumerable<CatalogueEntry> ListFormerEntries() => database.Read(session => session.Query(
+        "SELECT network, envelope FROM former_record " +
+        "WHERE kind = $entry AND subject IN (SELECT model FROM local_entry)",
+        row => RecordEnvelopeCodec.Read(row.ReadBytes(1), new NetworkId(row.ReadHash(0))),
+        ("$entry", (int)RecordKind.Entry)))
+        .OfType<Record>().Select(record => RecordBodyCodec.ParseEntry(record.Body)).OfType<CatalogueEntry>();
 
     /// <summary>Replaces the stored signed charter (network rules) with a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>

@@ -78,10 +78,7 @@ internal static class PortableDatabase
             var isKept = string.Join(" OR ", _metaPrefixes.Select(prefix => $"key GLOB '{prefix}*'"));
             session.Execute($"DELETE FROM meta WHERE NOT ({isKept})");
             // Statements about nodes would be out of date, and this node's own would advertise copies that are gone.
-            session.Execute(
-                "DELETE FROM record WHERE kind NOT IN ($charter, $entry, $members)",
-                ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry),
-                ("$members", (int)RecordKind.MemberList));
+            session.Execute($"DELETE FROM record WHERE NOT {NetworkMembershipStore.IsPermanent}");
         });
         database.Read(session => session.Execute("VACUUM"));
     }

@@ -140,6 +140,9 @@ public sealed class StoredValues(Database database)
     /// </summary>
     internal StoredValue<long?> CaughtUpAfterRestore => Number("caught_up_after_restore_ms");
 
+    /// <summary>When the state folder was searched for commits that version 0.5 dropped, in Unix ms.</summary>
+    internal StoredValue<long?> DroppedCommitsSearched => Number("dropped_commits_searched_ms");
+
     /// <summary>When this node's owner last withdrew a model, in Unix milliseconds; null if never.</summary>
     internal StoredValue<long?> WithdrawnHere(Hash256 model) => Number($"withdrawn_here_ms:{model}");
 

@@ -28,6 +28,7 @@ internal sealed partial class LocalModelMetadataResolver(
             return (null, true);
         }
         if (!wanted.Active) wanted = wanted with { Active = true };
+        wanted = wanted.KeepCommitsOf(stored);
         var (content, problem) = Read(wanted);
         if (content is not null) return (content, true);
         LogUnusable(wanted.Model, problem);

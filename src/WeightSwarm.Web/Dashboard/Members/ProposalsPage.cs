@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Models;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
@@ -93,7 +94,8 @@ internal sealed class ProposalsPage(
                 <td>{ByteSize.Format(file.Bytes)}</td></tr>
                 """))}</tbody></table>
             <p>To download the files and check their contents for hazards:</p>
-            {ShellCommandMarkup.Line($"weightswarm restore {ShellQuoting.Quote(model.InfoHashV2)} FOLDER")}</section>
+            {ShellCommandMarkup.Line($"weightswarm restore {ShellQuoting.Quote(reply.GetExactReference())} FOLDER")}
+            </section>
             {(MayDecide(proposal) ? RenderDecision(reply, digest)
                 : Html.Of($"<p>Only the founder, or a curator of this name, can accept or refuse it.</p>"))}
             </div>

@@ -35,6 +35,20 @@ public sealed class PermanentCatalogueTests
     }
 
     [Theory]
+    [InlineData(true, true, 2)]
+    [InlineData(true, false, 1)]
+    [InlineData(false, false, 1)]
+    public void CommitRecords_AreReconciled_OnlyWithPeersThatKeepThem(bool catalogue, bool commits, int expected)
+    {
+        var session = Connect(catalogue, commits);
+        var draft = CommitCodec.Write(default, new("org/model", new('a', 40), default, 1, 1, 1), signedMs: 1);
+        _bench.Handle(new CoreInput.RecordPublishRequested(
+            CreateSigned(Founder, draft.Kind, draft.Subject.ToArray(), draft.Body)));
+
+        Assert.Equal(expected, ReconcileFromEmpty(session));
+    }
+
+    [Theory]
     [InlineData(true, 0, true)]
     [InlineData(false, 0, false)]
     [InlineData(true, Hour, false)]
@@ -79,10 +93,11 @@ public sealed class PermanentCatalogueTests
         Assert.Single(bench.Core.View!.Models);
     }
 
-    private SessionId Connect(bool keepsCatalogue)
+    private SessionId Connect(bool keepsCatalogue, bool keepsCommits = false)
     {
         var (session, hello) = (_bench.Open(2).Session, CoreRig.Hello());
         hello.Hello.KeepsCatalogue = keepsCatalogue;
+        hello.Hello.KeepsCommits = keepsCommits;
         _bench.Frame(session, hello);
         return session;
     }

@@ -32,7 +32,7 @@ public sealed class CommitAttachmentTests
     [Fact]
     public void Attach_NeverReplacesTheFilesOfACommit()
     {
-        var rival = Create(1) with { ManifestHash = Hash256.Compute("other"u8), Aliases = OnMain(9) };
+        var rival = Create(1) with { ManifestHash = Hash256.Compute("other"u8), AddedMs = 9, Aliases = OnMain(9) };
 
         var kept = Assert.Single(_entry.Attach([Create(1), rival]).Attachments);
 
@@ -75,8 +75,28 @@ public sealed class CommitAttachmentTests
     }
 
     [Fact]
-    public void Proposal_BringsNoCommitThatTheCuratorDidNotReview() => Assert.Empty(
-        new CatalogueProposal(default, _entry.Attach([Create(1)]), "", 0, null).ToAcceptedEntry(0).Attachments);
+    public void AcceptedProposal_KeepsItsCommitsInOrder_WithoutDatesInTheFuture()
+    {
+        var proposal = new CatalogueProposal(default, _entry.Attach([Create(4), Create(5)]), "", 0, null);
+
+        var accepted = proposal.ToAcceptedEntry(nowMs: 3);
+
+        Assert.Equal(Commit(5), accepted.GetLatestCommit().Revision);
+        Assert.Equal([0, 2, 3], accepted.ListCommits().Select(one => one.Aliases.Refs[0].SeenMs).Order());
+    }
+
+    [Fact]
+    public void ProposalOfACataloguedModel_BringsOnlyNewCommits()
+    {
+        var claimed = _entry.Attach([Create(1), Create(2) with { Round = 8 }, Create(3)]) with { Copies = 1 };
+        var proposal = new CatalogueProposal(default, claimed, "", 0, null);
+        var catalogued = _entry.Attach([Create(1), Create(2).Withdraw()]);
+
+        var rest = proposal.Except(catalogued)!;
+
+        Assert.Equal((Commit(3), catalogued.Copies), (Assert.Single(rest.Commits).Revision, rest.Entry.Copies));
+        Assert.Null(proposal.Except(catalogued.Attach([Create(3)])));
+    }
 
     private static string Commit(int number) => new((char)('a' + number), 40);
 

@@ -1,8 +1,7 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Common.Identity;
-using WeightSwarm.Core.Protocol.Records;
 
-namespace WeightSwarm.Core.Swarm.Migration;
+namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>A record that is not signed yet.</summary>
 public sealed record UnsignedRecord(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)

@@ -1,0 +1,95 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>
+/// The records that one key signs to change a model's listing. Every commit gets a record of its own, so that replacing
+/// the entry loses none. The entry repeats the key's newest commits, for daemons before 0.6.
+/// </summary>
+/// <param name="Commits">The commit records.</param>
+/// <param name="Entry">The key's new entry; null if it needs none.</param>
+/// <param name="Current">The key's entry until now; null if it has none.</param>
+public sealed record ListingDraft(IReadOnlyList<UnsignedRecord> Commits, V1.Entry? Entry, Record? Current)
+{
+    /// <summary>
+    /// Drafts a new entry. Its commits are added to the model's, and those that it lacks stay. The key does not sign
+    /// what others have listed, so that their removal can still undo it.
+    /// </summary>
+    public static ListingDraft ForEntry(SwarmCore core, NodeId author, V1.Entry body)
+    {
+        var entry = CatalogueEntryCodec.Map(body);
+        var catalogued = core.GetCommits(entry.ModelId).Decide();
+        return Create(core, author, entry.ModelId, body, entry.Attachments.Where(catalogued.IsChangedBy));
+    }
+
+    /// <summary>Drafts a new entry, whose commits all become the key's own.</summary>
+    public static ListingDraft ForAdoption(SwarmCore core, NodeId author, V1.Entry body)
+    {
+        var entry = CatalogueEntryCodec.Map(body);
+        return Create(core, author, entry.ModelId, body, entry.Attachments);
+    }
+
+    /// <summary>
+    /// Drafts statements about a model's commits. Without any, it only makes the key's entry and records agree.
+    /// </summary>
+    public static ListingDraft ForCommits(
+        SwarmCore core, NodeId author, Hash256 model, params IEnumerable<CommitAttachment> statements) =>
+        Create(core, author, model, body: null, statements);
+
+    /// <inheritdoc cref="SignedCommits.DraftTakeover"/>
+    public static ImmutableArray<CommitAttachment> ListForTakeover(
+        SwarmCore core, NodeId curator, Hash256 model, long sinceMs) =>
+        core.GetCommits(model).DraftTakeover(curator, sinceMs);
+
+    /// <summary>Lists the models of those of a curator's commit records that new rules would drop.</summary>
+    public static IEnumerable<Hash256> ListAffectedModels(IEnumerable<Record> records, Charter after) => records
+        .Where(record => record.Kind == RecordKind.Commit
+            && !after.IsCurator(record.Author, CommitCodec.Read(record).Commit.Model, record.IssuedMs))
+        .Select(RecordBodyCodec.GetModel).Distinct();
+
+    /// <summary>Whether a key's statement would list or withdraw its commit, or another key overrules it.</summary>
+    public static bool TakesEffect(SwarmCore core, NodeId author, Hash256 model, CommitAttachment statement)
+    {
+        var after = core.GetCommits(model).Add(author, [statement], core.Now.UnixMs).Decide();
+        return after.Find(statement)!.IsWithdrawn == statement.IsWithdrawn;
+    }
+
+    private static ListingDraft Create(
+        SwarmCore core, NodeId author, Hash256 model, V1.Entry? body, IEnumerable<CommitAttachment> statements)
+    {
+        var signed = core.GetCommits(model);
+        var own = signed.Statements.Where(one => one.Author == author).ToLookup(one => one.IsRecord, one => one.Commit);
+        var recorded = CommitList.Create(own[true]);
+        var copied = own[false].Where(recorded.IsChangedBy).ToList();
+        var added = statements.Where(recorded.Merge(copied).IsChangedBy).ToList();
+        List<UnsignedRecord> commits =
+        [
+            .. copied.Select(commit => CommitCodec.Write(model, commit, signedMs: null)),
+            .. added.Select(commit => CommitCodec.Write(model, commit, core.Now.UnixMs)),
+        ];
+
+        signed = signed.Add(author, added, core.Now.UnixMs);
+        var decided = signed.Decide();
+        // Older daemons know no withdrawal, so a curator stops repeating a commit that the founder has withdrawn.
+        var repeated = CommitList.Create(
+            signed.ListBy(author).All.Where(one => one.IsWithdrawn || !decided.Find(one)!.IsWithdrawn));
+        var current = core.FindRecord(RecordKey.Create(author, RecordKind.Entry, model.ToArray()));
+        if (body is not null) return new(commits, CatalogueEntryCodec.FitCommits(body, repeated), current);
+        var counts = core.GetEntries(model)
+            .Any(e => e.Author == author && e.Entry.Active && core.Curation.IsWithinBudget(e));
+        return new(commits, counts ? Refresh(current!, repeated) : null, current);
+    }
+
+    private static V1.Entry? Refresh(Record current, CommitList commits)
+    {
+        var before = V1.Entry.Parser.ParseFrom(CatalogueEntryCodec.WithDates(current));
+        var after = CatalogueEntryCodec.FitCommits(before, commits);
+        var (had, has) = (CatalogueEntryCodec.Map(before).Commits.All, CatalogueEntryCodec.Map(after).Commits.All);
+        var isSame = had.Length == has.Length && had.Zip(has).All(pair => CommitList.AreEqual(pair.First, pair.Second));
+        return isSame ? null : after;
+    }
+}
