@@ -102,6 +102,9 @@ public sealed class NetworkMembershipManager(
     private async Task SwitchAsync(
         NetworkMembershipChange change, OfferSelection? offer, CancellationToken cancellation)
     {
+        // The local entries may not have the catalogue's latest commits yet.
+        foreach (var entry in await swarm.ListEntriesAsync(cancellation))
+            store.Entries.Attach(entry.ModelId, entry.Commits.All);
         var stored = OfferSelector.Load(store, table);
         var models = await swarm.QueryAsync(
             core => OfferSelector.ApplyDeparture(stored, core), cancellation);

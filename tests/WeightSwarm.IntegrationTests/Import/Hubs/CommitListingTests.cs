@@ -120,7 +120,7 @@ public sealed class CommitListingTests
         Assert.Contains(stolen.Commit[..12], removal.GetProperty("notes").GetRawText(), StringComparison.Ordinal);
         await founder.AssertRestoresAsync(Model, honest.Folder);
         await lab.WaitForMainAsync(thief, honest);
-        Assert.Contains("was withdrawn", (await lab.AddAsync(node: 1)).Output, StringComparison.Ordinal);
+        (await lab.AddAsync(node: 1)).Failed((int)ExitCode.Refused, "withdrawn", "ask the founder");
         (await lab.AddAsync()).Succeeded();
         await lab.AssertRestoresAllAsync(founder);
     }
