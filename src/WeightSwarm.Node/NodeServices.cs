@@ -53,8 +53,10 @@ public static class NodeServices
         .AddSingleton<SwarmHandle>()
         .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
         .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
-        .AddSingleton(s => DeletedRecordRecovery.OpenStore(
-            s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()))
+        .AddSingleton(s => RecoveryFolderFallback.AttachTo(
+            DeletedRecordRecovery.OpenStore(
+                s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()),
+            s.GetRequiredService<ILogger<RecoveryFolderFallback>>()))
         .AddSingleton(s => s.GetRequiredService<NodeStore>().TestRestores)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Scrubs)
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Content);
@@ -114,6 +116,8 @@ public static class NodeServices
         .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
         .AddSingleton<NetworkMembershipManager>()
         .AddSingleton<NetworkRuleEditor>()
+        .AddSingleton<RequiredFileVerifier>()
+        .AddSingleton<IRequiredFileVerifier>(s => s.GetRequiredService<RequiredFileVerifier>())
         .AddSingleton<RecoveryMetadataWriter>()
         .AddSingleton<RecoveryMetadataImporter>()
         .AddSingleton<OrphanedDonationImporter>();
@@ -166,6 +170,7 @@ public static class NodeServices
         if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>(StartupOrder.Upkeep);
         return services
             .AddHosted<ScrubLoop>(StartupOrder.Monitoring)
+            .AddHosted<MetadataScrubLoop>(StartupOrder.Monitoring)
             .AddHosted<DiagnosticMonitor>(StartupOrder.Monitoring)
             .AddHosted<NotificationLoop>(StartupOrder.Monitoring)
             .AddHosted<HistoryRecorder>(StartupOrder.Monitoring)

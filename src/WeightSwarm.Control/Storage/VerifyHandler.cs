@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyHandler(
     ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, IReadOnlyReplicaTable table,
-    IReplicaOperations operations) : IControlHandler
+    IReplicaOperations operations, IRequiredFileVerifier files) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Verify", VerifyAsync)];
 
@@ -26,13 +27,15 @@ internal sealed class VerifyHandler(
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
             : (await lookup.FindForCheckAsync(request.Model, cancellation)).ModelId;
+        // First, because a model is not loaded without its manifest and .torrent.
+        var badFiles = await VerifyFilesAsync(only, stream, cancellation);
         await operations.InspectAsync(only, cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
         var unreadable = table.UnavailableFolders
             .Where(folder => folder.UnreadablePath is not null || folder.Missing is not null)
             .Where(folder => only is null || folder.Key.Model == only).ToList();
-        if (only is not null && models.Count + unreadable.Count == 0)
+        if (only is not null && models.Count + unreadable.Count + badFiles.Count == 0)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NotHeld,
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
@@ -42,7 +45,34 @@ internal sealed class VerifyHandler(
         foreach (var folder in unreadable)
             if (store.Entries.Get(folder.Key.Model) is { } entry)
                 result.Models.Add(await MapUnreadableAsync(entry, folder, cancellation));
+        foreach (var (entry, bad) in badFiles) await AddBadFilesAsync(result, entry, bad, cancellation);
         await stream.FinishAsync(new VerifyEvent { Result = result });
+    }
+
+    private async Task<List<(CatalogueEntry Entry, IReadOnlyList<BadFile> Bad)>> VerifyFilesAsync(
+        Hash256? only, ThrottledProgressStream<VerifyEvent> stream, CancellationToken cancellation)
+    {
+        List<(CatalogueEntry, IReadOnlyList<BadFile>)> found = [];
+        foreach (var entry in store.Entries.List().Where(entry => only is null || entry.ModelId == only))
+        {
+            stream.Offer(new VerifyEvent { Progress = new VerifyProgress { Model = entry.Model } });
+            if (await files.VerifyAsync(entry.ModelId, cancellation) is [_, ..] bad) found.Add((entry, bad));
+        }
+        return found;
+    }
+
+    private async Task AddBadFilesAsync(
+        VerifyResult result, CatalogueEntry entry, IReadOnlyList<BadFile> bad, CancellationToken cancellation)
+    {
+        var model = await lookup.DescribeAsync(entry, cancellation);
+        var verified = result.Models.FirstOrDefault(one => one.Model.InfoHashV2 == model.InfoHashV2);
+        if (verified is null)
+        {
+            verified = new VerifiedModel { Model = model, Folder = store.Content.Folder };
+            result.Models.Add(verified);
+        }
+        verified.BadFiles.AddRange(bad.OrderBy(file => file.IsRepaired).Select(
+            file => new BadFileInfo { Path = file.Path, Detail = file.Describe(), Repaired = file.IsRepaired }));
     }
 
     private async Task<VerifiedModel> MapResultAsync(ModelVerificationResult holding, CancellationToken cancellation)

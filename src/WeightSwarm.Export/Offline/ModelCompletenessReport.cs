@@ -18,7 +18,7 @@ public sealed record CatalogueEntrySummary(
 /// <param name="Entry">The model's entry; null if no disk has a readable one.</param>
 /// <param name="Folders">The model's folders on the disks.</param>
 /// <param name="Missing">The ranges that no disk has; null if the metadata is unusable.</param>
-/// <param name="Problem">The reason that the metadata is unusable; otherwise empty.</param>
+/// <param name="Problem">Why the metadata is unusable, or which other files no disk has; otherwise empty.</param>
 public sealed record ModelCompletenessReport(
     string Id, CatalogueEntrySummary? Entry, IReadOnlyList<string> Folders, IReadOnlyList<MissingFileRange>? Missing,
     string Problem)
@@ -26,8 +26,11 @@ public sealed record ModelCompletenessReport(
     /// <summary>The bytes found; null if the model's manifest, .torrent or catalogue entry is unusable.</summary>
     public long? PresentBytes => Entry?.Bytes - Missing?.Sum(range => range.Bytes);
 
+    /// <summary>Whether anything is damaged or lost, other than parts that the disks may never have held.</summary>
+    public bool HasFault { get => field || Problem.Length > 0; private init; }
+
     /// <summary>
-    /// Lists the models on one or more disks, ordered by name. With <paramref name="verify"/>, hashes every piece and
+    /// Lists the models on one or more disks, ordered by name. With <paramref name="verify"/>, hashes everything and
     /// reports progress; otherwise any piece with allocated blocks counts as present. Read errors and damage go to
     /// <paramref name="warn"/>. Cancellation takes effect within one piece.
     /// </summary>
@@ -65,9 +68,20 @@ public sealed record ModelCompletenessReport(
             done += content.Metainfo.GetPieceBytes(piece);
             if (verify) report(new RestoreProgress(RestorePhase.Verifying, done, entry.Bytes, 0, 0, entry.Model));
         }
-        foreach (var warning in reader.Warnings) warn(warning);
+        var damaged = verify ? RecoveryFolderCheck.FindDamaged(model).ToList() : [];
+        foreach (var warning in reader.Warnings.Concat(damaged.Select(path => $"{path} is damaged"))) warn(warning);
         return new ModelCompletenessReport(
             id, CatalogueEntrySummary.FromEntry(entry), model.Folders, MissingFileRange.FromPieces(content, missing),
-            "");
+            DescribeLost([.. RecoveryFolderCheck.FindLost(model, entry, verify)]))
+        {
+            HasFault = damaged.Count > 0 || (missing.Count > 0 && reader.Warnings.Any()),
+        };
     }
+
+    private static string DescribeLost(List<RequiredFile> lost) => lost switch
+    {
+        [] => "",
+        [var only] => $"{only.Describe()} is missing or damaged",
+        _ => $"{lost[0].Describe()} and {Plural.Format(lost.Count - 1, "other file")} are missing or damaged",
+    };
 }

@@ -1,9 +1,7 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -25,7 +23,7 @@ public sealed class ShelfCopyWriter(string shelf, ModelContent content, byte[]? 
     public string DataFolder => Path.Combine(_folder, content.Metainfo.Name);
 
     /// <summary>The attached commits whose files the source could not supply.</summary>
-    public List<string> OmittedCommits { get; } = [];
+    public HashSet<string> OmittedCommits { get; } = [];
 
     private string MetadataFolder => DonationStructure.GetMetadataFolder(_folder, content.Metainfo.Name);
 
@@ -45,10 +43,9 @@ public sealed class ShelfCopyWriter(string shelf, ModelContent content, byte[]? 
             var outcome = await restore();
             Directory.CreateDirectory(MetadataFolder);
             var stored = new RecoverableModel(content.Entry.ModelId, [_folder]);
-            foreach (var commit in content.Entry.Attachments)
-                if (!await TryWriteCommitAsync(stored, commit))
-                    OmittedCommits.Add(commit.Revision);
-            WriteMetadata(Merge(stored));
+            var entry = Merge(stored);
+            await WriteCommitsAsync(stored, entry);
+            WriteMetadata(entry);
             return outcome;
         }
         catch when (isNew)
@@ -61,31 +58,34 @@ public sealed class ShelfCopyWriter(string shelf, ModelContent content, byte[]? 
     /// <summary>Returns the entry to write. It keeps any proof or commit that the source lacks.</summary>
     private CatalogueEntry Merge(RecoverableModel stored)
     {
-        if (stored.Load().Content?.Entry is not { } old) return content.Entry;
-        var wouldLoseProof = proof is null && old.ProofHash != content.Entry.ProofHash && stored.ReadProof(old) != null;
-        return wouldLoseProof ? old.Attach(content.Entry.Attachments) : content.Entry.Attach(old.Attachments);
+        var entry = stored.AddCommitsTo(content.Entry);
+        if (proof is not null || stored.ReadProof(entry) is not null) return entry;
+        return stored.Entries.FirstOrDefault(old => stored.ReadProof(old) is not null)?.MergeCommits(entry) ?? entry;
     }
 
-    private async Task<bool> TryWriteCommitAsync(RecoverableModel stored, CommitAttachment commit)
+    private async Task WriteCommitsAsync(RecoverableModel stored, CatalogueEntry entry)
     {
-        if (await CopyAsync(new(commit.ManifestHash, Manifest.MaxBytes)) is not { } listed
-            || commit.ParseManifest(listed, content.Manifest) is not { } manifest) return false;
-        var (name, checksums) = RecoveryMetadataFiles.RenderChecksums(commit, manifest);
-        Update(Path.Combine(MetadataFolder, name), checksums);
-        if (commit.ProofHash is { } hash) await CopyAsync(new(hash, GitCommitProof.MaxBytes));
-        foreach (var file in CommitAttachment.ListFiles(manifest, content.Manifest))
-            if (await CopyAsync(new(file.Sha256, file.Bytes)) is null)
-                return false;
-        return true;
-
-        async Task<byte[]?> CopyAsync(AttachedContent attached)
+        foreach (var file in RequiredFile.List(entry, ReadManifest))
         {
-            if (stored.ReadAttached(attached) is { } intact) return intact;
-            var bytes = await read(attached);
-            if (bytes is not null)
-                Update(Path.Combine(MetadataFolder, CommitAttachment.GetFileName(attached.Hash)), bytes);
-            return bytes;
+            if (file.Commit is not { } commit || stored.Read(file) is not null) continue;
+            if (await read(new(file.Hash, file.MaxBytes)) is { } bytes)
+                Update(Path.Combine(MetadataFolder, file.Name), bytes);
+            else if (file.Kind != RequiredFileKind.Proof) OmittedCommits.Add(commit.Revision);
         }
+        foreach (var commit in entry.Attachments)
+        {
+            if (stored.ReadAttached(new(commit.ManifestHash, Manifest.MaxBytes)) is not { } listed
+                || commit.ParseManifest(listed, content.Manifest) is not { } manifest)
+            {
+                OmittedCommits.Add(commit.Revision);
+                continue;
+            }
+            var (name, checksums) = RecoveryMetadataFiles.RenderChecksums(commit, manifest);
+            Update(Path.Combine(MetadataFolder, name), checksums);
+        }
+
+        byte[]? ReadManifest(RequiredFile file) =>
+            file.Commit is null ? content.Manifest.ToBytes().ToArray() : stored.Read(file);
     }
 
     private void WriteMetadata(CatalogueEntry entry)

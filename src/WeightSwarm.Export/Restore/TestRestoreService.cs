@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -11,14 +12,14 @@ namespace WeightSwarm.Export.Restore;
 
 /// <summary>Runs test restores one at a time, each in a temporary folder, and records their results.</summary>
 public sealed class TestRestoreService(
-    ModelRestorer restorer, StateFolder state, TestRestoreHistoryStore history, IVolumeInspector volumes, Clock clock)
-    : IHostedService, IDisposable
+    ModelRestorer restorer, StateFolder state, TestRestoreHistoryStore history, IVolumeInspector volumes, Clock clock,
+    IRequiredFileVerifier files) : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _running = new(1, 1);
 
     /// <summary>
     /// Picks a model uniformly at random from those that fit in the free space of <paramref name="into"/> (the state
-    /// folder if empty).
+    /// folder if empty), and returns the commit that its name gives.
     /// </summary>
     /// <exception cref="CommandException">There are no models, or none fits.</exception>
     public CatalogueEntry PickRandom(IReadOnlyList<CatalogueEntry> entries, string into)
@@ -29,7 +30,7 @@ public sealed class TestRestoreService(
                 "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
         var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
-        var fitting = entries.Where(e => e.Bytes <= free).ToArray();
+        var fitting = entries.Select(e => e.GetLatestCommit()).Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
             throw new CommandException(
                 CommandExitCode.NoSpace, ErrorCode.NoSpace,
@@ -99,6 +100,7 @@ public sealed class TestRestoreService(
             // A test restore checks what would survive the loss of the download origin.
             var request = new RestoreJob(entry, folder, [], SwarmOnly: true);
             var outcome = await restorer.RestoreAsync(request, report, cancellation);
+            await VerifyLocalFilesAsync(entry, cancellation);
             return Record(entry, started, outcome.Bytes, ok: true, "ok");
         }
         catch (CommandException e) when (e.Code != ErrorCode.Stopping)
@@ -116,6 +118,16 @@ public sealed class TestRestoreService(
         {
             if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         }
+    }
+
+    /// <summary>Fails if a file of the commit is bad here and stays so: a restore reads only one copy.</summary>
+    private async Task VerifyLocalFilesAsync(CatalogueEntry commit, CancellationToken cancellation)
+    {
+        foreach (var bad in await files.VerifyAsync(commit.ModelId, cancellation))
+            if (!bad.IsRepaired && (bad.File?.Commit is not { } owner || owner.Revision == commit.Revision))
+                throw new CommandException(
+                    CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                    $"{commit.Model} can be restored now, but in {bad.Path}, {bad.Describe()}");
     }
 
     private TestRestoreResult Record(CatalogueEntry entry, Instant started, long bytes, bool ok, string outcome)

@@ -79,7 +79,7 @@ internal static class LsCommand
                 models,
                 m => (m.Entry?.Model ?? m.Id, (ulong)(m.Entry?.Bytes ?? 0), (ulong)(m.PresentBytes ?? 0), null));
             OfflineDiskReport.Print(session, shown, verify, warnings);
-            return ExitCode.Ok;
+            return verify && shown.Any(model => model.HasFault) ? ExitCode.VerificationFailed : ExitCode.Ok;
         }
         if (verify) throw CliException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
         if (query is { Here: true } or { Sort: "here" })

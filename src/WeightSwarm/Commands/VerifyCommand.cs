@@ -28,9 +28,11 @@ internal static class VerifyCommand
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => VerifyAsync(daemon, model, report));
         session.Print(result, text => WriteText(text, result));
-        return result.Models.All(read => read.Bad.Count == 0 && read.SlicesDoubted == 0)
-            ? ExitCode.Ok : ExitCode.VerificationFailed;
+        return result.Models.All(IsIntact) ? ExitCode.Ok : ExitCode.VerificationFailed;
     }
+
+    private static bool IsIntact(VerifiedModel model) =>
+        model.Bad.Count == 0 && model.SlicesDoubted == 0 && model.BadFiles.All(file => file.Repaired);
 
     private static async Task<VerifyResult> VerifyAsync(
         DaemonConnection daemon, string model, ProgressDisplay.ProgressCallback report)
@@ -58,11 +60,21 @@ internal static class VerifyCommand
         if (model.SlicesDoubted > 0)
             text.Line($"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.SlicesDoubted, "part")} " +
                 "flagged earlier as possibly damaged, being re-verified and repaired");
-        if (model.Bad.Count == 0)
-        {
-            text.Line($"{read}, no errors");
-            return;
-        }
+        if (model.Bad.Count + model.BadFiles.Count == 0) text.Line($"{read}, no errors");
+        if (model.Bad.Count > 0) WriteBadPieces(text, model, read);
+        if (model.BadFiles.Count > 0) WriteBadFiles(text, model, read);
+    }
+
+    private static void WriteBadFiles(TextOutput text, VerifiedModel model, string read)
+    {
+        var bad = model.BadFiles;
+        text.Line($"{read}, {Plural.Format(bad.Count, "bad file")}, {bad.Count(file => file.Repaired)} repaired");
+        foreach (var file in bad.Take(MaxShown)) text.Line($"  {file.Path}: {file.Detail}");
+        if (bad.Count > MaxShown) text.Line($"  and {bad.Count - MaxShown} more");
+    }
+
+    private static void WriteBadPieces(TextOutput text, VerifiedModel model, string read)
+    {
         text.Line($"{read}, {Plural.Format(model.Bad.Count, "bad piece")} in {model.Folder}");
         foreach (var bad in model.Bad.Take(MaxShown)) text.Line($"  {bad.Fault,-10}  part {bad.Slice}: {bad.Detail}");
         if (model.Bad.Count > MaxShown) text.Line($"  and {model.Bad.Count - MaxShown} more");

@@ -45,6 +45,7 @@ internal static class OfflineDiskReport
     {
         null => "no-metadata",
         { Count: > 0 } => "partial",
+        _ when model.Problem.Length > 0 => "partial",
         _ => verified ? "complete" : "unchecked",
     };
 

@@ -33,8 +33,11 @@ public sealed class DonatedDiskModelFinder
         }
         if (problems.Count == disks.Count) throw problems[0];
         foreach (var problem in problems) warn(problem.Message);
-        return [.. found.Distinct().GroupBy(f => f.Id, f => f.Folder)
-            .Select(g => new RecoverableModel(g.Key, [.. g]))];
+        var models = found.Distinct().GroupBy(f => f.Id, f => f.Folder)
+            .Select(g => new RecoverableModel(g.Key, [.. g])).ToList();
+        // Read now, because a restore under sudo goes on with the caller's rights.
+        foreach (var model in models) _ = model.Entries;
+        return models;
     }
 
     private static string Resolve(string disk) => LinuxFileSyscalls.Stat(disk, followLinks: true, out var error) switch

@@ -19,11 +19,20 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
     private static readonly EcdsaVerifier _verifier = new();
 
     /// <summary>Evidence that a copy of a catalogue entry is undamaged, from weakest to strongest.</summary>
-    private enum Evidence { None, Readme, Signature }
+    private enum Evidence { None, Readme, Checksum, Signature }
 
-    /// <summary>The usable copies of this model's catalogue entry, the most reliable first; may be empty.</summary>
-    public IReadOnlyList<CatalogueEntry> Entries { get; } = [.. Folders.SelectMany(ReadCopies)
-        .OrderByDescending(copy => copy.Evidence).Select(copy => copy.Entry).Where(e => e.ModelId == Id)];
+    /// <summary>
+    /// The usable copies of this model's catalogue entry, the most reliable first; may be empty. Each has the commits
+    /// of all of them.
+    /// </summary>
+    public IReadOnlyList<CatalogueEntry> Entries =>
+        field ??= [.. Copies.Select(copy => AddCommitsTo(copy.Entry with { Attachments = [] }))];
+
+    private List<(CatalogueEntry Entry, Evidence Evidence)> Copies => field ??=
+        [.. Folders.SelectMany(ReadCopies).Where(copy => copy.Entry.ModelId == Id).OrderByDescending(c => c.Evidence)];
+
+    private IEnumerable<string> MetadataFolders =>
+        Folders.SelectMany(_ => DonationStructure.MetadataNames, (folder, name) => Path.Combine(folder, name));
 
     /// <summary>Reads the usable copies of the catalogue entry in a model's folder, the most reliable first.</summary>
     internal static IEnumerable<CatalogueEntry> ReadEntries(string folder) =>
@@ -31,7 +40,7 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
 
     private static IEnumerable<(CatalogueEntry Entry, Evidence Evidence)> ReadCopies(string folder)
     {
-        IEnumerable<byte[]> ReadAll(string name) => Read(folder, name, RecordEnvelopeCodec.MaxBytes);
+        IEnumerable<byte[]> ReadAll(string name) => Read(folder, name, RecoveryMetadataFiles.MaxEntryBytes);
         bool IsSigned(byte[] envelope) => ReadAll(RecoveryMetadataFiles.Network).Any(id =>
             NetworkId.TryParse(Encoding.UTF8.GetString(id).Trim(), out var network)
             && RecordEnvelopeCodec.Read(envelope, network) is { } record
@@ -41,12 +50,14 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
             text.AsSpan().StartsWith(Encoding.UTF8.GetBytes(RecoveryInstructions.DescribeEntry(entry) + "\n")));
 
         var copies = ReadAll(RecoveryMetadataFiles.Entry)
-            .Select(bytes => (Entry: RecordBodyCodec.ParseEntry(bytes), IsSigned: false))
-            .Concat(ReadAll(RecoveryMetadataFiles.Envelope)
-                .Select(bytes => (Entry: ParseEnvelope(bytes), IsSigned: IsSigned(bytes))))
+            .Select(bytes => (Entry: RecordBodyCodec.ParseEntry(bytes), Evidence: Evidence.None))
+            .Concat(ReadAll(RecoveryMetadataFiles.Commits)
+                .Select(bytes => (Entry: RecoveryMetadataFiles.ParseCommits(bytes), Evidence: Evidence.Checksum)))
+            .Concat(ReadAll(RecoveryMetadataFiles.Envelope).Select(
+                bytes => (Entry: ParseEnvelope(bytes), Evidence: IsSigned(bytes) ? Evidence.Signature : Evidence.None)))
             .Where(copy => copy.Entry is not null)
-            .Select(copy => (Entry: copy.Entry!, Evidence: copy.IsSigned ? Evidence.Signature
-                : IsInReadme(copy.Entry!) ? Evidence.Readme : Evidence.None))
+            .Select(copy => (Entry: copy.Entry!,
+                Evidence: copy.Evidence == Evidence.None && IsInReadme(copy.Entry!) ? Evidence.Readme : copy.Evidence))
             .OrderByDescending(copy => copy.Evidence).ToList();
         // A damaged name may be that of another model.
         return copies.Where(copy => copy.Evidence == copies[0].Evidence
@@ -68,25 +79,66 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
                 problem =
                     $"{RecoveryMetadataFiles.Manifest} and {RecoveryMetadataFiles.Checksums} are missing or damaged";
             else if (ModelContentProvider.Check(entry, manifest, torrent) is ({ } content, _))
-                return (content with { Entry = AddAttachments(entry) }, "");
+                return (content, "");
             else problem = "its catalogue entry, manifest and .torrent are invalid or do not match each other";
         }
         return (null, problem);
     }
 
-    /// <summary>Adds the commits that only other copies of the entry list, as a newer disk's may.</summary>
-    private CatalogueEntry AddAttachments(CatalogueEntry entry) =>
-        entry.Attach(Entries.SelectMany(copy => copy.Attachments).Where(commit =>
-            !entry.Attachments.Any(own => own.ManifestHash == commit.ManifestHash && own.AddedMs == commit.AddedMs)));
+    /// <summary>Merges the commits and withdrawals on the disks into an entry.</summary>
+    public CatalogueEntry AddCommitsTo(CatalogueEntry entry)
+    {
+        return MetadataFolders.Aggregate(
+            AddListedCommitsTo(entry),
+            (merged, folder) => merged.Attach(DroppedCommitFinder.Find(folder, merged, ReadOwnManifest)));
+
+        Manifest? ReadOwnManifest() => Manifest.Parse(ReadManifest(entry, ReadTorrent(entry) ?? [])).Manifest;
+    }
+
+    // A copy without a signature or checksum may be damaged, so it only adds unknown commits that a second file names.
+    private CatalogueEntry AddListedCommitsTo(CatalogueEntry entry)
+    {
+        var byIntact = Copies.ToLookup(copy => copy.Evidence >= Evidence.Checksum, copy => copy.Entry);
+        entry = byIntact[true].Aggregate(entry, (merged, copy) => merged.MergeCommits(copy));
+
+        var known = entry.Commits.All.Select(commit => (commit.Model, commit.Revision)).ToHashSet();
+        var unknown = byIntact[false].SelectMany(copy => copy.Attachments)
+            .Where(commit => !known.Contains((commit.Model, commit.Revision))).ToList();
+        if (unknown.Count == 0) return entry;
+        var inReadme = Folders.SelectMany(at => Read(at, RecoveryMetadataFiles.Readme, Manifest.MaxBytes))
+            .SelectMany(text => Encoding.UTF8.GetString(text).Split('\n', StringSplitOptions.TrimEntries)).ToHashSet();
+        var confirmed = unknown
+            .Where(commit => inReadme.Contains($"{commit.Model}@{commit.Revision}")
+                || (commit.Model == entry.Model && Has(RecoveryMetadataFiles.GetChecksumsName(commit))));
+        return entry.Attach(confirmed.GroupBy(commit => (commit.Model, commit.Revision))
+            .SelectMany(same => same.Any(HasManifest) ? same.Where(HasManifest) : same));
+
+        bool HasManifest(CommitAttachment commit) => Has(CommitAttachment.GetFileName(commit.ManifestHash));
+    }
+
+    /// <summary>Whether any of the recovery folders has a file with this name. It is not read.</summary>
+    public bool Has(string name) => ListPaths(name).Any();
+
+    /// <summary>Lists the paths of the existing copies of a file in the recovery folders.</summary>
+    internal IEnumerable<string> ListPaths(string name) =>
+        MetadataFolders.Select(folder => Path.Combine(folder, name)).Where(File.Exists);
+
+    /// <summary>Reads one of the model's files; null if no folder has it intact.</summary>
+    public byte[]? Read(RequiredFile file)
+    {
+        if (Find(file.Name, file.MaxBytes, file.Hash) is { } bytes) return bytes;
+        var canRebuild = file is { Kind: RequiredFileKind.Manifest, Commit: null };
+        return canRebuild && Load().Content?.Manifest is { } rebuilt && rebuilt.Hash == file.Hash
+            ? rebuilt.ToBytes().ToArray() : null;
+    }
 
     /// <summary>
     /// Whether a public network is known to have catalogued the model. Only such a network leaves its id on the disk,
     /// and the entry's signature cannot be verified without it.
     /// </summary>
-    internal bool IsKnownPublic() =>
-        Folders.SelectMany(ReadCopies).Any(copy => copy.Evidence == Evidence.Signature && copy.Entry.ModelId == Id);
+    internal bool IsKnownPublic() => Copies.Exists(copy => copy.Evidence == Evidence.Signature);
 
-    internal byte[]? ReadTorrent(CatalogueEntry entry) =>
+    private byte[]? ReadTorrent(CatalogueEntry entry) =>
         Find(RecoveryMetadataFiles.Torrent, entry.MetainfoBytes, entry.MetainfoHash);
 
     /// <summary>Reads the commit proof; null if the entry has none, or no folder has it intact.</summary>

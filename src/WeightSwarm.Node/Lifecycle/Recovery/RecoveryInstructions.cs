@@ -78,8 +78,8 @@ public static class RecoveryInstructions
         OTHER COMMITS
 
         These commits changed only small files, such as the chat template. Each such file
-        is here as attached-SHA256.bin. The last commit of the main branch is
-        {{entry.GetLatestCommit().Revision}}.
+        is here as attached-SHA256.bin, and commits.bin is entry.pb after its SHA-256.
+        The last commit of the main branch is {{entry.GetLatestCommit().Revision}}.
 
         {{string.Join('\n', entry.Attachments.Select(commit => $"    {commit.Model}@{commit.Revision}"))}}
 

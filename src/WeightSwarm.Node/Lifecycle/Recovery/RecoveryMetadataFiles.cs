@@ -15,7 +15,10 @@ public static class RecoveryMetadataFiles
 {
     internal const string Torrent = DonationStructure.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",
         Envelope = "signed-entry.pb", Network = "network-id.txt", Proof = "commit-proof.pb",
-        Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
+        Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt", Commits = "commits.bin";
+
+    /// <summary>The most bytes that are read of an entry, which lists all of a model's commits.</summary>
+    internal const int MaxEntryBytes = 64 << 20;
 
     /// <summary>
     /// Returns the name and contents of each metadata file, most important first. The caller must delete a file whose
@@ -25,10 +28,13 @@ public static class RecoveryMetadataFiles
         ModelContent content, ModelDiskLayout files, byte[]? torrent, byte[]? proof,
         SignedCatalogueEntry? signedEntry)
     {
-        yield return (Entry, RecordBodyCodec.MapEntry(content.Entry).ToByteArray());
+        var entry = RecordBodyCodec.MapEntry(content.Entry).ToByteArray();
+        // Lists of commits are merged, so without a checksum a flipped bit would become a commit for good.
+        if (!content.Entry.Commits.All.IsEmpty) yield return (Commits, [.. Hash256.Compute(entry).ToArray(), .. entry]);
+        yield return (Entry, entry);
         if (torrent is not null) yield return (Torrent, torrent);
         yield return (Manifest, content.Manifest.ToBytes().ToArray());
-        yield return (Checksums, JoinLines(content.Manifest.Files.Select(FormatChecksum)));
+        yield return (Checksums, RenderChecksums(content.Manifest));
         yield return (Layout, JoinLines(files.All.Select(file => FormatLayout(content.Metainfo, file))));
         yield return (Readme, Encoding.UTF8.GetBytes(RecoveryInstructions.DescribeModel(content)));
         if (proof is not null) yield return (Proof, proof);
@@ -39,7 +45,17 @@ public static class RecoveryMetadataFiles
 
     /// <summary>Returns the name and contents of an attached commit's checksum list.</summary>
     public static (string Name, byte[] Bytes) RenderChecksums(CommitAttachment commit, Manifest manifest) =>
-        ($"{Checksums}-{commit.Revision.Replace('/', '-')}", JoinLines(manifest.Files.Select(FormatChecksum)));
+        (GetChecksumsName(commit), RenderChecksums(manifest));
+
+    internal static byte[] RenderChecksums(Manifest manifest) => JoinLines(manifest.Files.Select(FormatChecksum));
+
+    internal static string GetChecksumsName(CommitAttachment commit) =>
+        $"{Checksums}-{commit.Revision.Replace('/', '-')}";
+
+    /// <summary>Parses the contents of <see cref="Commits"/>; null if they are damaged.</summary>
+    internal static CatalogueEntry? ParseCommits(byte[] bytes) =>
+        bytes.Length > Hash256.Size && bytes.AsSpan().StartsWith(Hash256.Compute(bytes.AsSpan(Hash256.Size)).ToArray())
+            ? RecordBodyCodec.ParseEntry(bytes.AsSpan(Hash256.Size)) : null;
 
     // The id of a private network is its secret, and is the hash of the founder's public key. File modes would not
     // protect either on a disk that is lent, sold or formatted with FAT.

@@ -8,8 +8,8 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Runs <see cref="RecoveryMetadataImporter"/> on each donated folder: at startup, when it is donated or its disk
-/// returns, and when a stored .torrent has been lost. Each poll also shows other daemons that the folders are in use
+/// Runs <see cref="RecoveryMetadataImporter"/> on each donated folder: at startup, and when it is donated or its disk
+/// returns. Each poll also shows other daemons that the folders are in use
 /// (<see cref="DonationInUseCheck"/>), even while <c>LocalReplicaEventLoop</c> is busy.
 /// </summary>
 internal sealed partial class RecoveryMetadataImportLoop(
@@ -21,14 +21,11 @@ internal sealed partial class RecoveryMetadataImportLoop(
 
     // Monotonic time of the next import, for each available donated folder.
     private readonly Dictionary<Guid, long> _dueMs = [];
-    private int _failures;
 
     protected override long IntervalMs => 2000;
 
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        if (store.Content.Metainfos.Failures is var now && now != _failures) _dueMs.Clear();
-        _failures = now;
         var present = ledger.GetStatus().Where(s => s.State != DonationState.Away).Select(s => s.Donation)
             .ToList();
         foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
@@ -42,6 +39,7 @@ internal sealed partial class RecoveryMetadataImportLoop(
 
     private bool TryImport(Donation donation, CancellationToken stopping)
     {
+        store.Content.Fallback?.Retry(hash: null);
         try
         {
             donation.Disk.Run(() =>

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
@@ -9,7 +8,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Copies the recovery metadata of a donated folder into the node's database, so that the node can verify and serve the
-/// model files without any peer. Nothing is added to a catalogue.
+/// model files without any peer. Nothing is added to a catalogue. Files that the node loses later come back through
+/// <see cref="RecoveryFolderFallback"/>.
 /// </summary>
 public sealed class RecoveryMetadataImporter(NodeStore store)
 {
@@ -24,21 +24,31 @@ public sealed class RecoveryMetadataImporter(NodeStore store)
         {
             cancellation.ThrowIfCancellationRequested();
             var isAdopted = store.Models.Find(new LocalModelKey(id, folder)) is not null;
-            if (!isAdopted || !IsStored(id)) Import(new RecoverableModel(id, [folder]), isAdopted);
+            if (!isAdopted || store.Entries.Get(id) is null) Import(new RecoverableModel(id, [folder]), isAdopted);
             if (!IsStored(id)) unknown.Add(id);
         }
         return unknown;
     }
 
-    /// <summary>Copies what the store lacks of an entry's attached commits from a model's folder.</summary>
-    internal static void ImportAttachments(ContentAddressedStore store, CatalogueEntry entry, string folder)
+    /// <summary>Adds the commits that only a disk lists to the model's local entry, and returns that, if any.</summary>
+    internal static CatalogueEntry? ImportCommits(NodeStore store, RecoverableModel model)
     {
-        var model = new Lazy<RecoverableModel>(() => new(entry.ModelId, [folder]));
+        if (store.Entries.Get(model.Id) is not { } known) return null;
+        var merged = model.AddCommitsTo(known);
+        if (!ReferenceEquals(known, merged)) store.Entries.Attach(model.Id, merged.Commits.All);
+        return merged;
+    }
+
+    private void ImportFiles(RecoverableModel model, CatalogueEntry entry)
+    {
         try
         {
-            foreach (var content in entry.Attachments.SelectMany(commit => store.Attachments.List(entry, commit)))
-                if (store.GetSize(content.Hash) is null && model.Value.ReadAttached(content) is { } bytes)
-                    store.PutAttached(bytes);
+            foreach (var file in RequiredFile.List(entry, listing => store.Content.Read(listing.Hash).Bytes))
+            {
+                if (store.Content.IsIntact(file.Hash) || model.Read(file) is not { } bytes) continue;
+                if (file.Commit is null) store.Content.Put(bytes);
+                else store.Content.PutAttached(bytes);
+            }
         }
         catch (CommandException)
         {
@@ -52,17 +62,12 @@ public sealed class RecoveryMetadataImporter(NodeStore store)
 
     private void Import(RecoverableModel model, bool isAdopted)
     {
-        if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
-            return;
+        if (ImportCommits(store, model) is { } known) ImportFiles(model, known);
+        if (model.Load() is not ({ Entry: var entry } content, _)) return;
         // This node's network may use a different slice size from the one that wrote the files.
         if (!isAdopted && SliceSizeDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
             ModelDiskLayout.SaveSliceSize(model.Folders[0], slicePieces);
-        store.Content.Put(torrent);
-        store.Content.Put(content.Manifest.ToBytes().Span);
-        if (model.ReadProof(entry) is { } proof
-            && CommitProofProvider.Check(proof, entry.Revision, content.Manifest).Proof is not null)
-            store.Content.Put(proof);
-        ImportAttachments(store.Content, entry, model.Folders[0]);
+        ImportFiles(model, entry);
         if (store.Entries.Get(model.Id) is not null) return;
         if (!model.IsKnownPublic()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
         if (model.Entries.Any(e => !e.Active))

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
@@ -14,8 +15,8 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Keeps each stored model's recovery metadata up to date: the files that let it be restored from its disk alone.
-/// Accesses the disk only when a model is loaded, when its catalogue entry or commit proof changes, and once a day to
-/// detect damage.
+/// Accesses the disk only when a model is loaded, when its catalogue entry changes or a file that it lacks arrives, and
+/// once a day to detect damage.
 /// </summary>
 internal sealed class RecoveryMetadataUpdateLoop(
     RecoveryMetadataWriter writer, IReadOnlyReplicaTable table, DonationLedger ledger, NodeStore store,
@@ -23,35 +24,59 @@ internal sealed class RecoveryMetadataUpdateLoop(
 {
     // A pass looks at every model, so the interval grows with their number, up to one planning interval.
     private const long MinIntervalMs = 5000, IntervalMsPerModel = 30;
-    private const int ChecksPerTrashPeriod = 7, PlansPerRetry = 10;
+    private const int PlansPerRetry = 10;
 
     private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
     private readonly ConcurrentDictionary<(IReadOnlyReplica Replica, IReadOnlyReplicaFolder Folder),
         MetadataWriteAttempt> _attempts = new();
+    private long _contentChanges;
 
     /// <summary>
-    /// The inputs of a model's recovery metadata, which is checked on disk whenever one changes. <c>Epoch</c> rises
+    /// The inputs of a model's recovery metadata, which is checked on disk whenever one changes. <c>Pass</c> rises
     /// once a day to force a check.
     /// </summary>
     private sealed record RecoveryMetadataVersion(
-        ModelContent Content, SignedCatalogueEntry? Signed, bool HasProof, int MissingAttached, long Epoch);
+        ModelContent Content, CatalogueEntry? Stored, SignedCatalogueEntry? Signed, long Pass);
 
-    private sealed record MetadataWriteResult(long MissingBytes, string? Error);
-
-    private sealed record MetadataWriteAttempt(RecoveryMetadataVersion Inputs, MetadataWriteResult Outcome, long AtMs);
+    private sealed record MetadataWriteAttempt(RecoveryMetadataVersion Inputs, MetadataWriteResult Outcome, long AtMs)
+    {
+        /// <summary>The number of changes to the state folder when the awaited files were last looked for.</summary>
+        public long ContentChanges { get; set; } = -1;
+    }
 
     public async Task OnCreatedAsync(
         ModelContent content, Guid donation, string saveFolder, CancellationToken stopping)
     {
         var signed = (await FindSignedAsync([content.Entry.ModelId], stopping))[content.Entry.ModelId];
         // The next pass retries and reports a failure.
-        await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
+        var outcome =
+            await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
+        // The slices could otherwise fill the folder before the next pass.
+        if (outcome.AwaitedBytes > 0 && ledger.GetStatus(donation) is { } status)
+            ledger.SetMetadataBacklog(donation, status.MetadataBacklogBytes + outcome.AwaitedBytes);
+    }
+
+    /// <summary>Hashes and repairs a model's metadata on each available disk, and returns the bad files.</summary>
+    public async Task<List<BadFile>> VerifyAsync(Hash256 model, CancellationToken cancellation)
+    {
+        if (table.Find(model) is not { InPlace: false } replica) return [];
+        var signed = (await FindSignedAsync([model], cancellation))[model];
+        List<BadFile> bad = [];
+        foreach (var folder in replica.Folders)
+        {
+            if (ledger.GetStatus(folder.Donation!.Value) is null or { State: DonationState.Away }) continue;
+            var outcome = await WriteAsync(replica, folder, GetInputs(replica, signed), hashesAll: true, cancellation);
+            bad.AddRange(outcome.Bad);
+            if (outcome.Error is { } error)
+                bad.Add(new BadFile(null, folder.SaveFolder, $"it cannot be replaced: {error}"));
+        }
+        return bad;
     }
 
     public Task OnDeletingAsync(Guid donation, CancellationToken stopping) =>
-        RunLockedAsync(donation, () => 0, stopping);
+        RunLockedAsync(donation, () => new(), stopping);
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         _attempts.Where(
@@ -68,6 +93,8 @@ internal sealed class RecoveryMetadataUpdateLoop(
 
     protected override long IntervalMs =>
         Math.Min(swarm.Timings.PlanMs, Math.Max(MinIntervalMs, table.Count * IntervalMsPerModel));
+
+    protected override void OnStarting() => store.Content.Changed += _ => Interlocked.Increment(ref _contentChanges);
 
     // An entry may have been signed since the last pass, and this daemon may never start again.
     protected override async Task FinishAsync()
@@ -86,32 +113,52 @@ internal sealed class RecoveryMetadataUpdateLoop(
         {
             var missingBytes = writer.GetCatalogueBacklog(status.Donation.Id);
             foreach (var (replica, folder) in folders.Where(each => each.folder.Donation == status.Donation.Id))
-                missingBytes += (await UpdateAsync(replica, folder, signed[replica.Entry.ModelId], status, stopping))
-                    .MissingBytes;
+            {
+                var outcome = await UpdateAsync(replica, folder, signed[replica.Entry.ModelId], status, stopping);
+                missingBytes += outcome.MissingBytes + outcome.AwaitedBytes;
+            }
             ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
+            if (missingBytes > status.MetadataAvailableBytes && ledger.Cache.GetBytes(status.Donation.Id) > 0)
+                ledger.Cache.Request(status.Donation.Id, missingBytes - status.MetadataAvailableBytes);
         }
     }
+
+    private RecoveryMetadataVersion GetInputs(IReadOnlyReplica replica, SignedCatalogueEntry? signed) => new(
+        replica.Content, store.Entries.Get(replica.Entry.ModelId), signed,
+        MetadataScrubSchedule.GetPass(Clock.Now.MonotonicMs, swarm.Timings));
 
     private async Task<MetadataWriteResult> UpdateAsync(
         IReadOnlyReplica replica, IReadOnlyReplicaFolder folder, SignedCatalogueEntry? signed, DonationStatus status,
         CancellationToken cancellation)
     {
-        var (content, donation, nowMs) = (replica.Content, status.Donation.Id, Clock.Now.MonotonicMs);
-        var last = _attempts.GetValueOrDefault((replica, folder));
-        var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
-        var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
-        var hadAttached = last is { Inputs.MissingAttached: 0 } && last.Inputs.Content == content;
-        var inputs = new RecoveryMetadataVersion(
-            content, signed, hasProof, hadAttached ? 0 : store.Content.Attachments.CountMissing(content.Entry),
-            nowMs / (swarm.Timings.TrashMs / ChecksPerTrashPeriod));
-        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, nowMs))
+        var (last, inputs) = (_attempts.GetValueOrDefault((replica, folder)), GetInputs(replica, signed));
+        if (last?.Inputs == inputs && !ShouldRetry(last, status, Clock.Now.MonotonicMs) && !HasAwaitedArrived(last))
             return last.Outcome;
+        var isUnfinished = last is not null && last.Outcome is not { Error: null, MissingBytes: 0, Awaited: [] };
+        var hashesAll = isUnfinished || MetadataScrubSchedule.HashesAll(replica.Entry.ModelId, inputs.Pass);
+        return await WriteAsync(replica, folder, inputs, hashesAll, cancellation);
+    }
+
+    private async Task<MetadataWriteResult> WriteAsync(
+        IReadOnlyReplica replica, IReadOnlyReplicaFolder folder, RecoveryMetadataVersion inputs, bool hashesAll,
+        CancellationToken cancellation)
+    {
+        var donation = folder.Donation!.Value;
         var outcome = await RunLockedAsync(
             donation,
-            () => replica.IsLoadedFrom(folder) ? writer.Write(content, donation, folder.SaveFolder, signed) : 0,
+            () => replica.IsLoadedFrom(folder)
+                ? writer.Write(inputs.Content, donation, folder.SaveFolder, inputs.Signed, hashesAll) : new(),
             cancellation);
-        _attempts[(replica, folder)] = new MetadataWriteAttempt(inputs, outcome, nowMs);
+        _attempts[(replica, folder)] = new MetadataWriteAttempt(inputs, outcome, Clock.Now.MonotonicMs);
         return outcome;
+    }
+
+    private bool HasAwaitedArrived(MetadataWriteAttempt last)
+    {
+        var changes = Interlocked.Read(ref _contentChanges);
+        if (last.ContentChanges == changes) return false;
+        last.ContentChanges = changes;
+        return last.Outcome.Awaited.Exists(hash => store.Content.GetStoredSize(hash) is not null);
     }
 
     private bool ShouldRetry(MetadataWriteAttempt last, DonationStatus status, long nowMs) =>
@@ -119,19 +166,18 @@ internal sealed class RecoveryMetadataUpdateLoop(
             : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
 
     private async Task<MetadataWriteResult> RunLockedAsync(
-        Guid donation, Func<long> write, CancellationToken cancellation)
+        Guid donation, Func<MetadataWriteResult> write, CancellationToken cancellation)
     {
         var gate = _locks.GetOrAdd(donation, _ => new SemaphoreSlim(1));
         await gate.WaitAsync(cancellation);
         try
         {
             var path = store.Donations.List().FirstOrDefault(each => each.Id == donation)?.Path ?? "";
-            return new MetadataWriteResult(
-                await Disk.Of(path).RunAsync(write, Disk.SlowSeconds), null);
+            return await Disk.Of(path).RunAsync(write, Disk.SlowSeconds);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new MetadataWriteResult(0, e.Message);
+            return new MetadataWriteResult { Error = e.Message };
         }
         finally
         {

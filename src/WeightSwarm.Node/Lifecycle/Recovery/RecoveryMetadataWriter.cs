@@ -10,47 +10,54 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Writes metadata files next to a stored model, so that it can be recovered from that disk alone. Respects the donated
-/// folder's quota and the disk's free-space reserve.
+/// folder's quota. Never drops a commit that the disk lists, and never deletes a commit's files.
 /// </summary>
 internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;
-    // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily. So large ones are hashed
-    // in only one pass of seven, at random, and otherwise compared by size.
-    private const int AlwaysHashedBytes = 64 << 10, PassesPerHash = 7;
+    private const string NoRoom = "its donated folder is full or read-only: see `weightswarm status`";
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
     private readonly ConcurrentDictionary<Guid, long> _catalogueBacklog = [];
 
+    /// <summary>A recovery folder that is being written. It does not exist if there was no room to create it.</summary>
+    private sealed record Target(Guid Donation, string Folder, long BlockBytes, bool Exists)
+    {
+        public MetadataWriteResult Result { get; } = new();
+    }
+
     /// <summary>
     /// Atomically rewrites each metadata file that is out of date. Does nothing if the model's folder is gone.
+    /// Without <paramref name="hashesAll"/>, large files are compared only by size.
     /// </summary>
-    /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
     /// <exception cref="IOException">The donated folder is unavailable, or its disk fails.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
-    public long Write(ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed)
+    public MetadataWriteResult Write(
+        ModelContent content, Guid donation, string saveFolder, SignedCatalogueEntry? signed, bool hashesAll = true)
     {
         if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status)
             throw new IOException("the model's donated folder is unavailable");
-        if (DiskFiles.ReadMetadata(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
+        if (DiskFiles.ReadMetadata(saveFolder) is not { Kind: FileKind.Folder } parent) return new();
         var folder = DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.
         var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
-        var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
-        var missingBytes = hasFolder ? 0 : blockBytes;
-        RecoveryMetadataImporter.ImportAttachments(store.Content, content.Entry, saveFolder);
-        var files = RecoveryMetadataFiles.Render(
-            content, ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
-            ReadTorrentUnlessCurrent(content, saveFolder),
-            content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
-        foreach (var (name, bytes) in files.Concat(ReadOutdatedAttachments(content.Entry, folder)))
-        {
-            var path = Path.Combine(folder, name);
-            var needed = RoundUp(bytes.Length, blockBytes);
-            if (bytes.Length == 0) Delete(donation, path);
-            else if (!hasFolder || !TryWriteFile(donation, path, bytes, needed)) missingBytes += needed;
-        }
-        return missingBytes + (hasFolder && TryWriteReadme(status.Donation, blockBytes) ? 0 : blockBytes);
+        var target = new Target(donation, folder, blockBytes, TryPrepareFolder(donation, folder, blockBytes));
+        if (!target.Exists) target.Result.MissingBytes += blockBytes;
+
+        var onDisk = new RecoverableModel(content.Entry.ModelId, [saveFolder]);
+        var known = RecoveryMetadataImporter.ImportCommits(store, onDisk) ?? onDisk.AddCommitsTo(content.Entry);
+        content = content with { Entry = content.Entry.MergeCommits(known) };
+        var layout = ModelDiskLayout.Open(content, ledger.UsesSliceFiles(donation), saveFolder);
+        var byIsEntry = RecoveryMetadataFiles.Render(content, layout, torrent: null, proof: null, signed)
+            .Where(file => file.Name != RecoveryMetadataFiles.Manifest)
+            .ToLookup(file => file.Name is RecoveryMetadataFiles.Entry or RecoveryMetadataFiles.Commits);
+        WriteEntry(target, onDisk, byIsEntry[true]);
+        WriteRequired(target, content, hashesAll);
+        foreach (var (name, bytes) in byIsEntry[false].Concat(RenderChecksums(content.Entry)))
+            if (bytes.Length == 0) Delete(donation, Path.Combine(folder, name));
+            else TryWrite(target, name, bytes);
+        if (!target.Exists || !TryWriteReadme(status.Donation, blockBytes)) target.Result.MissingBytes += blockBytes;
+        return target.Result;
     }
 
     /// <summary>Replaces a folder's catalogue file. Returns false if it does not fit.</summary>
@@ -76,33 +83,72 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
             donation.Id, DonationStructure.GetReadmePath(donation.Path),
             Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
 
-    private byte[]? ReadTorrentUnlessCurrent(ModelContent content, string saveFolder)
+    private void WriteEntry(Target target, RecoverableModel onDisk, IEnumerable<(string Name, byte[] Bytes)> copies)
     {
-        var entry = content.Entry;
-        var path = Path.Combine(
-            DonationStructure.GetMetadataFolder(saveFolder, content.Metainfo.Name), RecoveryMetadataFiles.Torrent);
-        return ReadUnlessCurrent(path, entry.MetainfoBytes, entry.MetainfoHash);
+        var damaged = RecoveryFolderCheck.FindDamagedEntries(onDisk).ToList();
+        foreach (var (name, bytes) in copies)
+        {
+            var (path, isWritten) = (Path.Combine(target.Folder, name), TryWrite(target, name, bytes));
+            // The second copy is not needed for a restore, and a disk that an older version filled has none.
+            if (damaged.Contains(path) || (!isWritten && name == RecoveryMetadataFiles.Entry))
+                target.Result.Bad.Add(new BadFile(null, path, isWritten ? "" : NoRoom));
+        }
     }
 
-    private IEnumerable<(string Name, byte[] Bytes)> ReadOutdatedAttachments(CatalogueEntry entry, string folder)
+    private void WriteRequired(Target target, ModelContent content, bool hashesAll)
     {
-        foreach (var hash in store.Content.Attachments.ListStored(entry))
+        var result = target.Result;
+        foreach (var file in RequiredFile.List(content.Entry, Read))
         {
-            var name = CommitAttachment.GetFileName(hash);
-            if (ReadUnlessCurrent(Path.Combine(folder, name), store.Content.GetSize(hash) ?? 0, hash) is { } bytes)
-                yield return (name, bytes);
+            var path = Path.Combine(target.Folder, file.Name);
+            if (IsCurrent(path, file, hashesAll)) continue;
+            if (Read(file) is { } bytes)
+            {
+                result.Bad.Add(new BadFile(file, path, TryWrite(target, file.Name, bytes) ? "" : NoRoom));
+                continue;
+            }
+            result.Bad.Add(new BadFile(file, path, BadFile.NoCopy));
+            result.Awaited.Add(file.Hash);
+            var expected = RoundUp(EstimateBytes(content.Entry, file), target.BlockBytes) - Measure(path);
+            result.AwaitedBytes = Math.Min(result.AwaitedBytes + Math.Max(0, expected), CommitAttachment.MaxTotalBytes);
         }
+
+        byte[]? Read(RequiredFile file) => file.Hash == content.Manifest.Hash
+            ? content.Manifest.ToBytes().ToArray() : store.Content.Read(file.Hash).Bytes;
+    }
+
+    private static long EstimateBytes(CatalogueEntry entry, RequiredFile file) => file switch
+    {
+        { Kind: RequiredFileKind.Torrent or RequiredFileKind.Attached } => file.MaxBytes,
+        // Until its manifest arrives, only the growth of the latest commit says how large its files are.
+        { Kind: RequiredFileKind.Manifest, Commit: { } commit } when commit == entry.Attachments[^1] =>
+            MinBlockBytes + Math.Clamp(commit.Bytes - entry.Bytes, 0, CommitAttachment.MaxTotalBytes),
+        _ => MinBlockBytes,
+    };
+
+    private IEnumerable<(string Name, byte[] Bytes)> RenderChecksums(CatalogueEntry entry)
+    {
         foreach (var commit in entry.Attachments)
             if (store.Content.Attachments.ReadManifest(entry, commit) is { } manifest)
                 yield return RecoveryMetadataFiles.RenderChecksums(commit, manifest);
     }
 
-    private byte[]? ReadUnlessCurrent(string path, long bytes, Hash256 hash)
+    private bool IsCurrent(string path, RequiredFile file, bool hashesAll)
     {
-        var isCurrent = bytes > AlwaysHashedBytes && Random.Shared.Next(PassesPerHash) != 0
-            ? DiskFiles.ReadMetadata(path) is { Kind: FileKind.File } file && file.Bytes == bytes
-            : DiskFiles.HasHash(path, bytes, hash);
-        return isCurrent ? null : store.Content.Read(hash).Bytes;
+        if (DiskFiles.ReadMetadata(path) is not { Kind: FileKind.File, Bytes: var bytes } || bytes > file.MaxBytes)
+            return false;
+        var isSizeEnough =
+            !hashesAll && bytes > MetadataScrubSchedule.SmallBytes && bytes == store.Content.GetStoredSize(file.Hash);
+        return isSizeEnough || DiskFiles.HasHash(path, bytes, file.Hash);
+    }
+
+    private bool TryWrite(Target target, string name, byte[] bytes)
+    {
+        var needed = RoundUp(bytes.Length, target.BlockBytes);
+        if (target.Exists && TryWriteFile(target.Donation, Path.Combine(target.Folder, name), bytes, needed))
+            return true;
+        target.Result.MissingBytes += needed;
+        return false;
     }
 
     private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)

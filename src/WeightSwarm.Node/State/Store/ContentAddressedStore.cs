@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Collections.Concurrent;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -26,7 +28,8 @@ public sealed record StoredFileReadResult(StoredFileReadOutcome Outcome, byte[]?
 
 /// <summary>
 /// Stores manifests, .torrent files, proofs and attached files by SHA-256, as content/HH/HASH under the state folder.
-/// Files are written atomically and hashed on every read, so nothing unverified is served. Thread-safe.
+/// Files are written atomically and hashed on every read, so nothing unverified is served. Every lookup of a lost
+/// file tries the <see cref="Fallback"/>, and may then wait for a donated disk. Thread-safe.
 /// </summary>
 public sealed class ContentAddressedStore
 {
@@ -35,6 +38,8 @@ public sealed class ContentAddressedStore
     private readonly string _state;
     private readonly string _content;
     private readonly string _quarantine;
+    // Left in place, because the error may pass, but not counted as stored.
+    private readonly ConcurrentDictionary<Hash256, bool> _unreadable = [];
 
     internal ContentAddressedStore(string stateFolder)
     {
@@ -50,12 +55,15 @@ public sealed class ContentAddressedStore
     }
 
     /// <summary>
-    /// Raised when a file is newly stored or quarantined, on the thread that did so. Handlers must not block.
+    /// Raised when a file is newly stored or found to be lost, on the thread that did so. Handlers must not block.
     /// </summary>
     public event Action<Hash256>? Changed;
 
     /// <summary>The folder that holds the files.</summary>
     public string Folder => _content;
+
+    /// <summary>Supplies missing and damaged files; null outside the daemon.</summary>
+    internal IContentFallback? Fallback { get; set; }
 
     /// <summary>The parsed form of the .torrent files in this store.</summary>
     internal StoredMetainfoCache Metainfos { get; }
@@ -85,15 +93,23 @@ public sealed class ContentAddressedStore
     internal void RequireSpaceForAttached(long bytes) => RequireSpace(_content, bytes, "the small files of commits");
 
     /// <summary>Verifies content without holding it in memory, and opens it; null if it is absent or damaged.</summary>
-    public FileStream? Open(Hash256 hash)
+    public FileStream? Open(Hash256 hash) => IsIntact(hash) || TryRecover(hash) ? File.OpenRead(GetPath(hash)) : null;
+
+    /// <summary>Hashes the stored file itself, without the fallback. A damaged one is quarantined.</summary>
+    internal bool IsIntact(Hash256 hash)
     {
-        if (GetSize(hash) is not { } bytes) return null;
-        var path = GetPath(hash);
-        using (var file = File.OpenHandle(path))
-            if (FileHasher.Compute(file, bytes) == hash)
-                return File.OpenRead(path);
-        Quarantine(hash, path);
-        return null;
+        var isIntact = GetStoredSize(hash) is { } bytes && BoundedFileReader.HasHash(GetPath(hash), bytes, hash);
+        // The second read tells damage from an error.
+        return isIntact || ReadStored(hash).Outcome == StoredFileReadOutcome.Found;
+    }
+
+    /// <summary>Tries the fallback even if it has failed before, and reports a file that stays lost.</summary>
+    internal bool TryRepair(Hash256 hash)
+    {
+        Fallback?.Retry(hash);
+        if (TryRecover(hash)) return true;
+        Changed?.Invoke(hash);
+        return false;
     }
 
     /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
@@ -102,7 +118,7 @@ public sealed class ContentAddressedStore
     {
         var hash = Hash256.Compute(bytes);
         var path = GetPath(hash);
-        if (Read(hash).Outcome == StoredFileReadOutcome.Found) return hash;
+        if (IsIntact(hash)) return hash;
         var folder = Path.GetDirectoryName(path)!;
         if (!Directory.Exists(folder))
         {
@@ -110,6 +126,7 @@ public sealed class ContentAddressedStore
             FileFlusher.FlushFolder(_content);
         }
         AtomicFile.Write(path, bytes, FileMode0640, replace: true);
+        _unreadable.TryRemove(hash, out _);
         Changed?.Invoke(hash);
         return hash;
     }
@@ -117,22 +134,9 @@ public sealed class ContentAddressedStore
     /// <summary>Reads and verifies the content with the given hash.</summary>
     public StoredFileReadResult Read(Hash256 hash)
     {
-        var path = GetPath(hash);
-        byte[] bytes;
-        try
-        {
-            bytes = File.ReadAllBytes(path);
-        }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
-        {
-            return new StoredFileReadResult(StoredFileReadOutcome.Absent, null, "");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return new(StoredFileReadOutcome.Unreadable, null, $"{path}: {e.Message}") { Error = e };
-        }
-        return Hash256.Compute(bytes) == hash ? new StoredFileReadResult(StoredFileReadOutcome.Found, bytes, "")
-            : Quarantine(hash, path);
+        var read = ReadStored(hash);
+        return read.Bytes is null && Fallback?.Recover(hash, needsFile: false) is { } bytes
+            ? new StoredFileReadResult(StoredFileReadOutcome.Found, bytes, "") : read;
     }
 
     /// <summary>
@@ -160,8 +164,12 @@ public sealed class ContentAddressedStore
     }
 
     /// <summary>Returns the stored size in bytes without verifying the content, or null if it is absent.</summary>
-    public long? GetSize(Hash256 hash) =>
-        FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } metadata ? metadata.Bytes : null;
+    public long? GetSize(Hash256 hash) => GetStoredSize(hash) ?? (TryRecover(hash) ? GetStoredSize(hash) : null);
+
+    /// <summary>As <see cref="GetSize"/>, without the fallback.</summary>
+    internal long? GetStoredSize(Hash256 hash) =>
+        !_unreadable.ContainsKey(hash) && FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } metadata
+            ? metadata.Bytes : null;
 
     /// <summary>Lists all stored hashes in ascending order, without verifying the content.</summary>
     public IReadOnlyList<Hash256> List()
@@ -184,6 +192,30 @@ public sealed class ContentAddressedStore
     {
         var name = hash.ToString();
         return Path.Combine("content", name[..2], name);
+    }
+
+    private bool TryRecover(Hash256 hash) =>
+        Fallback?.Recover(hash, needsFile: true) is not null && GetStoredSize(hash) is not null;
+
+    private StoredFileReadResult ReadStored(Hash256 hash)
+    {
+        var path = GetPath(hash);
+        try
+        {
+            var bytes = File.ReadAllBytes(path);
+            if (Hash256.Compute(bytes) != hash) return Quarantine(hash, path);
+            if (_unreadable.TryRemove(hash, out _)) Changed?.Invoke(hash);
+            return new StoredFileReadResult(StoredFileReadOutcome.Found, bytes, "");
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return new StoredFileReadResult(StoredFileReadOutcome.Absent, null, "");
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            if (Disk.Classify(e) != DiskError.TooManyOpenFiles && _unreadable.TryAdd(hash, true)) Changed?.Invoke(hash);
+            return new(StoredFileReadOutcome.Unreadable, null, $"{path}: {e.Message}") { Error = e };
+        }
     }
 
     private StoredFileReadResult Quarantine(Hash256 hash, string path)

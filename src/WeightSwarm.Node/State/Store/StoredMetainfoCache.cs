@@ -25,10 +25,6 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     // Whether a file has passed or failed full validation. Content never changes, so each is validated once.
     private readonly ConcurrentDictionary<Hash256, bool> _isValid = [];
     private readonly ConcurrentDictionary<Hash256, bool> _failed = [];
-    private int _failures;
-
-    /// <summary>The number of times that a .torrent has turned out to be missing or corrupt.</summary>
-    public int Failures => Volatile.Read(ref _failures);
 
     /// <summary>
     /// Returns a copy of a validated metainfo that loads its piece hashes from disk on demand. Returns the original if
@@ -57,18 +53,12 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
     /// <exception cref="PieceHashesUnavailableException">The file is missing, unreadable or corrupt.</exception>
     public byte[] ReadBytes(Hash256 hash)
     {
-        StoredFileReadResult read;
-        try
-        {
-            read = store.Read(hash);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The file is corrupt, and could not be moved to the quarantine folder.
-            throw Fail(hash, e.Message, e);
-        }
+        var read = store.Read(hash);
         return read.Bytes ?? throw Fail(hash, read.Detail.Length > 0 ? read.Detail : "it is missing", read.Error);
     }
+
+    /// <summary>Notes that a .torrent cannot be loaded, so that its model stops counting as a copy.</summary>
+    public void ReportLost(Hash256 hash) => _failed[hash] = true;
 
     /// <summary>Returns and clears the hashes of unloadable .torrent files, whose models cannot be served.</summary>
     public List<Hash256> TakeFailed() =>
@@ -115,8 +105,7 @@ internal sealed class StoredMetainfoCache(ContentAddressedStore store)
 
     private PieceHashesUnavailableException Fail(Hash256 hash, string reason, Exception? error)
     {
-        if ((error is null || Disk.Classify(error) != DiskError.TooManyOpenFiles) && _failed.TryAdd(hash, true))
-            Interlocked.Increment(ref _failures);
+        if (error is null || Disk.Classify(error) != DiskError.TooManyOpenFiles) ReportLost(hash);
         return new PieceHashesUnavailableException($"the stored .torrent {hash} cannot be used: {reason}", error);
     }
 }

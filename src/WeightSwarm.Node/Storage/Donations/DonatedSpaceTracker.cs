@@ -53,9 +53,12 @@ internal sealed class DonatedSpaceTracker(
         }
 
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).ToList();
-        var available = Math.Min(
-            donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
-            volume.FreeBytes - volume.ReserveBytes - onVolume.Sum(a => a.ReservedBytes));
+        var inQuota = donation.QuotaBytes - account.UsedBytes - account.ReservedBytes;
+        var aboveReserve = volume.FreeBytes - volume.ReserveBytes - onVolume.Sum(a => a.ReservedBytes);
+        var available = Math.Min(inQuota, aboveReserve);
+        var kept = Math.Max(
+            account.MetadataBacklogBytes,
+            DonationStatus.GetMetadataRoom(Math.Min(donation.QuotaBytes, account.UsedBytes + volume.FreeBytes)));
         var isPresent = state == DonationState.Present;
         if (isPresent)
             fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonationFault.BackingOff
@@ -63,10 +66,11 @@ internal sealed class DonatedSpaceTracker(
                 : null;
         return new DonationStatus(
             donation, state, fault, account.UsedBytes, account.ReservedBytes, volume.FreeBytes,
-            isPresent && fault is null ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
+            isPresent && fault is null ? Math.Max(0, available - kept) : 0)
         {
+            RepairAvailableBytes = isPresent && fault is null ? Math.Max(0, available) : 0,
             MetadataBacklogBytes = account.MetadataBacklogBytes,
-            MetadataAvailableBytes = Math.Max(0, available),
+            MetadataAvailableBytes = Math.Max(0, Math.Min(inQuota, aboveReserve + volume.ReserveBytes / 2)),
             IsSuspended = isPresent && fault is not null,
             UnfreedBytes = onVolume.Sum(a => unfreed.GetBytes(a.Donation)),
             Volume = volume.Device,

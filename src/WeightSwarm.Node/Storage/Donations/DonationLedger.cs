@@ -245,13 +245,14 @@ public sealed class DonationLedger
     }
 
     /// <summary>Reserves space for a slice that is about to be fetched; null if there is not enough.</summary>
-    public SpaceReservation? TryReserve(Guid donation, long bytes)
+    public SpaceReservation? TryReserve(Guid donation, long bytes, bool isRepair = false)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
         // New data could not be recorded.
         if (!_store.IsSaved) return null;
         lock (_lock)
-            return GetStatus(donation) is { State: DonationState.Present } status && status.AvailableBytes >= bytes
+            return GetStatus(donation) is { State: DonationState.Present } status
+                && (isRepair ? status.RepairAvailableBytes : status.AvailableBytes) >= bytes
                 ? new SpaceReservation(_space[donation], bytes)
                 : null;
     }

@@ -36,15 +36,18 @@ public sealed record DonationStatus(
 
     /// <summary>
     /// Bytes of recovery metadata (the files needed to restore models from this disk alone) that are unwritten for lack
-    /// of space. Space that becomes free goes to them before any model slice.
+    /// of space, or have yet to arrive. Space that becomes free goes to them before any model slice.
     /// </summary>
     internal long MetadataBacklogBytes { get; init; }
 
     /// <summary>
-    /// Bytes that recovery metadata may still use without exceeding the quota or touching the volume's free-space
-    /// reserve. May be positive even if the folder accepts no slices.
+    /// Bytes that recovery metadata may still use without exceeding the quota or taking more than half of the
+    /// volume's free-space reserve. May be positive even if the folder accepts no slices.
     /// </summary>
     internal long MetadataAvailableBytes { get; init; }
+
+    /// <summary>As <see cref="AvailableBytes"/>, plus the room kept for metadata, which a repair may use.</summary>
+    internal long RepairAvailableBytes { get; init; }
 
     /// <summary>
     /// Bytes deleted from the volume's donated folders that have not appeared as free space: see
@@ -72,4 +75,10 @@ public sealed record DonationStatus(
 
     /// <summary>Whether new slices may be stored there, space permitting.</summary>
     public bool AcceptsSlices => State == DonationState.Present && !IsSuspended;
+
+    /// <summary>
+    /// Returns the bytes that new slices leave free for later commits and other recovery metadata, in a folder of the
+    /// given size: a hundredth, up to 1 GiB.
+    /// </summary>
+    public static long GetMetadataRoom(long folderBytes) => Math.Min(folderBytes / 100, 1L << 30);
 }

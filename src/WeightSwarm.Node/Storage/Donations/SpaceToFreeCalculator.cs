@@ -28,10 +28,11 @@ internal static class SpaceToFreeCalculator
     /// <summary>
     /// Returns how many bytes a donated folder must free to meet its quota and its volume's free-space reserve; zero or
     /// negative if none. Data in the trash counts as used, and deleted data as free even if the volume still keeps it.
+    /// Unwritten recovery metadata counts towards the quota, so that the trash makes way for it.
     /// </summary>
     public static long GetExcessBytes(DonationStatus status) =>
         status.State == DonationState.Away ? 0 : Math.Max(
-        status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
+        status.Donation.Returning ? 0 : status.UsedBytes + status.MetadataBacklogBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes);
 
     private static (ReleaseReason Reason, long Bytes)? GetRequiredRelease(

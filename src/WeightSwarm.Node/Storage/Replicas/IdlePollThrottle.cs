@@ -21,7 +21,14 @@ internal sealed class IdlePollThrottle
     public static ImmutableArray<DonationStatus> WithoutFreeSpace(ImmutableArray<DonationStatus> donations) =>
     [
         .. donations.Select(status => status.VolumeFreeBytes < status.Donation.ReserveBytes
-            ? status : status with { VolumeFreeBytes = 0, AvailableBytes = 0, MetadataAvailableBytes = 0 }),
+            ? status
+            : status with
+            {
+                VolumeFreeBytes = 0,
+                AvailableBytes = 0,
+                MetadataAvailableBytes = 0,
+                RepairAvailableBytes = 0,
+            }),
     ];
 
     public bool ShouldSkip(int models, Func<ImmutableArray<DonationStatus>> readDonations)

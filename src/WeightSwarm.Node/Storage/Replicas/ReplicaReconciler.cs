@@ -31,7 +31,8 @@ internal sealed partial class ReplicaReconciler(
     /// A model's catalogue and database state at the last pass, and when to retry a failure (monotonic ms).
     /// </summary>
     private readonly record struct LastReconciledState(
-        ModelListing Listing, CatalogueEntry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs);
+        ModelListing Listing, CatalogueEntry? Stored, bool WasAccountedFor, long RetryAtMs, long BackoffMs,
+        bool LackedMetadata);
 
     /// <summary>Reconciles every local model with the database and the catalogue.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -128,6 +129,7 @@ internal sealed partial class ReplicaReconciler(
         var stored = store.Entries.Get(model);
         var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
             && last.WasAccountedFor == IsAccountedFor(model)
+            && (!last.LackedMetadata || LacksMetadata(model))
             && (last.Listing.State, last.Listing.IsPrivate) == (listing.State, listing.IsPrivate)
             && LocalCatalogueEntryStore.AreEqual(last.Listing.Entry, listing.Entry)
             && (!table.Models.TryGetValue(model, out var replica) || replica.Listing == listing.State);
@@ -141,8 +143,11 @@ internal sealed partial class ReplicaReconciler(
         var backoff = isSame ? Math.Min(2 * last.BackoffMs, MaxRetryMs) : FirstRetryMs;
         _applied[model] = new LastReconciledState(
             listing, store.Entries.Get(model), IsAccountedFor(model),
-            isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
+            isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff, !isDone && LacksMetadata(model));
     }
+
+    private bool LacksMetadata(Hash256 model) => store.Entries.Get(model) is { } entry
+        && (store.Content.GetSize(entry.MetainfoHash) is null || store.Content.GetSize(entry.ManifestHash) is null);
 
     private bool IsAccountedFor(Hash256 model) =>
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);

@@ -47,7 +47,8 @@ public sealed class DonationOnTmpfsTests : IDisposable
 
         File.WriteAllBytes(_volume.At("the owner's own"), new byte[40 * Mebi]);
         var squeezed = _ledger.GetStatus(donation.Id)!;
-        Assert.Equal(squeezed.VolumeFreeBytes - reserve, squeezed.AvailableBytes);
+        var metadataRoom = (squeezed.UsedBytes + squeezed.VolumeFreeBytes) / 100;
+        Assert.Equal(squeezed.VolumeFreeBytes - reserve - metadataRoom, squeezed.AvailableBytes);
         Assert.InRange(squeezed.AvailableBytes, 21 * Mebi, 23 * Mebi);
 
         File.WriteAllBytes(_volume.At("d", "models", "w"), new byte[8 * Mebi]);

@@ -161,7 +161,7 @@ internal sealed partial class SliceRepair(
         replica.EndReservation(replica.Slices[slice]);
         // The recorded usage may still include the data that has gone.
         if (ledger.GetStatus(donation)?.AvailableBytes < bytes) await ledger.RecountAsync(donation, stopping);
-        if (ledger.TryReserve(donation, bytes) is not { } reservation) return false;
+        if (ledger.TryReserve(donation, bytes, isRepair: true) is not { } reservation) return false;
         (replica.Slices[slice].Reservation, replica.Slices[slice].IsPartlyCounted) = (reservation, true);
         return true;
     }

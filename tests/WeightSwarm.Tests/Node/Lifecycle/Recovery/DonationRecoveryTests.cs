@@ -46,13 +46,13 @@ public sealed class DonationRecoveryTests : IDisposable
         var (id, folder) = DonateWithoutMetadata();
         var used = _ledger.GetStatus(id)!.UsedBytes;
         _ledger.Donate(used, Donation);
-        var missing = _writer.Write(Content, id, folder, null);
+        var missing = _writer.Write(Content, id, folder, null).MissingBytes;
         Assert.Equal(used, DonationStructure.CountBytes(Donation, default));
         _ledger.SetMetadataBacklog(id, missing);
         _ledger.Donate(used + missing, Donation);
         Assert.Null(_ledger.TryReserve(id, 1));
 
-        Assert.Equal(0, _writer.Write(Content, id, folder, null));
+        Assert.Equal(0, _writer.Write(Content, id, folder, null).MissingBytes);
         Assert.NotNull(new RecoverableModel(Content.Entry.ModelId, [folder]).Load().Content);
         Assert.Equal(DonationStructure.CountBytes(Donation, default), _ledger.GetStatus(id)!.UsedBytes);
     }

@@ -62,7 +62,7 @@ public sealed class DonationLedgerTests : IDisposable
         Assert.Equal(result.Donation, status.Donation);
         Assert.Equal((DonationState.Present, ""), (status.State, status.Reason));
         Assert.Equal(2 * Giga, status.Donation.ReserveBytes);
-        Assert.Equal(10 * Giga - status.UsedBytes, status.AvailableBytes);
+        Assert.Equal(10 * Giga - Giga / 10 - status.UsedBytes, status.AvailableBytes);
         Assert.InRange(status.UsedBytes, 0, 64 * 1024);
     }
 

@@ -48,7 +48,7 @@ public sealed class DonationSpaceTests : IDisposable
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         var start = GetAvailableBytes(donation);
-        Assert.Equal(10 * Giga - GetUsedBytes(donation), start);
+        Assert.Equal(10 * Giga - Giga / 10 - GetUsedBytes(donation), start);
 
         _ledger.AddUsed(donation.Id, 2 * Giga);
         using var reservation = _ledger.TryReserve(donation.Id, 3 * Giga);
@@ -101,7 +101,8 @@ public sealed class DonationSpaceTests : IDisposable
     {
         var donation = Donate(50 * Giga, _disk.At("a"));
         _volumes.Change(1, v => v with { FreeBytes = 5 * Giga });
-        Assert.Equal(3 * Giga, GetAvailableBytes(donation));
+        var metadataRoom = (5 * Giga + _ledger.GetStatus(donation.Id)!.UsedBytes) / 100;
+        Assert.Equal(3 * Giga - metadataRoom, GetAvailableBytes(donation));
         _volumes.Change(1, v => v with { FreeBytes = Giga });
         Assert.Equal(0, GetAvailableBytes(donation));
     }
@@ -118,8 +119,9 @@ public sealed class DonationSpaceTests : IDisposable
         using var reservation = _ledger.TryReserve(a.Id, 8 * Giga);
 
         Assert.NotNull(reservation);
-        Assert.Equal(2 * Giga, GetAvailableBytes(b));
-        Assert.Null(_ledger.TryReserve(b.Id, 2 * Giga + 1));
+        var metadataRoom = Math.Min(b.QuotaBytes, 12 * Giga + _ledger.GetStatus(b.Id)!.UsedBytes) / 100;
+        Assert.Equal(2 * Giga - metadataRoom, GetAvailableBytes(b));
+        Assert.Null(_ledger.TryReserve(b.Id, 2 * Giga - metadataRoom + 1));
         Assert.Equal(otherDiskBefore, GetAvailableBytes(onOtherDisk));
     }
 

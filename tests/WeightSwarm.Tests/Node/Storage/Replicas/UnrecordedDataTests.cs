@@ -50,7 +50,7 @@ public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
         _rig.AddPeer();
         _rig.Release(0);
         Assert.True(await _rig.Queue.InvokeAsync(
-            stopping => _rig.Get<SliceTrashBin>().FreeSpaceAsync(_rig.Donation.Id, 10_000_000 - SliceBytes, stopping)));
+            stopping => _rig.Get<SliceTrashBin>().FreeSpaceAsync(_rig.Donation.Id, 9_900_000 - SliceBytes, stopping)));
         await _rig.TickUntilAsync("core: verified 1");
     }
 
