@@ -43,21 +43,25 @@ public sealed class StreamingRestoreClient
     /// <exception cref="CommandException">The metadata is invalid.</exception>
     public static async Task<StreamingRestoreClient> OpenAsync(
         AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreRequest request,
-        CancellationToken cancellation)
+        CancellationToken cancellation, Action? onHolderPaused = null)
     {
         try
         {
             await call.RequestStream.WriteAsync(
-                new TransferRequest { Model = request.Model, Files = { request.Files }, ReadsAttachments = true },
+                new() { Model = request.Model, Files = { request.Files }, ReadsAttachments = true, ReadsPauses = true },
                 cancellation);
         }
         catch (Exception e) when (e is RpcException or InvalidOperationException)
         {
             // The call has already ended, and its response says why.
         }
-        return await call.ResponseStream.MoveNext(cancellation) && call.ResponseStream.Current.Offer is { } offer
-            ? new StreamingRestoreClient(call, offer)
-            : throw new IOException("the daemon ended the transfer before sending model metadata; see its log");
+        while (await call.ResponseStream.MoveNext(cancellation))
+        {
+            if (call.ResponseStream.Current.Offer is { } offer) return new StreamingRestoreClient(call, offer);
+            if (!call.ResponseStream.Current.HolderPaused) break;
+            onHolderPaused?.Invoke();
+        }
+        throw new IOException("the daemon ended the transfer before sending model metadata; see its log");
     }
 
     /// <summary>Restores the model into the request's folder, or verifies that folder.</summary>

@@ -33,8 +33,12 @@ public sealed class ModelFileLookup(
         ImmutableArray<FileGlob> globs = [.. patterns.Select(pattern => new FileGlob(pattern))];
         var resolver = warn is null ? new MemberResolver(snapshot, store, metadata, library, attachments: null)
             : new MemberResolver(snapshot, store, metadata, library, attachments) { Warn = warn };
-        return await resolver.ResolveAsync(name, globs, cancellation)
+        var found = await resolver.ResolveAsync(name, globs, cancellation)
             ?? (ModelLookup.FindEntry(snapshot, store, name), globs);
+        // A commit that was asked for by its id may have a paused holder too.
+        if (warn is not null && found.Globs.IsEmpty)
+            await attachments.FetchForOwnerAsync(found.Entry, dials: true, cancellation);
+        return found;
     }
 
     /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>
@@ -73,7 +77,7 @@ public sealed class ModelFileLookup(
     /// <summary>Fetches an attached commit's own files, and returns its metadata.</summary>
     /// <exception cref="CommandException">No reachable node has them.</exception>
     internal async Task<ModelContent> FetchAttachedAsync(CatalogueEntry commit, CancellationToken cancellation) =>
-        await attachments.FetchAsync(commit, dials: true, cancellation)
+        await attachments.FetchForOwnerAsync(commit, dials: true, cancellation)
         && (await metadata.GetAsync(commit, cancellation)).Content is { } content
             ? content : throw ModelRestoreSource.CreateUnavailableError(commit.GetStored(), "a small file");
 
@@ -90,7 +94,7 @@ public sealed class ModelFileLookup(
 
         protected override async Task<bool> HasAttachedAsync(
             CatalogueEntry commit, bool isRetry, CancellationToken cancellation) =>
-            attachments is null || await attachments.FetchAsync(commit, dials: !isRetry, cancellation);
+            attachments is null || await attachments.FetchForOwnerAsync(commit, dials: !isRetry, cancellation);
 
         protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
             CatalogueEntry entry, CancellationToken cancellation)

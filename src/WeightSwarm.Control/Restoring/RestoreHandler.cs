@@ -8,8 +8,10 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -19,9 +21,11 @@ namespace WeightSwarm.Control.Restoring;
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
     ModelLookup lookup, ModelFileLookup files, ModelRestorer restorer, TestRestoreService testRestores,
-    MonthlyTrafficCounter traffic, Clock clock) : IControlHandler
+    MonthlyTrafficCounter traffic, SwarmHandle swarm, Clock clock) : IControlHandler
 {
     private const int MaxGlobs = 1024;
+
+    private static readonly TimeSpan _pausePoll = TimeSpan.FromSeconds(2);
 
     public IEnumerable<Rpc> Rpcs => [new("Restore", RestoreAsync), new("Transfer", TransferAsync)];
 
@@ -39,7 +43,11 @@ internal sealed class RestoreHandler(
         List<string> warnings = [];
         var (entry, globs, proposal) = request is { Drill: true, Model: "" }
             ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
-            : await files.FindOrProposedAsync(request.Model, request.Files, warnings.Add, cancellation);
+            : await WaitForHolderAsync(
+                () => files.FindOrProposedAsync(request.Model, request.Files, warnings.Add, cancellation),
+                () => responseStream.WriteAsync(
+                    new RestoreEvent { Progress = new() { Phase = RestorePhase.HolderPaused.ToName() } }, cancellation),
+                cancellation);
         RestoreResult result;
         if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, cancellation);
         else
@@ -66,8 +74,12 @@ internal sealed class RestoreHandler(
         if (!await requests.MoveNext(cancellation)) return;
         var (first, warnings) = (requests.Current, new List<string>());
         CheckGlobs(first.Files);
-        var (commit, globs, proposal) =
-            await files.FindOrProposedAsync(first.Model, first.Files, warnings.Add, cancellation);
+        var (commit, globs, proposal) = await WaitForHolderAsync(
+            () => files.FindOrProposedAsync(first.Model, first.Files, warnings.Add, cancellation),
+            () => first.ReadsPauses
+                ? responseStream.WriteAsync(new TransferEvent { HolderPaused = true }, cancellation)
+                : Task.CompletedTask,
+            cancellation);
         var entry = commit.GetStored();
         if (commit.Attachment is not null && !first.ReadsAttachments)
         {
@@ -116,6 +128,24 @@ internal sealed class RestoreHandler(
             var fetched = await restorer.SendAsync(content, sender, requests.Current.StagingFolder, cancellation);
             await responseStream.WriteAsync(
                 new TransferEvent { Done = new TransferDone { BytesFetched = (ulong)fetched } }, cancellation);
+        }
+    }
+
+    /// <summary>Waits for the paused holder of a commit's files for as long as a restore waits for weights.</summary>
+    private async Task<T> WaitForHolderAsync<T>(Func<Task<T>> find, Func<Task> report, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        while (true)
+        {
+            try
+            {
+                return await find();
+            }
+            catch (TransferPausedException) when (clock.Now.Since(started) < swarm.Timings.RestoreTimeoutMs)
+            {
+                await report();
+            }
+            await Task.Delay(_pausePoll, clock.Time, cancellation);
         }
     }
 

@@ -10,7 +10,7 @@ internal sealed record ServedAttachedFile(ManifestFile File, CatalogueEntry Comm
     /// <exception cref="ModelEndpointException">No reachable node has the file.</exception>
     public async Task<IVerifiedFileReader> OpenAsync(CancellationToken cancellation) => new Reader(
         await Fetcher.OpenAsync(Commit, File, cancellation) ?? throw ModelEndpointException.Temporary(
-            $"{File.Path} of this commit is unavailable; " +
+            $"{File.Path} of this commit is unavailable, or a pause is holding it back; " +
             $"{ModelReferenceResolver.FormatShortName(Commit.GetStored())} has the same weights"));
 
     private sealed class Reader(FileStream source) : IVerifiedFileReader

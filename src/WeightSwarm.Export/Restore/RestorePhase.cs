@@ -32,4 +32,7 @@ public enum RestorePhase
 
     /// <summary>Not a step, but a notice that the monthly traffic cap is reached.</summary>
     OverCap,
+
+    /// <summary>Waiting for a paused node that has files of the commit.</summary>
+    HolderPaused,
 }

@@ -188,6 +188,6 @@ public sealed class RestorePieceFetcher(
         { ReceivedCorruptPiece: true } =>
             "a node sent damaged data: its owner can repair its copy with `weightswarm verify`",
         { Peers: 0 } => "no copy can be reached, directly or through a relay: see `weightswarm status`",
-        _ => $"no node is sending data ({fetch.Peers} connected); see the other nodes' logs",
+        _ => $"no node is sending data ({fetch.Peers} connected); they may be paused, or their logs may say why",
     };
 }

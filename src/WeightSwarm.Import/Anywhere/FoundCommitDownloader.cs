@@ -6,6 +6,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
@@ -17,8 +18,8 @@ namespace WeightSwarm.Import.Anywhere;
 /// Downloads a commit from strangers, and hands on only the files that match its proof. They are added like any other
 /// download, so the stranger's entry never reaches the catalogue, and the same files give the same ID.
 /// </summary>
-internal sealed class FoundCommitDownloader(TorrentDownloader torrents, DaemonOptions options, Clock clock)
-    : IDownloadSource
+internal sealed class FoundCommitDownloader(
+    TorrentDownloader torrents, AttachedFileThrottle throttle, DaemonOptions options, Clock clock) : IDownloadSource
 {
     private const UnixFileMode Mode0644 =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -40,7 +41,8 @@ internal sealed class FoundCommitDownloader(TorrentDownloader torrents, DaemonOp
         foreach (var other in DiskFiles.ListFiles(root, "*", SearchOption.AllDirectories).Except(wanted))
             ScratchFiles.Delete(other);
         var holder = IPEndPoint.Parse(saved.Holder);
-        using var search = new NameSearch(new NameQuery(saved.Repository, commit), options, clock.Time);
+        using var search = new NameSearch(
+            new NameQuery(saved.Repository, commit), options, clock.Time, throttle.OnReceivedAsync);
         foreach (var file in files.Where(file => file.Bytes == 0 || saved.Attached.Contains(file.Path)))
         {
             var bytes = file.Bytes == 0 ? []

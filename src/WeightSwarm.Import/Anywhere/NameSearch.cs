@@ -17,14 +17,16 @@ namespace WeightSwarm.Import.Anywhere;
 /// Finds a model on the nodes of any network, and reads its metadata from them. No node is trusted: a bad answer is
 /// dropped, and the search goes on.
 /// </summary>
-public sealed class NameSearch(NameQuery query, DaemonOptions network, TimeProvider time) : IDisposable
+public sealed class NameSearch(
+    NameQuery query, DaemonOptions network, TimeProvider time, Func<int, CancellationToken, Task>? onReceived = null)
+    : IDisposable
 {
     // For the file lists and proofs of one node, since 32 nodes are read at once.
     private const int MaxCheckedBytes = 2 << 20;
 
     private static readonly TimeSpan _holderTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly FinderClient _client = new(network, time);
+    private readonly FinderClient _client = new(network, time) { OnReceived = onReceived };
     private readonly Lock _checking = new();
 
     // A node limits new connections, and a commit may have a thousand small files.

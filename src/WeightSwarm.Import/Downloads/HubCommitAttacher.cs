@@ -7,7 +7,6 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Pausing;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
@@ -20,7 +19,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Downloads the small files in which a hub's commit differs from an entry, and attaches them.</summary>
 public sealed class HubCommitAttacher(
     CommitAttacher attacher, ContentAddressedStore store, IStoredModelSource storedModels, CommitFetcher commits,
-    BandwidthLimiter bandwidth, TrafficMeter traffic, WorkPauseGate gate, Clock clock)
+    AttachedFileGate gate)
 {
     /// <summary>
     /// Attaches the commit of a plan that has <see cref="HuggingFaceAddPlan.SharedWeights"/>, and returns the plan as
@@ -67,17 +66,12 @@ public sealed class HubCommitAttacher(
             || OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin)
             return null;
 
-        var throttle = new HuggingFaceDownloadThrottle(traffic.AddHubBytes, clock.Time);
-        using var share = await bandwidth.JoinAsync(throttle, cancellation);
         foreach (var file in missing)
         {
-            if (gate.Fetches.Reasons is [var reason, ..])
-                throw new CommandException(
-                    CommandExitCode.Incomplete, ErrorCode.Unavailable,
-                    $"{model.Name} was not added, because downloads are paused {reason.Description}: {reason.Remedy}");
+            gate.CheckDownloads();
             var bytes = file.Bytes == 0 ? [] : await client.FindLocalFileAsync(file, cancellation);
             bytes ??= await client.GetFileAsync(
-                origin.GetFileUrl(file.Path), (int)file.Bytes, throttle.ConsumeAsync, cancellation);
+                origin.GetFileUrl(file.Path), (int)file.Bytes, gate.OnReceivedAsync, cancellation);
             var verified = files[file] = Verify(file, bytes);
             if (torrent.Manifest.Files.Contains(verified)) continue;
             if (ReleaseFiles.IsWeights(file.Path, file.Bytes)) return null;

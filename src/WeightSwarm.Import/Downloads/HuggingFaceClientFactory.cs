@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -8,7 +9,8 @@ namespace WeightSwarm.Import.Downloads;
 
 /// <summary>Creates clients for Hugging Face or a mirror that obey the daemon's network settings.</summary>
 public sealed class HuggingFaceClientFactory(
-    DaemonOptions options, HttpServerPorts ports, SwarmHandle swarm, LocalHubFiles localFiles, Clock clock)
+    DaemonOptions options, HttpServerPorts ports, SwarmHandle swarm, LocalHubFiles localFiles,
+    AttachedFileThrottle throttle, Clock clock)
 {
     private const long QuickTimeoutMs = 5_000;
 
@@ -37,6 +39,7 @@ public sealed class HuggingFaceClientFactory(
             WaitForRateLimit = waitForRateLimit,
             Quota = GetQuota(access),
             LocalFiles = localFiles,
+            OnInspected = throttle.OnReceivedAsync,
             Pace = trigger == AddTrigger.Command || waitForRateLimit is null ? null : async cancellation =>
             {
                 while (GetQuota(access).Take(trigger == AddTrigger.Backfill) is { Ticks: > 0 } wait)

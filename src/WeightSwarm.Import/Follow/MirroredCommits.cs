@@ -4,6 +4,7 @@ using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
@@ -12,7 +13,7 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Copies the commits that are attached to a followed site's models.</summary>
 public sealed partial class MirroredCommits(
     CommitAttacher attacher, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
-    DeclinedHashMatcher declined, Clock clock, ILogger<MirroredCommits> log)
+    DeclinedHashMatcher declined, AttachedFileGate gate, Clock clock, ILogger<MirroredCommits> log)
 {
     /// <summary>Attaches to a mirrored entry the commits that the site has gained since.</summary>
     /// <exception cref="CommandException">The site is unreachable, or the state folder is full.</exception>
@@ -82,8 +83,9 @@ public sealed partial class MirroredCommits(
         {
             if (declined.Match(listed with { Attachments = [commit] }).Any()) throw Reject("this node declines it");
             if (known.Contains(content.Hash)) continue;
-            store.PutAttached(
-                await site.ReadAttachedAsync(listed, content, cancellation) ?? throw Reject("the site lacks a file"));
+            gate.CheckDownloads();
+            var bytes = await site.Limit(gate.OnReceivedAsync).ReadAttachedAsync(listed, content, cancellation);
+            store.PutAttached(bytes ?? throw Reject("the site lacks a file"));
             known.Add(content.Hash);
         }
         var manifest = store.Attachments.ReadManifest(listed, commit) ?? throw Reject("its manifest is invalid");

@@ -4,6 +4,7 @@ using System.Text.Json;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.HuggingFace;
@@ -41,6 +42,9 @@ public sealed class HuggingFaceClient(
 
     /// <summary>The files that need not be requested.</summary>
     internal LocalHubFiles? LocalFiles { get; init; }
+
+    /// <summary>Limits the larger files that are read for inspection, since the download reuses them.</summary>
+    internal Func<int, CancellationToken, Task>? OnInspected { get; init; }
 
     /// <summary>Awaited before each attempt, outside its timeout.</summary>
     internal Func<CancellationToken, Task>? Pace { get; init; }
@@ -82,8 +86,11 @@ public sealed class HuggingFaceClient(
     internal async Task<ReadOnlyMemory<byte>> ReadFileAsync(
         OriginUrl origin, HuggingFaceFile file, CancellationToken cancellation)
     {
-        var bytes = await FindLocalFileAsync(file, cancellation)
-            ?? await GetBytesAsync(origin.GetFileUrl(file.Path), cancellation);
+        var url = origin.GetFileUrl(file.Path);
+        var whole = await FindLocalFileAsync(file, cancellation);
+        if (whole is null && OnInspected is not null && file.Bytes is > AttachedFileGate.SmallFileBytes and <= MaxBytes)
+            whole = await GetFileAsync(url, (int)file.Bytes, OnInspected, cancellation);
+        var bytes = whole ?? await GetBytesAsync(url, cancellation);
         LocalFiles?.Remember(target.Model, file, bytes.Span);
         return bytes;
     }

@@ -29,6 +29,12 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
 
     internal SiteAddress Site => site;
 
+    private Func<int, CancellationToken, Task>? OnReceived { get; init; }
+
+    /// <summary>Returns a reader of the same site that awaits a callback with the size of each block.</summary>
+    internal SiteReader Limit(Func<int, CancellationToken, Task> onReceived) =>
+        new(http, site, time) { OnReceived = onReceived };
+
     /// <summary>Fetches the catalogue and checks its signature, or throws <see cref="CommandException"/>.</summary>
     public Task<SiteCatalogue> ReadCatalogueAsync(CancellationToken cancellation) =>
         ReadCatalogueAsync(CheckLinkKey, cancellation);
@@ -161,6 +167,8 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         {
             if (content.Length + read > maxBytes) throw Refuse(path, $"is larger than the {maxBytes} bytes allowed");
             content.Write(chunk, 0, read);
+            timeout.CancelAfter(Timeout.InfiniteTimeSpan);
+            if (OnReceived is not null) await OnReceived(read, cancellation);
             timeout.CancelAfter(_chunkTimeout);
         }
 

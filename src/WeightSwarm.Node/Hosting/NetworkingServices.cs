@@ -57,6 +57,9 @@ internal static class NetworkingServices
         .AddSingleton<MonthlyTrafficCounter>()
         .AddHosted<SupersededLimitRemover>(StartupOrder.Limits)
         .AddHosted<MemberAddressLoop>(StartupOrder.Limits)
+        .AddSingleton(s => new AttachedFileThrottle(
+            s.GetRequiredService<BandwidthLimiter>().JoinAsync, s.GetRequiredService<TimeProvider>()))
+        .AddSingleton<AttachedFileGate>()
         .AddSingleton<GatewayTraffic>()
         .AddSingleton<HolderPieceFetcher>()
         .AddSingleton<TrafficMeter>();

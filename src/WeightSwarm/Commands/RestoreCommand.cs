@@ -20,6 +20,8 @@ namespace WeightSwarm.Cli.Commands;
 /// </summary>
 internal static class RestoreCommand
 {
+    private const string HolderPaused = "waiting for a paused node";
+
     public static Command Create(CommandLine commandLine)
     {
         var syntax = new RestoreCommandSyntax();
@@ -218,7 +220,8 @@ internal static class RestoreCommand
         using var call = daemon.Client.Transfer(daemon.Streaming());
         try
         {
-            var client = await StreamingRestoreClient.OpenAsync(call, request, session.Cancellation);
+            var client = await StreamingRestoreClient.OpenAsync(
+                call, request, session.Cancellation, () => report(HolderPaused, 0, 0));
             var isOverCap = client.IsOverCap && !request.Verify;
             var restore = new ClientRestore(request, user, at => report(
                     FormatPhase(at.Phase.ToName(), at.Sources, at.File, isOverCap), (ulong)at.Bytes,
@@ -252,6 +255,7 @@ internal static class RestoreCommand
         {
             if (step.KindCase == RestoreEvent.KindOneofCase.Result) result = step.Result;
             if (step.Progress?.GetPhase() == RestorePhase.OverCap) isOverCap = true;
+            else if (step.Progress?.GetPhase() == RestorePhase.HolderPaused) report(HolderPaused, 0, 0);
             else if (step.Progress is { } at)
                 report(FormatPhase(at.Phase, (int)at.Sources, at.File, isOverCap), at.BytesDone, at.BytesTotal);
         }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -14,7 +15,14 @@ public sealed class AttachmentFetcher(
     PeerMetadataFetcher fetcher, ContentAddressedStore store, DeclinedHashMatcher declined, SwarmHandle swarm,
     IHostApplicationLifetime lifetime)
 {
-    private readonly ConcurrentDictionary<(Hash256 Model, Hash256 Manifest), Lazy<Task<bool>>> _running = new();
+    private readonly ConcurrentDictionary<(Hash256 Model, Hash256 Manifest), Lazy<Task<Outcome>>> _running = new();
+
+    private enum Outcome
+    {
+        Complete,
+        Paused,
+        Unavailable,
+    }
 
     /// <summary>
     /// Fetches what this node lacks of a commit, apart from its torrent, and returns whether it has all of that now.
@@ -23,36 +31,45 @@ public sealed class AttachmentFetcher(
     /// <param name="commit">Any commit; one that is not attached needs nothing.</param>
     /// <param name="dials">Whether to connect to holders, instead of asking only the connected nodes.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<bool> FetchAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation)
+    public async Task<bool> FetchAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation) =>
+        await FetchSharedAsync(commit, dials, cancellation) == Outcome.Complete;
+
+    /// <summary>
+    /// Fetches a commit in the same way, and returns whether a name should still lead to it: it is complete, or only a
+    /// pause keeps its files away.
+    /// </summary>
+    public async Task<bool> IsObtainableAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation) =>
+        await FetchSharedAsync(commit, dials, cancellation) != Outcome.Unavailable;
+
+    /// <summary>Fetches a commit for the owner's own command, which runs even while this node is paused.</summary>
+    /// <exception cref="TransferPausedException">Only a paused node has one of the files.</exception>
+    public async Task<bool> FetchForOwnerAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation)
     {
         if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit, attached)) return true;
-        var key = (commit.ModelId, attached.ManifestHash);
         var holders = dials ? await swarm.GetHoldersAsync(commit.ModelId, cancellation) : [];
-        return await _running.GetOrAdd(key, _ => new(RunAsync)).Value.WaitAsync(cancellation);
-
-        async Task<bool> RunAsync()
+        try
         {
-            try
-            {
-                return await FetchAsync(
-                    commit.GetStored(), attached, holders, long.MaxValue, lifetime.ApplicationStopping);
-            }
-            catch (CommandException e) when (e.Code == ErrorCode.NoSpace)
-            {
-                // The weights can still be read, through an earlier commit.
-                return false;
-            }
-            finally
-            {
-                _running.TryRemove(key, out _);
-            }
+            return await FetchFilesAsync(
+                commit.GetStored(), attached, holders, long.MaxValue, FetchLimits.Rate, cancellation);
+        }
+        catch (TransferPausedException e)
+        {
+            throw new TransferPausedException(
+                $"{e.Message}, and no other has the files of {ModelReferenceResolver.FormatShortName(commit)}; try " +
+                $"again when it has resumed, or use {ModelReferenceResolver.FormatShortName(commit.GetStored())}, " +
+                "which has the same weights");
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NoSpace)
+        {
+            // The weights can still be read, through an earlier commit.
+            return false;
         }
     }
 
-    /// <summary>Reads a manifest, proof or file of a model's attachments; null if no reachable node has it.</summary>
+    /// <summary>Reads an attached manifest, proof or file for the owner's restore; null if no node sends it.</summary>
     /// <exception cref="CommandException">The state folder's disk is nearly full.</exception>
     public async Task<byte[]?> ReadAsync(Hash256 model, AttachedContent content, CancellationToken cancellation) =>
-        await GetAsync(content, await swarm.GetHoldersAsync(model, cancellation), cancellation);
+        await TryGetAsync(content, await swarm.GetHoldersAsync(model, cancellation), FetchLimits.Rate, cancellation);
 
     /// <summary>Opens an attached file that has just been verified; null if no reachable node has it.</summary>
     public async Task<FileStream?> OpenAsync(CatalogueEntry commit, ManifestFile file, CancellationToken cancellation)
@@ -67,29 +84,90 @@ public sealed class AttachmentFetcher(
         CatalogueEntry entry, CommitAttachment commit, IReadOnlyList<NodeId> holders, long maxBytes,
         CancellationToken cancellation)
     {
+        try
+        {
+            return await FetchFilesAsync(entry, commit, holders, maxBytes, FetchLimits.RateAndPause, cancellation);
+        }
+        catch (TransferPausedException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<Outcome> FetchSharedAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation)
+    {
+        if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit, attached))
+            return Outcome.Complete;
+        var key = (commit.ModelId, attached.ManifestHash);
+        var holders = dials ? await swarm.GetHoldersAsync(commit.ModelId, cancellation) : [];
+        return await _running.GetOrAdd(key, _ => new(RunAsync)).Value.WaitAsync(cancellation);
+
+        async Task<Outcome> RunAsync()
+        {
+            try
+            {
+                var isComplete = await FetchFilesAsync(
+                    commit.GetStored(), attached, holders, long.MaxValue, FetchLimits.RateAndPause,
+                    lifetime.ApplicationStopping);
+                return isComplete ? Outcome.Complete : Outcome.Unavailable;
+            }
+            catch (TransferPausedException)
+            {
+                return Outcome.Paused;
+            }
+            catch (CommandException e) when (e.Code == ErrorCode.NoSpace)
+            {
+                return Outcome.Unavailable;
+            }
+            finally
+            {
+                _running.TryRemove(key, out _);
+            }
+        }
+    }
+
+    private async Task<bool> FetchFilesAsync(
+        CatalogueEntry entry, CommitAttachment commit, IReadOnlyList<NodeId> holders, long maxBytes,
+        FetchLimits limits, CancellationToken cancellation)
+    {
         var torrentFiles = new AttachedContent(entry.ManifestHash, Manifest.MaxBytes);
         foreach (var (hash, limit) in store.Attachments.List(entry, commit).Prepend(torrentFiles))
         {
             if (store.GetSize(hash) is not null) continue;
             // Checked for each file, because a rule for its hash matches only once the manifest has arrived.
             if (maxBytes <= 0 || declined.Match(entry).Any()) return false;
-            var bytes = await GetAsync(new(hash, Math.Min(limit, maxBytes)), holders, cancellation);
+            var content = new AttachedContent(hash, Math.Min(limit, maxBytes));
+            var bytes = hash == commit.ProofHash ? await TryGetAsync(content, holders, limits, cancellation)
+                : await GetAsync(content, holders, limits, cancellation);
             if (bytes is null && hash != commit.ProofHash) return false;
             maxBytes -= bytes?.Length ?? 0;
         }
         return store.Attachments.IsComplete(entry, commit);
     }
 
+    private async Task<byte[]?> TryGetAsync(
+        AttachedContent content, IReadOnlyList<NodeId> holders, FetchLimits limits, CancellationToken cancellation)
+    {
+        try
+        {
+            return await GetAsync(content, holders, limits, cancellation);
+        }
+        catch (TransferPausedException)
+        {
+            return null;
+        }
+    }
+
     private Task<byte[]?> GetAsync(
-        AttachedContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+        AttachedContent content, IReadOnlyList<NodeId> holders, FetchLimits limits, CancellationToken cancellation)
     {
         if (store.GetSize(content.Hash) is not null)
-            return fetcher.GetAsync(content.Hash, content.MaxBytes, holders, cancellation);
+            return fetcher.GetAsync(content.Hash, content.MaxBytes, holders, cancellation, limits: limits);
         store.RequireSpaceForAttached(0);
         return fetcher.GetAsync(content.Hash, content.MaxBytes, holders, cancellation, bytes =>
         {
             store.RequireSpaceForAttached(bytes.Length);
             return true;
-        });
+        }, limits);
     }
 }

@@ -23,6 +23,9 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
 
     private readonly X509Certificate2 _certificate = CreateCertificate(time);
 
+    /// <summary>Awaited with the size of each chunk of a content, to apply a rate limit.</summary>
+    public Func<int, CancellationToken, Task>? OnReceived { get; init; }
+
     /// <summary>Returns a node's entries for a name and optional commit, and its BitTorrent address.</summary>
     public async Task<(List<CatalogueEntry> Entries, IPEndPoint Seeder)?> ListAsync(
         GrpcChannel holder, string name, string commit, CancellationToken cancellation)
@@ -55,6 +58,8 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
             {
                 if (received.Length + chunk.Data.Length > content.MaxBytes) return null;
                 received.Write(chunk.Data.Span);
+                timeout.CancelAfter(Timeout.InfiniteTimeSpan);
+                if (OnReceived is not null) await OnReceived(chunk.Data.Length, token);
                 // Only a full chunk extends the timeout, so that a node cannot hold a reader by sending single bytes.
                 if (chunk.Data.Length < FinderProtocol.ChunkBytes) break;
                 timeout.CancelAfter(_replyTimeout);

@@ -1,7 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
@@ -10,7 +9,8 @@ namespace WeightSwarm.Node.Networking.Finding;
 
 /// <summary>Bounds the calls and the traffic of strangers who ask for models by name. Thread-safe.</summary>
 public sealed class FinderLimiter(
-    BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, NodeStore store, Clock clock)
+    BandwidthLimiter bandwidth, AttachedFileThrottle attached, MonthlyTrafficCounter monthly, NodeStore store,
+    Clock clock)
 {
     private const int MaxCalls = 16, MaxCallsPerSubnet = 2, MinRate = 8_000, MaxRate = 1_000_000, UploadShares = 4;
 
@@ -39,13 +39,17 @@ public sealed class FinderLimiter(
     }
 
     /// <summary>Waits until some bytes may be sent, and counts them as the outsiders' traffic.</summary>
-    internal async Task SendAsync(int bytes, CancellationToken cancellation)
+    internal async Task SendAsync(int bytes, bool isAttached, CancellationToken cancellation)
     {
         var limit = bandwidth.GetCurrentDecision().Limits.Up;
         _rate.Rate = limit == 0 ? MaxRate : Math.Clamp(limit / UploadShares, MinRate, MaxRate);
         await _rate.WaitAsync(bytes, TrafficPriority.Medium, cancellation);
-        store.TrafficHistory.Add(bytes, 0);
-        monthly.Add(bytes);
+        if (isAttached) await attached.WaitToSendAsync(bytes, cancellation);
+        else
+        {
+            store.TrafficHistory.Add(bytes, 0);
+            monthly.Add(bytes);
+        }
         monthly.AttributeToOutsiders(bytes);
     }
 }

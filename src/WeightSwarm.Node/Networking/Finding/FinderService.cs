@@ -29,7 +29,7 @@ public sealed class FinderService(
             Entries = { entries.Select(entry => RecordBodyCodec.MapBoundedEntry(entry).ToByteString()) },
             TorrentPort = (uint)endpoints().OutsidePorts.Torrent,
         };
-        await limiter.SendAsync(answer.CalculateSize(), context.CancellationToken);
+        await limiter.SendAsync(answer.CalculateSize(), isAttached: false, context.CancellationToken);
         return answer;
     }
 
@@ -40,7 +40,8 @@ public sealed class FinderService(
         using var call = await EnterAsync(context);
         if (!ModelName.IsCommit(request.Commit) || !Hash256.TryRead(request.Hash.Span, out var hash)) throw NotFound();
         var entries = await models.FindAsync(request.Name, request.Commit, context.CancellationToken);
-        if (!entries.Exists(entry => RefersTo(entry, hash))) throw NotFound();
+        var isAttached = !entries.Exists(entry => PeerMetadataServer.IsTorrentMetadata(entry, hash));
+        if (isAttached && !entries.SelectMany(store.Attachments.ListStored).Contains(hash)) throw NotFound();
         try
         {
             // The caller checks the hash. Checking it here would let a short request cost a long read.
@@ -48,7 +49,7 @@ public sealed class FinderService(
             var buffer = new byte[FinderProtocol.ChunkBytes];
             while (models.IsOpen && file.ReadAtLeast(buffer, buffer.Length, false) is > 0 and var read)
             {
-                await limiter.SendAsync(read, context.CancellationToken);
+                await limiter.SendAsync(read, isAttached, context.CancellationToken);
                 using var timeout = new CancellationTokenSource(_chunkTimeout, clock.Time);
                 await responseStream.WriteAsync(new() { Data = ByteString.CopyFrom(buffer, 0, read) }, timeout.Token);
             }
@@ -60,10 +61,6 @@ public sealed class FinderService(
     }
 
     private static RpcException NotFound() => new(new Status(StatusCode.NotFound, "no such content"));
-
-    private bool RefersTo(CatalogueEntry entry, Hash256 hash) =>
-        entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash
-        || store.Attachments.ListStored(entry).Contains(hash);
 
     private Task<IDisposable> EnterAsync(ServerCallContext context)
     {

@@ -3,6 +3,8 @@ using Google.Protobuf;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Disks;
@@ -12,10 +14,11 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves peers' requests, and
-/// passes incoming chunks to the tasks waiting for them.
+/// Transfers metadata and attached files by hash, in chunks over the gossip streams. Serves peers' requests, and passes
+/// incoming chunks to the tasks waiting for them.
 /// </summary>
-public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
+public sealed class PeerMetadataServer(
+    NodeStore store, SwarmHandle swarm, AttachedFileGate gate, AttachedFileThrottle throttle)
 {
     internal const int PartBytes = 128 * 1024;
 
@@ -28,11 +31,7 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
     internal void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
-        _ = Task.Run(async () =>
-        {
-            var isOffered = store.Content.GetSize(hash) is not null && await IsOfferedAsync(hash);
-            send(new Frame { ContentPart = CreatePart(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
-        });
+        _ = Task.Run(async () => send(new Frame { ContentPart = await CreatePartAsync(hash, get) }));
     }
 
     /// <summary>
@@ -47,6 +46,10 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
     internal Task<ContentPart?> WaitAsync(
         NodeId peer, Hash256 hash, long offset, TimeSpan timeout, CancellationToken cancellation) =>
         ExpectAsync(new ChunkRequest(peer, hash, offset), timeout).WaitAsync(cancellation);
+
+    /// <summary>Whether a hash is that of an entry's own manifest, .torrent or proof, which are not limited.</summary>
+    internal static bool IsTorrentMetadata(CatalogueEntry entry, Hash256 hash) =>
+        entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash;
 
     private async Task<ContentPart?> ExpectAsync(ChunkRequest request, TimeSpan timeout)
     {
@@ -64,24 +67,22 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
     }
 
     /// <summary>
-    /// Whether the file belongs to a model of the current network. Other files are not served, because they may come
+    /// Finds a model of the current network that the file belongs to. Other files are not served, because they may come
     /// from a private network that this node was in before.
     /// </summary>
-    private async Task<bool> IsOfferedAsync(Hash256 hash)
+    private async Task<CatalogueEntry?> FindOwnerAsync(Hash256 hash)
     {
         var local = store.Entries.Snapshot.Values;
         var offered = await swarm.QueryAsync(
             core => ListOffered(core, local, entry => RefersToHash(entry) || !entry.Attachments.IsEmpty),
             CancellationToken.None);
-        if (offered.Exists(RefersToHash)) return true;
+        if (offered.Find(RefersToHash) is { } owner) return owner;
         // The search reads the disk, and a peer asks for one model's chunks in a row.
         var last = _lastAttached?.ModelId;
-        if (offered.OrderBy(entry => entry.ModelId != last).FirstOrDefault(HasAttached) is not { } found) return false;
-        _lastAttached = found;
-        return true;
+        if (offered.OrderBy(entry => entry.ModelId != last).FirstOrDefault(HasAttached) is not { } found) return null;
+        return _lastAttached = found;
 
-        bool RefersToHash(CatalogueEntry entry) =>
-            entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash
+        bool RefersToHash(CatalogueEntry entry) => IsTorrentMetadata(entry, hash)
             || entry.Attachments.Any(commit => commit.ManifestHash == hash || commit.ProofHash == hash);
 
         bool HasAttached(CatalogueEntry entry) => entry.Attachments
@@ -98,16 +99,25 @@ public sealed class PeerMetadataServer(NodeStore store, SwarmHandle swarm)
         return [.. view.Models.Select(model => model.Entry).Where(matches), .. unlisted];
     }
 
-    private ContentPart CreatePart(Hash256 hash, long offset, bool isOffered)
+    private async Task<ContentPart> CreatePartAsync(Hash256 hash, ContentGet get)
     {
-        var part = new ContentPart { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
-        if (!isOffered) return part;
+        var offset = (long)Math.Min(get.Offset, long.MaxValue);
+        var part = new ContentPart { Hash = get.Hash, Offset = (ulong)offset };
+        if (store.Content.GetSize(hash) is not { } size || offset >= size) return part;
+        if (await FindOwnerAsync(hash) is not { } owner) return part;
+        var length = (int)Math.Min(get.MaxBytes is > 0 and < PartBytes ? get.MaxBytes : PartBytes, size - offset);
+        if (!IsTorrentMetadata(owner, hash))
+        {
+            if (gate.TryAdmit(size, length) is not { } onMoved) return new ContentPart(part) { Paused = true };
+            length = await throttle.TakeChunkAsync(length);
+            onMoved(length);
+        }
         try
         {
             // A transfer starts with the first chunk, so the file is verified once for each.
             using var file = offset == 0 ? store.Content.Open(hash) : File.OpenRead(store.Content.GetPath(hash));
             if (file is null || offset >= file.Length) return part;
-            var bytes = new byte[Math.Min(PartBytes, file.Length - offset)];
+            var bytes = new byte[Math.Min(length, file.Length - offset)];
             file.Position = offset;
             file.ReadExactly(bytes);
             (part.Total, part.Data) = ((ulong)file.Length, UnsafeByteOperations.UnsafeWrap(bytes));

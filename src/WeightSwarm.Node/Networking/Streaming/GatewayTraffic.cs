@@ -1,5 +1,4 @@
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Networking.Tunnels;
 
 namespace WeightSwarm.Node.Networking.Streaming;
 

@@ -13,7 +13,8 @@ public readonly record struct NodeTraffic(WireBytes All, WireBytes Dht, WireByte
 
 /// <summary>Measures current transfer rates and this node's total traffic. Thread-safe.</summary>
 public sealed class TrafficMeter(
-    TorrentEngineHost host, BandwidthLimiter bandwidth, NodeStore store, RelayStatistics relay, Clock clock)
+    TorrentEngineHost host, BandwidthLimiter bandwidth, AttachedFileThrottle attached, NodeStore store,
+    RelayStatistics relay, Clock clock)
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
 
@@ -70,7 +71,8 @@ public sealed class TrafficMeter(
     {
         var counters = await host.Engine.GetCountersAsync(cancellation);
         return new ByteCountSample(
-            counters.GetValueOrDefault(Sent), counters.GetValueOrDefault(Received) + Interlocked.Read(ref _hubBytes),
+            counters.GetValueOrDefault(Sent) + attached.Bytes.Up,
+            counters.GetValueOrDefault(Received) + attached.Bytes.Down + Interlocked.Read(ref _hubBytes),
             relay.Bytes, clock.Now.MonotonicMs);
     }
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 

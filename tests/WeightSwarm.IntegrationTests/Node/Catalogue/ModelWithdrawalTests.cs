@@ -102,7 +102,7 @@ public sealed class ModelWithdrawalTests
         using var store = NodeStore.Open(Directory.CreateDirectory(swarm.At("store")).FullName, TimeProvider.System);
         var hashes = Directory.GetFiles(Path.Combine(swarm[0].State, "content"), "*", SearchOption.AllDirectories)
             .Select(file => store.Content.Put(File.ReadAllBytes(file))).ToList();
-        var server = new PeerMetadataServer(store, await node.GetInboxAsync());
+        var server = new PeerMetadataServer(store, await node.GetInboxAsync(), gate: null!, throttle: null!);
 
         await swarm.UntilAsync(async () => await CountServedAsync() == 2, "the manifest and the .torrent");
         await swarm[0].AskAsync("withdraw", Model);

@@ -24,7 +24,8 @@ public sealed class CommitProofProviderTests : IDisposable
     {
         _store = new ContentAddressedStore(_folder);
         _proofs = new CommitProofProvider(
-            new PeerMetadataFetcher(_store, null!, null!, null!), NullLogger<CommitProofProvider>.Instance);
+            new PeerMetadataFetcher(_store, null!, null!, null!, null!, null!),
+            NullLogger<CommitProofProvider>.Instance);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

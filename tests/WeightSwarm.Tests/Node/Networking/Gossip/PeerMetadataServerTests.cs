@@ -13,7 +13,7 @@ public sealed class PeerMetadataServerTests
     private static readonly Hash256 _hash = Hash256.Compute("manifest"u8);
 
     // Receiving uses neither the store nor the core.
-    private readonly PeerMetadataServer _server = new(null!, null!);
+    private readonly PeerMetadataServer _server = new(null!, null!, null!, null!);
 
     [Fact]
     public async Task LateReply_IsNotTakenForTheNextPeersReply()

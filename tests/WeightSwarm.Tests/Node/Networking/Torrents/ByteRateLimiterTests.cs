@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using WeightSwarm.Node.Networking.Tunnels;
+using WeightSwarm.Node.Networking.Torrents;
 
-namespace WeightSwarm.Tests.Node.Networking.Tunnels;
+namespace WeightSwarm.Tests.Node.Networking.Torrents;
 
 public sealed class ByteRateLimiterTests
 {

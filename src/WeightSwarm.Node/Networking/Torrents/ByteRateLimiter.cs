@@ -1,4 +1,4 @@
-namespace WeightSwarm.Node.Networking.Tunnels;
+namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>The order in which a <see cref="ByteRateLimiter"/> at its limit serves traffic.</summary>
 public enum TrafficPriority
@@ -43,19 +43,39 @@ public sealed class ByteRateLimiter(TimeProvider time)
     internal TimeSpan? TryTake(int bytes, TrafficPriority priority, TimeSpan waited)
     {
         if (Rate is not (> 0 and var rate)) return null;
-        var burst = Math.Max(rate * BurstSeconds, MinBurstBytes);
+        var burst = GetBurst(rate);
         var level = Math.Min((int)priority + (int)(waited / _promotionWait), (int)TrafficPriority.High);
         var needed = burst / 2 * ((int)TrafficPriority.Medium - level);
         lock (_lock)
         {
-            var now = time.GetTimestamp();
-            _tokens = Math.Min(burst, _tokens + time.GetElapsedTime(_filledAt, now).TotalSeconds * rate);
-            _filledAt = now;
+            Refill(rate);
             if (_tokens < needed)
                 return TimeSpan.FromTicks(Math.Clamp(
                     TimeSpan.FromSeconds((needed - _tokens) / rate).Ticks, _minWait.Ticks, _maxWait.Ticks));
             _tokens -= bytes;
             return null;
         }
+    }
+
+    /// <summary>Takes as many of the tokens as there are, without overdrawing, and returns their number.</summary>
+    internal int TakeUpTo(int bytes)
+    {
+        if (Rate is not (> 0 and var rate)) return bytes;
+        lock (_lock)
+        {
+            Refill(rate);
+            var taken = (int)Math.Clamp(_tokens, 0, bytes);
+            _tokens -= taken;
+            return taken;
+        }
+    }
+
+    private static double GetBurst(int rate) => Math.Max(rate * BurstSeconds, MinBurstBytes);
+
+    private void Refill(int rate)
+    {
+        var now = time.GetTimestamp();
+        _tokens = Math.Min(GetBurst(rate), _tokens + time.GetElapsedTime(_filledAt, now).TotalSeconds * rate);
+        _filledAt = now;
     }
 }
