@@ -55,6 +55,7 @@ public static class ControlServices
         .Add<PauseHandler>()
         .Add<PinHandler>()
         .Add<ProposalHandler>()
+        .Add<WithdrawHandler>()
         .Add<ReplicationPlanHandler>()
         .Add<RestoreHandler>()
         .Add<ScrubStatusMapper>()

@@ -6,7 +6,6 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -17,9 +16,13 @@ namespace WeightSwarm.Control.Lookup;
 /// <summary>Finds the model that a command names, in the catalogue or on this node, and describes it.</summary>
 public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyReplicaTable table)
 {
-    internal async Task<CatalogueEntry> FindAsync(
-        string name, CancellationToken cancellation, bool prefersCatalogue = true) =>
-        FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue);
+    /// <summary>Finds the catalogued or local model that <c>unshare</c> names.</summary>
+    internal async Task<RemovalTarget> FindRemovableAsync(string name, CancellationToken cancellation) =>
+        ForRemoval(name, FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue: false));
+
+    /// <summary>Interprets a name that has matched a model, for a command that deletes or unprotects it.</summary>
+    internal RemovalTarget ForRemoval(string name, CatalogueEntry model) =>
+        new(name, model, store.Entries.Snapshot.GetValueOrDefault(model.ModelId));
 
     /// <inheritdoc cref="RequireModels"/>
     public async Task<List<CatalogueEntry>> ListCataloguedAsync(CancellationToken cancellation) =>
@@ -116,7 +119,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     /// Finds the model that <c>withdraw</c> names. If no catalogued model matches, also searches those that only a
     /// curator has withdrawn: they are still seeded until the founder withdraws them too.
     /// </summary>
-    internal static CatalogueEntry FindWithdrawable(SwarmCore? core, string name)
+    internal RemovalTarget FindWithdrawable(SwarmCore? core, string name)
     {
         var entries = RequireModels(core?.Snapshot).Select(m => m.Entry).ToList();
         if (ModelReferenceResolver.Find(name, entries).IsEmpty)
@@ -124,14 +127,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
                 .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelListing.Find(core, model))
                 .Where(listing => listing.State == ListingState.WithdrawnByCurator)
                 .Select(listing => listing.Entry!));
-        var commits = ModelReferenceResolver.FindCommits(name, entries);
-        var entry = GetSingle(name, commits.ListStored(), entries);
-        // Somebody who prunes one commit does not mean to give up the weights.
-        if (commits.Contains(entry) || ModelReference.Parse(name).Revision is "" or GitRef.Main) return entry;
-        throw CommandException.Usage(
-            ErrorCode.Ambiguous,
-            $"'{name}' is one of {entry.Attachments.Length + 1} commits of a model, and cannot be withdrawn alone. " +
-            RiskyRemedy.Withdraw($"{entry.ModelId}"));
+        return ForRemoval(name, GetSingle(name, ModelReferenceResolver.Find(name, entries), entries));
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>

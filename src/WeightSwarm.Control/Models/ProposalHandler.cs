@@ -1,4 +1,3 @@
-using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
@@ -12,10 +11,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Models;
 
-/// <summary>Handles <c>proposals</c> and <c>withdraw</c>, which decide what is in the catalogue.</summary>
+/// <summary>Handles <c>proposals</c>, which decides what enters the catalogue.</summary>
 public sealed class ProposalHandler(
-    SwarmHandle swarm, CatalogueService catalogue, ModelProposalService proposals, ProposalReviews reviews,
-    NodeStore store) : IControlHandler
+    SwarmHandle swarm, ModelProposalService proposals, ProposalReviews reviews, NodeStore store) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -23,7 +21,6 @@ public sealed class ProposalHandler(
         new("Proposals", ListProposalsAsync),
         new("AcceptProposal", AcceptProposalAsync),
         new("RefuseProposal", RefuseProposalAsync),
-        new("Withdraw", WithdrawAsync),
     ];
 
     internal Task<ProposalsReply> ListProposalsAsync(CancellationToken cancellation) =>
@@ -94,13 +91,6 @@ public sealed class ProposalHandler(
                 $"--reason {ShellQuoting.Quote(request.Reason)}`");
         await proposals.RejectAsync(found, request.Reason, cancellation);
         reviews.SetReviewed(found[0].Entry, isReviewed: false);
-    }
-
-    internal async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
-    {
-        var entry = await swarm.QueryAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
-        var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
-        return new WithdrawReply { Name = withdrawn.Model, Revision = withdrawn.Revision, Others = (uint)others };
     }
 
     /// <summary>Lists all published catalogue proposals, then those that this node has yet to publish.</summary>

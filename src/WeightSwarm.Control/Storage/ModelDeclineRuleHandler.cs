@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -109,6 +110,7 @@ public sealed class ModelDeclineRuleHandler(
                 Slices = (uint)held.Count,
                 Bytes = (ulong)held.Slices.Sum(local.Entry.GetSliceBytes),
                 InPlace = local.InPlace,
+                Id = RiskyRemedy.ListCommits([entry, local.Entry]).Count > 0 ? $"{entry.ModelId}"[..12] : "",
             });
         }
         return info;

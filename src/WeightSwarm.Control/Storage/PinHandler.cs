@@ -38,14 +38,15 @@ public sealed class PinHandler(
     }
 
     /// <summary>Unpins models, which deletes nothing, and lists the pinned models.</summary>
-    /// <exception cref="CommandException">The model is unknown.</exception>
+    /// <exception cref="CommandException">The model is unknown, or only one of its commits is named.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var pinned = ListPinned(snapshot?.View).ToList();
-        var entries = GetNames(request).Select(name => ModelReferenceResolver.Find(name, pinned) is [_, ..] found
-                ? ModelLookup.GetSingle(name, ModelLookup.SelectDefault(snapshot, name, found), pinned)
-                : ModelLookup.FindEntry(snapshot, store, name))
+        CatalogueEntry Find(string name) => ModelReferenceResolver.Find(name, pinned) is [_, ..] found
+            ? ModelLookup.GetSingle(name, ModelLookup.SelectDefault(snapshot, name, found), pinned)
+            : ModelLookup.FindEntry(snapshot, store, name);
+        var entries = GetNames(request).Select(name => lookup.ForRemoval(name, Find(name)).RequireWholeModel("unpin"))
             .DistinctBy(entry => entry.ModelId).ToList();
         foreach (var entry in entries) Set(entry.ModelId, isPinned: false);
         return await ListAsync(entries, cancellation);

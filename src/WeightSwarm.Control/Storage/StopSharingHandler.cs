@@ -21,8 +21,10 @@ public sealed class StopSharingHandler(
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
     {
         await replicas.ReconcileAsync().WaitAsync(cancellation);
-        var entry = await lookup.FindAsync(request.Model, cancellation, prefersCatalogue: false);
+        var target = await lookup.FindRemovableAsync(request.Model, cancellation);
+        var entry = target.RequireWholeModel("unshare");
         var reply = await previewer.PreviewAsync(entry, request.Now, cancellation);
+        reply.Commits.Add(target.Commits);
         if (request.Preview) return reply;
         // The rule comes first, so that the planner does not fetch the model again.
         reply.Rule = (uint)AddRule(entry, reply.GetState() == ModelState.Active);

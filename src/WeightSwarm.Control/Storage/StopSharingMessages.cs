@@ -9,7 +9,8 @@ public static class StopSharingMessages
 {
     /// <summary>Describes how much a previewed <c>unshare --now</c> would delete.</summary>
     public static string DescribeDeletion(UnshareReply preview) =>
-        $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders.";
+        $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders" +
+        (preview.Commits.Count > 0 ? $", and with them {RiskyRemedy.FormatCommits(preview.Commits)}." : ".");
 
     /// <summary>Describes the copies that would remain on other nodes after <c>unshare --now</c>.</summary>
     public static string DescribeOtherCopies(UnshareReply preview) => preview switch
@@ -26,6 +27,7 @@ public static class StopSharingMessages
     /// <summary>Describes what happens to the model's files, in sentences without a final full stop.</summary>
     public static IEnumerable<string> DescribeEffects(UnshareReply reply)
     {
+        if (reply.Commits.Count > 0) yield return $"This applies to {RiskyRemedy.FormatCommits(reply.Commits)}";
         foreach (var folder in reply.Folders) yield return $"Your files in {folder} are unchanged";
         foreach (var folder in reply.PendingFolders)
             yield return $"{folder} will be deleted once its disk is available and writable: see `weightswarm status`";

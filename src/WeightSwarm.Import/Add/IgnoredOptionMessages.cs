@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Platform.Linux;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Import.Add;
 
@@ -21,7 +21,7 @@ public static class IgnoredOptionMessages
             notes.Add(
                 $"the target is still {copies} copies, not {requestedCopies}: 'add' does not change an existing " +
                 "entry. The founder or the entry's curator can run `weightswarm network set --model " +
-                $"{ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(existing))} --copies {requestedCopies}`");
+                $"{RiskyRemedy.NameWholeModel(existing)} --copies {requestedCopies}`");
         if (origin.Length > 0 && origin != existing.Origin)
             notes.Add(
                 $"the origin URL {origin} was not recorded: the model is already catalogued " +

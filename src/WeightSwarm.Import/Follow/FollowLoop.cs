@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -13,15 +14,19 @@ internal sealed class FollowLoop(
     FollowStore store, FollowPlanner planner, FollowReader reader, FollowDownloads downloads, SwarmHandle swarm,
     NodeStore node, Clock clock) : PeriodicLoop(clock)
 {
-    private const int MaxReleaseWorkers = 4;
+    private const int MaxReleaseWorkers = 4, MinIntervalMs = 1_000;
 
     private readonly Dictionary<(string Hub, string Job, string Subject), Task> _workers = [];
     private long _flushDueMs;
 
+    // On the monotonic clock; 0 once the wait is over. A rule that is made later is the owner's current wish.
+    private long? _catchUpUntilMs = store.All.Count > 0 ? null : 0;
+
     /// <summary>Why the progress could not be saved; empty if it could.</summary>
     public string SaveError { get; private set; } = "";
 
-    protected override long IntervalMs => Math.Max(1_000, swarm.PollTimings.FollowMs / 10);
+    protected override long IntervalMs =>
+        _catchUpUntilMs > 0 ? MinIntervalMs : Math.Max(MinIntervalMs, swarm.PollTimings.FollowMs / 10);
 
     protected override Task WaitAsync(CancellationToken stopping) => store.All.Count == 0
         ? downloads.Changed.WaitAsync(stopping) : downloads.Changed.WaitAsync(base.WaitAsync(stopping));
@@ -36,6 +41,7 @@ internal sealed class FollowLoop(
         }
         var followers = store.All;
         downloads.UpdateHeadroom();
+        var isCatchingUp = await IsCatchingUpAsync(stopping);
         if (followers.Count == 0 && !await downloads.HasJobsAsync(stopping)) return;
         var context = await planner.RefreshAsync(followers, stopping);
         if (Clock.Now.MonotonicMs >= _flushDueMs && node.Writability.Check() is null)
@@ -50,7 +56,7 @@ internal sealed class FollowLoop(
         }
         foreach (var job in downloads.ListUnwanted(context).Where(job => !job.IsFinished))
             StartWorker(("", "stop", $"{job.Number}"), () => downloads.StopAsync(job, deleteFiles: false));
-        if (downloads.IsPaused) return;
+        if (downloads.IsPaused || isCatchingUp) return;
 
         foreach (var rules in followers.Where(one => !one.Plan!.IsSuspended).GroupBy(one => one.Rule.Hub))
         {
@@ -65,6 +71,23 @@ internal sealed class FollowLoop(
     {
         await Task.WhenAll(_workers.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SaveAsync(() => Task.Run(() => store.Flush(includeCheckTimes: true)));
+    }
+
+    /// <summary>
+    /// Whether the stored rules wait for the withdrawals that this node may have missed: any start can be from an old
+    /// image. They wait for one check interval at most, because the other nodes may be gone.
+    /// </summary>
+    private async Task<bool> IsCatchingUpAsync(CancellationToken stopping)
+    {
+        if (_catchUpUntilMs == 0) return false;
+        _catchUpUntilMs ??= Clock.Now.MonotonicMs + swarm.Timings.FollowMs;
+        var isRestored = node.Values.CaughtUpAfterRestore.Get() == 0;
+        // The core's time does not advance while it is idle.
+        swarm.Post(new CoreInput.Tick());
+        var mayBeBehind = await swarm.QueryAsync(
+            core => core is { IsSynchronised: false } && (isRestored || core.View?.Nodes.Count > 1), stopping);
+        if (!mayBeBehind || Clock.Now.MonotonicMs >= _catchUpUntilMs) _catchUpUntilMs = 0;
+        return _catchUpUntilMs > 0;
     }
 
     /// <summary>Prefers a download to an inspection, and compares the rules' downloads by likes per byte.</summary>

@@ -106,7 +106,8 @@ internal static class DeclineModelsCommand
             text.Line(
                 $"  {held.Model}@{DisplayFormatter.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
-        var first = ShellQuoting.Quote($"{added.Held[0].Model}@{added.Held[0].Revision}");
+        var first = added.Held[0].Id is [_, ..] id ? id
+            : ShellQuoting.Quote($"{added.Held[0].Model}@{added.Held[0].Revision}");
         text.Line($"To stop sharing one: weightswarm unshare {first}");
         if (added.Held.Any(held => held.InPlace))
             text.Line("The network then loses a copy in your own files at once, even if it is the last.");

@@ -21,10 +21,24 @@ internal static class WithdrawModelCommand
             WriteText);
     }
 
-    private static void WriteText(TextOutput text, WithdrawReply reply) =>
-        text.Line(reply.Others > 0
-            ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} " +
-                "also added it"
-            : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
-                $"{RiskyRemedy.DeleteNow(ShellQuoting.Quote($"{reply.Name}@{reply.Revision}"))}.");
+    private static void WriteText(TextOutput text, WithdrawReply reply)
+    {
+        var name = $"{reply.Name}@{reply.Revision}";
+        if (reply.Others > 0)
+        {
+            text.Line($"{name} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} also added it");
+            return;
+        }
+        if (reply.OnlyCommit)
+        {
+            text.Line($"Only the commit {name} is withdrawn; the weights and the other commits stay.");
+            text.Line($"{reply.Name} now leads to {(reply.Current.Length > 0 ? reply.Current : "no single commit")}.");
+            text.Line($"To undo this: weightswarm network offer {ShellQuoting.Quote(name)}");
+            return;
+        }
+        var hasSeveral = reply.Commits.Count > 0;
+        text.Line($"{name} is withdrawn: existing copies are kept, but no new ones are made. " +
+            $"{RiskyRemedy.DeleteNow(hasSeveral ? reply.InfoHashV2 : ShellQuoting.Quote(name))}.");
+        if (hasSeveral) text.Line($"This applies to {RiskyRemedy.FormatCommits(reply.Commits)}.");
+    }
 }

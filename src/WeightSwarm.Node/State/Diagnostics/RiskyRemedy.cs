@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Diagnostics;
 
@@ -8,7 +9,7 @@ namespace WeightSwarm.Node.State.Diagnostics;
 /// </summary>
 public static class RiskyRemedy
 {
-    private const int IdLength = 12;
+    private const int IdLength = 12, MaxNamedCommits = 10;
 
     /// <summary>Suggests deleting this node's copy of a model.</summary>
     /// <param name="model">The model's full id in hex, or its quoted name.</param>
@@ -34,8 +35,33 @@ public static class RiskyRemedy
     }
 
     /// <summary>Lists all the models that would be lost, each with the start of its revision.</summary>
-    internal static string FormatModels(IEnumerable<CatalogueEntry> models) => string.Join(
-        ", ", models.Select(model => $"{model.Model}@{Shorten(model.Revision)}").Order(StringComparer.Ordinal));
+    internal static string FormatModels(IEnumerable<CatalogueEntry> models) =>
+        string.Join(", ", models.Select(FormatModel).Order(StringComparer.Ordinal));
+
+    /// <summary>
+    /// Lists the commits in the versions of one model's entry as NAME@REVISION, the newest first, including those
+    /// with identical files. The list is empty if there is only one.
+    /// </summary>
+    public static IReadOnlyList<string> ListCommits(IEnumerable<CatalogueEntry> versions)
+    {
+        var names = versions.ListCommits().SelectMany(commit => commit.Aliases.Commits
+                .Select(alias => $"{alias.Model}@{Shorten(alias.Commit)}")
+                .Prepend(ModelReferenceResolver.FormatShortName(commit)))
+            .Distinct().Reverse().ToList();
+        return names.Count > 1 ? names : [];
+    }
+
+    /// <summary>Counts the commits from <see cref="ListCommits"/>, and names the first ten.</summary>
+    public static string FormatCommits(IReadOnlyCollection<string> commits) =>
+        $"all {Plural.Format(commits.Count, "commit")}: {SentenceFormatter.JoinFirst(commits, MaxNamedCommits)}";
+
+    /// <summary>Returns a quoted argument that means all commits of a model: its id if it has several.</summary>
+    public static string NameWholeModel(CatalogueEntry model) => ListCommits([model.GetStored()]).Count > 0
+        ? Shorten($"{model.ModelId}") : ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(model));
+
+    /// <summary>Suggests repeating a command for a whole model, given its id in hex.</summary>
+    public static string ActOnAllCommits(string command, string modelId) =>
+        $"If you mean all of them, and their weights, run `weightswarm {command} {Shorten(modelId)}`";
 
     /// <summary>Suggests ending handovers by a deadline.</summary>
     /// <param name="handovers">The commands that started them, such as <c>drain</c>; at least one.</param>
@@ -83,6 +109,12 @@ public static class RiskyRemedy
         "If a machine has moved permanently or was only visiting, run `weightswarm network separate " +
         $"{string.Join(' ', nodes.Select(node => node.ShortId))}`. If they still share a home, its copies would " +
         "then count as several, although they can be lost together";
+
+    private static string FormatModel(CatalogueEntry model)
+    {
+        var name = $"{model.Model}@{Shorten(model.Revision)}";
+        return ListCommits([model]) is [_, ..] commits ? $"{name} ({FormatCommits(commits)})" : name;
+    }
 
     private static string DescribeTarget(string subject, int copies) =>
         $"The network then keeps only {copies} copies of {subject}";

@@ -1,0 +1,46 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Control.Lookup;
+
+/// <summary>
+/// What a name means to a command that deletes a model or lowers its protection. Every such command gets its model from
+/// here, so that a reference to one commit never acts on the others.
+/// </summary>
+internal sealed class RemovalTarget
+{
+    private readonly string _name;
+    private readonly CatalogueEntry _model;
+
+    /// <summary>Interprets a name that has matched a model. The local entry may have further commits.</summary>
+    public RemovalTarget(string name, CatalogueEntry model, CatalogueEntry? local)
+    {
+        (_name, _model) = (name, model);
+        Commits = RiskyRemedy.ListCommits(local is null ? [model] : [model, local]);
+    }
+
+    /// <summary>Every commit of the model as NAME@REVISION; empty if it has only one.</summary>
+    public IReadOnlyList<string> Commits { get; }
+
+    /// <summary>The attached commit that the name singles out; null if it means the first commit, or all.</summary>
+    public CatalogueEntry? AttachedCommit =>
+        HasRevision && ModelReferenceResolver.FindCommits(_name, [_model]) is [{ Attachment: not null } only]
+            ? only : null;
+
+    private bool HasRevision =>
+        !MagnetLink.IsMagnetLink(_name) && ModelReference.Parse(_name).Revision.Length > 0;
+
+    /// <summary>Returns the model, for a command that acts on all of its commits.</summary>
+    /// <param name="command">The command's words before the model, such as <c>unshare</c>.</param>
+    /// <exception cref="CommandException">The name means one commit, and the model has others.</exception>
+    public CatalogueEntry RequireWholeModel(string command)
+    {
+        if (!HasRevision || Commits.Count == 0) return _model;
+        throw CommandException.Usage(
+            ErrorCode.Ambiguous,
+            $"nothing was changed: '{_name}' is only one commit of a model, and this would act on " +
+            $"{RiskyRemedy.FormatCommits(Commits)}. {RiskyRemedy.ActOnAllCommits(command, $"{_model.ModelId}")}");
+    }
+}
