@@ -44,7 +44,7 @@ public sealed class ModelFileLookup(
     /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>
     internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs, CatalogueProposal? Proposal)>
         FindOrProposedAsync(
-            string name, IReadOnlyList<string> patterns, Action<string> warn, CancellationToken cancellation)
+            string name, IReadOnlyList<string> patterns, Action<string>? warn, CancellationToken cancellation)
     {
         try
         {

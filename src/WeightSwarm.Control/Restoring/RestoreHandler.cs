@@ -41,10 +41,12 @@ internal sealed class RestoreHandler(
         var stream = new ThrottledProgressStream<RestoreEvent>(responseStream, clock.Time);
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
         List<string> warnings = [];
+        // A drill must not fall back on an older commit.
+        Action<string>? warn = request.Drill ? null : warnings.Add;
         var (entry, globs, proposal) = request is { Drill: true, Model: "" }
             ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
             : await WaitForHolderAsync(
-                () => files.FindOrProposedAsync(request.Model, request.Files, warnings.Add, cancellation),
+                () => files.FindOrProposedAsync(request.Model, request.Files, warn, cancellation),
                 () => responseStream.WriteAsync(
                     new RestoreEvent { Progress = new() { Phase = RestorePhase.HolderPaused.ToName() } }, cancellation),
                 cancellation);

@@ -45,7 +45,7 @@ public sealed class ServedModelLibrary(
         if (revisions[0] is not { IsOffMain: false, Best: { Attachment: not null } newest }) return revisions;
         // As in a restore, missing small files must not keep anyone from the weights.
         foreach (var commit in MainHistory.ListFallbacks(newest))
-            if (await attachments.FetchAsync(commit, dials: commit == newest, cancellation))
+            if (await attachments.IsObtainableAsync(commit, dials: commit == newest, cancellation))
                 return [.. revisions.OrderByDescending(revision => revision.Entries.Contains(commit))];
         return revisions;
     }

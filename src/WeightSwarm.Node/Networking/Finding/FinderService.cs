@@ -42,6 +42,8 @@ public sealed class FinderService(
         var entries = await models.FindAsync(request.Name, request.Commit, context.CancellationToken);
         var isAttached = !entries.Exists(entry => PeerMetadataServer.IsTorrentMetadata(entry, hash));
         if (isAttached && !entries.SelectMany(store.Attachments.ListStored).Contains(hash)) throw NotFound();
+        // This also replaces a lost file from a donated disk.
+        if (store.GetSize(hash) is null) throw NotFound();
         try
         {
             // The caller checks the hash. Checking it here would let a short request cost a long read.

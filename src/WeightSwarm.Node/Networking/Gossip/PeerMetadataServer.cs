@@ -79,14 +79,24 @@ public sealed class PeerMetadataServer(
         if (offered.Find(RefersToHash) is { } owner) return owner;
         // The search reads the disk, and a peer asks for one model's chunks in a row.
         var last = _lastAttached?.ModelId;
-        if (offered.OrderBy(entry => entry.ModelId != last).FirstOrDefault(HasAttached) is not { } found) return null;
-        return _lastAttached = found;
+        if (offered.OrderBy(entry => entry.ModelId != last).FirstOrDefault(HasAttached) is { } found)
+            return _lastAttached = found;
+        return (await swarm.QueryAsync(ListProposedCommits, CancellationToken.None)).Find(HasAttached);
 
         bool RefersToHash(CatalogueEntry entry) => IsTorrentMetadata(entry, hash)
             || entry.Attachments.Any(commit => commit.ManifestHash == hash || commit.ProofHash == hash);
 
         bool HasAttached(CatalogueEntry entry) => entry.Attachments
             .SelectMany(commit => store.Content.Attachments.List(entry, commit)).Any(content => content.Hash == hash);
+    }
+
+    /// <summary>Lists this node's proposals for catalogued models, of which it may store no part.</summary>
+    private static List<CatalogueEntry> ListProposedCommits(SwarmCore? core)
+    {
+        if (core?.View is not { } view) return [];
+        var proposed = core.ListRecords(record => record.Kind == RecordKind.Proposal && record.Author == core.Self)
+            .Select(record => RecordBodyCodec.MapProposal(record).Entry);
+        return [.. proposed.Where(entry => view.Find(entry.ModelId) is not null)];
     }
 
     private static List<CatalogueEntry> ListOffered(

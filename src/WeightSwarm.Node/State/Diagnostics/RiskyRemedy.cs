@@ -94,6 +94,11 @@ public static class RiskyRemedy
         "If the model is no longer wanted, the founder or whoever added it can remove it from the catalogue with " +
         $"`weightswarm withdraw {Shorten(modelId)}`. Its loss is then not reported, and what is left is not repaired";
 
+    /// <summary>Suggests removing one attached commit from the catalogue, given its quoted NAME@COMMIT.</summary>
+    internal static string WithdrawCommit(string commit) =>
+        $"If it is no longer wanted, the founder or whoever added it can run `weightswarm withdraw {commit}`. " +
+        "The model keeps its other commits, and this one is then neither reported nor repaired";
+
     /// <summary>Suggests counting each node as a location. Only the founder gets a command to paste.</summary>
     public static string CountEachNode(bool isFounder)
     {

@@ -138,7 +138,7 @@ public sealed class StoredValues(Database database)
     /// When this node first caught up with a peer after <c>keys restore</c>, in Unix milliseconds: 0 if it has yet to,
     /// and null if it was never restored.
     /// </summary>
-    internal StoredValue<long?> CaughtUpAfterRestore => Number("caught_up_after_restore_ms");
+    public StoredValue<long?> CaughtUpAfterRestore => Number("caught_up_after_restore_ms");
 
     /// <summary>When the state folder was searched for commits that version 0.5 dropped, in Unix ms.</summary>
     internal StoredValue<long?> DroppedCommitsSearched => Number("dropped_commits_searched_ms");
