@@ -1,20 +1,23 @@
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>withdraw</c>, which takes a model or one attached commit out of the catalogue.</summary>
-internal sealed class WithdrawHandler(SwarmHandle swarm, ModelLookup lookup, CatalogueService catalogue)
-    : IControlHandler
+internal sealed class WithdrawHandler(
+    SwarmHandle swarm, ModelLookup lookup, ModelFileLookup files, CatalogueService catalogue) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync)];
 
     private async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
     {
         var target = await swarm.QueryAsync(core => lookup.FindWithdrawable(core, request.Model), cancellation);
+        if (target.AttachedCommit is { Active: true } commit) return await WithdrawCommitAsync(commit, cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(target.RequireWholeModel("withdraw"), cancellation);
         return new WithdrawReply
         {
@@ -24,5 +27,21 @@ internal sealed class WithdrawHandler(SwarmHandle swarm, ModelLookup lookup, Cat
             Commits = { target.Commits },
             InfoHashV2 = $"{withdrawn.ModelId}",
         };
+    }
+
+    private async Task<WithdrawReply> WithdrawCommitAsync(CatalogueEntry commit, CancellationToken cancellation)
+    {
+        await catalogue.WithdrawCommitAsync(commit, cancellation);
+        var reply = new WithdrawReply { Name = commit.Model, Revision = commit.Revision, OnlyCommit = true };
+        try
+        {
+            var (current, _) = await files.FindAsync(commit.Model, [], warn: null, cancellation);
+            reply.Current = ModelReferenceResolver.FormatShortName(current);
+        }
+        catch (CommandException)
+        {
+            // The withdrawal has succeeded, although the name is now unknown or ambiguous.
+        }
+        return reply;
     }
 }

@@ -39,7 +39,10 @@ public sealed class OfferHandler(
         var others = OfferSelector.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
         var added = await swarm.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
-        if (relisted.Count > 0) await catalogue.UndoWithdrawalsAsync(relisted.Select(e => e.ModelId), cancellation);
+        var whole = relisted.Where(entry => entry.Attachment is null).Select(entry => entry.ModelId).ToList();
+        if (whole.Count > 0) await catalogue.UndoWithdrawalsAsync(whole, cancellation);
+        foreach (var commit in relisted.Where(entry => entry.Attachment is not null))
+            await catalogue.UndoCommitWithdrawalAsync(commit, cancellation);
         if (added.Count > 0) await queue.AddAsync(added, cancellation);
         if (added.Count + relisted.Count > 0) await replicas.ReconcileAsync();
         var shown = models.UnionBy(
@@ -49,7 +52,7 @@ public sealed class OfferHandler(
         return await reporter.DescribeAsync([.. shown], [.. selected], cancellation);
     }
 
-    /// <summary>Separates the models to list again from the names of local models.</summary>
+    /// <summary>Separates the models and commits to list again from the names of local models.</summary>
     private async Task<(List<CatalogueEntry> Relisted, OfferSelection Local)> SelectWithdrawnAsync(
         OfferSelection selection, IReadOnlyList<OfferCandidate> models, CancellationToken cancellation)
     {
@@ -65,13 +68,18 @@ public sealed class OfferHandler(
         var local = new OfferSelection();
         foreach (var name in selection.Models)
         {
+            if (WithdrawalSelector.FindCommit(name, [.. known.Values.Where(one => one.Active)]) is { } commit)
+            {
+                relisted.Add(commit);
+                continue;
+            }
             var entry = WithdrawalSelector.FindNamed(name, known, models);
             // A model that is already back is accepted, so that the command can be repeated.
             if (isFounder && entry is not null) relisted.Add(entry);
             else if (entry is { Active: false }) throw CreateWithdrawnError(entry);
             else local.Models.Add(name);
         }
-        return ([.. relisted.DistinctBy(entry => entry.ModelId)], local);
+        return ([.. relisted.DistinctBy(ModelReferenceResolver.FormatExact)], local);
     }
 
     private CommandException CreateWithdrawnError(CatalogueEntry entry) => keys.CreateRefusal(

@@ -14,6 +14,16 @@ internal static class WithdrawalSelector
             .OrderByDescending(one => one.WithdrawnMs).Select(one => one.Entry),
     ];
 
+    /// <summary>Finds the withdrawn commit of a catalogued model that a name means; null if there is none.</summary>
+    /// <exception cref="CommandException">The name matches several.</exception>
+    public static CatalogueEntry? FindCommit(string name, IReadOnlyCollection<CatalogueEntry> catalogued)
+    {
+        if (!ModelReferenceResolver.Find(name, catalogued).IsEmpty) return null;
+        var found = ModelReferenceResolver.FindCommits(
+            name, [.. catalogued.SelectMany(entry => entry.ListWithdrawnCommits())]);
+        return found.Length > 1 ? throw OfferSelector.CreateAmbiguousError(name, found) : found.FirstOrDefault();
+    }
+
     /// <summary>
     /// Finds the one withdrawn or catalogued model that a name means. Returns null if the name is for
     /// <see cref="OfferSelector"/>: it matches a model that only this node knows, or nothing definite.

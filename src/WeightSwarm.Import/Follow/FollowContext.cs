@@ -83,6 +83,10 @@ public sealed class FollowContext(
     internal bool IsWithdrawn(FollowedRepository repository) =>
         _withdrawn.Contains(repository.Listed.Name) || _withdrawn.Contains(repository.Listed.Commit);
 
+    /// <summary>Whether the repository's head was withdrawn alone, which does not keep later commits out.</summary>
+    internal bool IsHeadWithdrawn(FollowedRepository repository) => GetRevisions(repository)
+        .SelectMany(model => model.Entry.ListWithdrawnCommits()).Any(one => one.Revision == repository.Listed.Commit);
+
     /// <summary>Returns the catalogued revisions under any of a repository's names.</summary>
     internal IReadOnlyList<ModelView> GetRevisions(FollowedRepository repository) =>
         [.. repository.Keys.SelectMany(key => Models[key]).DistinctBy(model => model.Entry.ModelId)];

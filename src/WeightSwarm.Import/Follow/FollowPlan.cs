@@ -137,6 +137,8 @@ public sealed class FollowPlan
             return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
         if (!isLost && (repository.WasWithdrawn || _context.IsWithdrawn(repository)))
             return Skip(new(FollowCode.Withdrawn, "withdrawn from the catalogue"));
+        if (_context.IsHeadWithdrawn(repository))
+            return Skip(new(FollowCode.Withdrawn, "its newest commit was withdrawn from the catalogue"));
         if (repository.WasCatalogued && latest is null)
             return Skip(new(FollowCode.Missing, "was catalogued earlier, but this node has no entry for it now"));
         if (repository is { IsGone: true, Verdict.Code: FollowCode.Unchanged })

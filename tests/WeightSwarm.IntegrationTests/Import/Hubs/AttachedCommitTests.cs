@@ -74,7 +74,7 @@ public sealed class AttachedCommitTests
         await lab.WaitForMainAsync(mirror[0], lab.Commits[^1]);
         await lab.AssertRestoresAllAsync(mirror[0]);
 
-        (await swarm[0].RunAsync("withdraw", $"{Model}@{lab.Commits[1].Commit}")).Failed(2, "ambiguous", "4 commits");
+        (await swarm[0].RunAsync("withdraw", $"{Model}@{lab.Commits[0].Commit}")).Failed(2, "ambiguous", "4 commits");
         await swarm[0].AskAsync("withdraw", Model);
         await swarm.UntilAsync(async () => (await swarm[1].ListAsync("name")).Length == 0, "the withdrawal");
         await swarm[1].AskAsync("publish", swarm.At("site"));

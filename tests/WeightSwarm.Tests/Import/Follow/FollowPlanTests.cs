@@ -247,6 +247,18 @@ public sealed class FollowPlanTests
     }
 
     [Fact]
+    public void WithdrawnHead_IsSkipped_ButTheNextCommitIsNot()
+    {
+        var commit = new CommitAttachment("lab/m", _second, Entry("m").ManifestHash, 1, 1, Now);
+        var context = Context([Entry("m").Attach([commit.Withdraw()])]);
+        FollowCode? Decide(string head) =>
+            new FollowPlan(Start(Listed("m") with { Commit = head }), context).Decisions.Single().Code;
+
+        Assert.Equal(FollowCode.Withdrawn, Decide(_second));
+        Assert.Equal(FollowCode.Unchecked, Decide(new('c', 40)));
+    }
+
+    [Fact]
     public void Site_CannotTakeOverOurNames()
     {
         var own = Entry("a") with { Aliases = ModelAliases.Create([new("v1", true, 1)], ["lab/former"]) };
