@@ -29,11 +29,8 @@ internal sealed record RestoreSource(ModelContent Content, byte[]? Proof, Restor
     /// <summary>The result to report if the entry refers to a proof that is unavailable.</summary>
     public CommitProofResult? MissingProof { get; init; }
 
-    /// <inheritdoc cref="RestorePipeline.EnforcesProof"/>
-    public bool EnforcesProof { get; init; }
-
-    /// <summary>Whether nobody vouches for the source, so that only the proof makes a file acceptable.</summary>
-    public bool IsFromStranger { get; init; }
+    /// <inheritdoc cref="CommitProofPolicy"/>
+    public CommitProofPolicy Policy { get; init; } = new();
 
     /// <summary>The model as the source describes it; null to describe it from its entry.</summary>
     public ModelInfo? Model { get; init; }
@@ -81,8 +78,6 @@ public sealed record ClientRestore(
         var entry = source.Content.Entry;
         var manifest = await source.Read(new(commit.ManifestHash, CommitAttachment.MaxFileBytes));
         var proof = commit.ProofHash is { } hash ? await source.Read(new(hash, GitCommitProof.MaxBytes)) : null;
-        if (source.EnforcesProof && commit.ProofHash is not null && proof is null)
-            throw ModelRestoreSource.CreateUnavailableError(entry, "the proof");
         return source with
         {
             Content = source.Content.ForCommit(entry.Describe(commit), manifest)
@@ -100,14 +95,19 @@ public sealed record ClientRestore(
         var selection = RestoreFileSelection.Create(content, shelf is null ? source.Globs : []);
         var folder = shelf?.DataFolder ?? Request.Folder;
         var files = new ModelRestoreSource(
-            selection, source.Fetch, source.Read, (intact, root) => Task.FromResult(CheckProof(source, intact, root)));
+            selection, source.Fetch, source.Read, source.Policy with { Reference = Request.Model },
+            (wanted, getPath) => Task.FromResult(CheckProof(source, wanted, getPath)));
         var pipeline = new RestorePipeline(files, folder, new LinuxVolumeInspector(), Report, Cancellation)
         {
             Repairs = IsArchive,
-            EnforcesProof = source.EnforcesProof || source.IsFromStranger,
         };
         var outcome = shelf is null ? await pipeline.RunAsync(Request.Verify)
             : await shelf.WriteAsync(() => pipeline.RunAsync(onlyVerifies: false));
+        if (shelf is not null && source.Commit is { } named && !shelf.OmittedCommits.Contains(named.Revision))
+        {
+            var archived = CheckArchivedCommit(await OpenCommitAsync(source), folder);
+            if (archived is { Problem.Length: > 0 }) outcome = outcome with { Proof = archived };
+        }
         var result = RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
         result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Entry])[0];
         foreach (var commit in shelf?.OmittedCommits ?? [])
@@ -115,14 +115,23 @@ public sealed record ClientRestore(
         return result;
     }
 
-    private CommitProofResult? CheckProof(RestoreSource source, IEnumerable<ManifestFile> files, string folder)
+    // A shelf has an attached file only under its hash, so the policy applies when the commit is restored from there.
+    private CommitProofResult? CheckArchivedCommit(RestoreSource commit, string dataFolder)
+    {
+        var content = commit.Content;
+        var inTorrent = content.Manifest.Files.ToHashSet();
+        var metadata = DonationStructure.GetMetadataFolder(Path.GetDirectoryName(dataFolder)!, content.Metainfo.Name);
+        return CheckProof(commit, content.CommitManifest.Files, file => inTorrent.Contains(file)
+            ? Path.Combine(dataFolder, file.Path) : Path.Combine(metadata, CommitAttachment.GetFileName(file.Sha256)));
+    }
+
+    private CommitProofResult? CheckProof(
+        RestoreSource source, IEnumerable<ManifestFile> files, Func<ManifestFile, string?> getPath)
     {
         var content = source.Content;
-        if (source.IsFromStranger)
-            return CommitProofProvider.CheckFilesStrictly(
-                source.Proof ?? [], content.Entry.Revision, [.. files], folder, Cancellation);
-        if (content.Entry.ProofHash is null) return null;
-        if (source.Proof is null) return source.MissingProof;
-        return CommitProofProvider.CheckFiles(source.Proof, content, files, folder, Cancellation);
+        if (source.Proof is null && !source.Policy.IsFromStranger)
+            return content.Entry.ProofHash is null ? null : source.MissingProof;
+        return CommitProofProvider.CheckFiles(
+            source.Proof ?? [], content.Entry.Revision, content.CommitManifest, files, getPath, Cancellation);
     }
 }

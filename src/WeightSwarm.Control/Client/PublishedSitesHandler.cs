@@ -6,6 +6,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
@@ -114,7 +115,8 @@ public sealed class PublishedSitesHandler : IDisposable
         {
             Commit = commit.Attachment,
             Globs = globs,
-            EnforcesProof = true,
+            Policy = new() { IsFromSite = true, Sources = [site.PinnedLink] },
+            MissingProof = CommitProofResult.CreateUnavailable("the site lacks the proof that its catalogue lists"),
             Model = Map(site, GetModel(commit) with { Entry = commit }).Model,
         });
 
@@ -184,7 +186,7 @@ public sealed class PublishedSitesHandler : IDisposable
         var (site, entry) = matches[0];
         try
         {
-            return (site, await site.Reader.ReadModelAsync(entry.GetStored(), cancellation));
+            return (site, await site.Reader.ReadModelAsync(entry.GetStored(), cancellation, isMirrored: false));
         }
         catch (CommandException e) when (matches.Count > 1 && !IsForgery(e))
         {

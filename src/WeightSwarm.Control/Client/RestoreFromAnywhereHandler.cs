@@ -52,7 +52,7 @@ public static class RestoreFromAnywhereHandler
                 // The content describes an attached commit already.
                 Commit = null,
                 Globs = restore.Globs,
-                IsFromStranger = true,
+                Policy = new() { IsFromStranger = true },
             };
             var result = await (restore with { Report = Report, Cancellation = cancellation }).RunAsync(source);
             if (copy.Coverage.Missing is { IsEmpty: false } missing)

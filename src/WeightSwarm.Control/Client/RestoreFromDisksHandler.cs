@@ -34,6 +34,7 @@ public sealed class RestoreFromDisksHandler(
         {
             Commit = commit,
             Globs = globs,
+            Policy = new() { Sources = disks },
             MissingProof = CommitProofResult.CreateUnavailable(
                 "these disks lack the proof that the model's files match its Git commit"),
         };

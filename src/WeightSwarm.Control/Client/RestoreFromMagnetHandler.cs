@@ -52,7 +52,7 @@ public static class RestoreFromMagnetHandler
             new MagnetRestoreSource(torrent, globs, FetchAsync), request.Folder, new LinuxVolumeInspector(),
             restore.Report, cancellation);
         var result = RestoreReplyMapper.Map(request.Folder, await pipeline.RunAsync(request.Verify));
-        result.Proof = new ProofInfo { Problem = "a magnet link proves no commit; use --from with the model's site" };
+        result.Proof ??= new() { Problem = "a magnet link proves no commit; use --from with the model's site" };
         result.Model = new ModelInfo
         {
             // A link's display name is not covered by its hashes.

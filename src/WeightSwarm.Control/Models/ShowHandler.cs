@@ -66,11 +66,11 @@ public sealed class ShowHandler(
         if (reviews.HasChanged(proposal.Entry)) reply.Notes.Add("warning: this differs from the proposal you last saw");
         if (entry.WeightMetadata != proposal.Entry.WeightMetadata)
             reply.Notes.Add("warning: the file names imply hazards that the proposer did not declare");
-        reply.Notes.Add(await metadata.CheckCommitProofAsync(content, [], "", cancellation) switch
+        reply.Notes.Add(await metadata.CheckCommitProofAsync(content, cancellation) switch
         {
             null => "there is no proof of origin: the name, revision and licence are the proposer's word",
-            { Proof.Chain: var chain } => $"a proof ties the file list to commit {chain.Id}; check that the " +
-                "publisher's repository has that commit",
+            { Proof.Chain: var chain, Problem: "" } => $"a proof ties the file list to commit {chain.Id}; check " +
+                "that the publisher's repository has that commit",
             var failed => $"warning: {PlainText.Sanitise(failed.Problem)}",
         });
         reviews.SetReviewed(proposal.Entry, isReviewed: true);

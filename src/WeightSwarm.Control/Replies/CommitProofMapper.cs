@@ -29,6 +29,14 @@ public sealed class CommitProofMapper(
         var getPath = LocalModelFileLocator.CreatePathResolver(models, content, store);
         var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
         var found = await proofs.VerifyAsync(content, holders, getPath, isHashed: false, cancellation);
+        if (!found.Compared.Mismatches.IsEmpty)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
+                new CommitProofPolicy().DescribeRefusal(entry, found.Problem));
+        if (found.Compared.LfsPointer is not null)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
+                $"{entry.Model} lacks a file of its Git commit: {found.Problem}; add the model again with that file");
         if (found.IsRejected)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
@@ -50,7 +58,8 @@ public sealed class CommitProofMapper(
     /// <summary>Summarises a commit proof. A failed check is described in the result, not thrown.</summary>
     internal static ProofInfo Map(CommitProofResult found)
     {
-        if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };
+        if (found is not { Proof.Chain: var chain, Problem: "" })
+            return new ProofInfo { Problem = found.Problem, WrongFile = found.Compared.Problem.Length > 0 };
         var (commit, byHash) = (chain.Commit, chain.Files.Where(file => file.IsPointer).ToList());
         return new ProofInfo
         {

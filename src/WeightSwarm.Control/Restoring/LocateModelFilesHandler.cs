@@ -11,13 +11,15 @@ using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
+using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 
 namespace WeightSwarm.Control.Restoring;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
     ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
-    IStoredModelSource models, ContentAddressedStore store, StateFolder state) : IControlHandler
+    IStoredModelSource models, ContentAddressedStore store, StateFolder state, CommitProofProvider proofs)
+    : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
 
@@ -55,7 +57,8 @@ internal sealed class LocateModelFilesHandler(
         // The command applies its own patterns, and needs the other files to complete what they select.
         if (request.Files.Count == 0 && !globs.IsEmpty)
             files = files.Where(file => globs.Any(glob => glob.Matches(file.File.Path)));
-        reply.Files.AddRange(files.Select(file =>
+        var accepted = ApplyProof(entry, [.. files], globs, GetLocalParts, reply.Model.Warnings.Add, cancellation);
+        reply.Files.AddRange(accepted.Select(file =>
             new LocatedFileInfo
             {
                 Path = file.File.Path,
@@ -71,6 +74,38 @@ internal sealed class LocateModelFilesHandler(
             .Select(file => SavedOllamaSettings.FindForOwner(state, entry.Model, file.Sha256))
             .OfType<OllamaSetupInfo>());
         return reply;
+
+        IReadOnlyList<string> GetLocalParts(ManifestFile file) => getPath(file) is { } path ? [path] : getParts(file);
+    }
+
+    /// <summary>
+    /// Returns the files that do not contradict the commit's proof. A program's cache has them under the model's name,
+    /// so a request by ID makes no difference. The command checks each file's SHA-256.
+    /// </summary>
+    /// <exception cref="CommandException">A file that the globs select contradicts the proof.</exception>
+    private IEnumerable<ServedModelFile> ApplyProof(
+        CatalogueEntry commit, List<ServedModelFile> files, ImmutableArray<FileGlob> globs,
+        Func<ManifestFile, IReadOnlyList<string>> getParts, Action<string> warn, CancellationToken cancellation)
+    {
+        var matches = files.Where(file => file.Expected is not null).Select(file => file.Expected!).ToList();
+        if (matches.Count == 0)
+        {
+            if (proofs.DescribeMissing(commit).Problem is { Length: > 0 } problem)
+                warn($"the files were not compared with their commit, because {problem}");
+            var pointer = GitCommitFileVerifier.FindLfsPointer(
+                files.Select(file => file.File), file => getParts(file) is [var path] ? path : null);
+            if (pointer is not null) warn(GitCommitFileVerifier.DescribeLfsPointer(pointer));
+            return files;
+        }
+
+        var compared = proofs.Compare(commit, matches, getParts, isHashed: false, cancellation);
+        var selected = compared.Mismatches.FindAll(
+            match => globs.IsEmpty || globs.Any(glob => glob.Matches(match.File.Path)));
+        var result = CommitProofResult.Create(null, compared with { Mismatches = selected });
+        new CommitProofPolicy().Enforce(commit, result);
+        if (result.Problem.Length > 0) warn(result.Problem);
+        if (compared.Fault.Length > 0) warn($"{compared.Fault}, and is not exported");
+        return files.ExceptBy(compared.Mismatches, file => file.Expected);
     }
 
     /// <summary>Resolves symbolic links, because a hard link must be made to the file itself.</summary>

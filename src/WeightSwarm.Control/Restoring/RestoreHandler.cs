@@ -54,7 +54,11 @@ internal sealed class RestoreHandler(
         if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, cancellation);
         else
         {
-            var job = new RestoreJob(entry, Path.GetFullPath(request.Folder), globs) { OnlyVerifies = request.Verify };
+            var job = new RestoreJob(entry, Path.GetFullPath(request.Folder), globs)
+            {
+                OnlyVerifies = request.Verify,
+                ProofPolicy = new(request.Model),
+            };
             var outcome = await restorer.RestoreAsync(job, Report, cancellation);
             result = RestoreReplyMapper.Map(job.Folder, outcome, inspects: proposal is not null);
         }

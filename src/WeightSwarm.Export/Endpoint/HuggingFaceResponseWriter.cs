@@ -46,9 +46,7 @@ public static class HuggingFaceResponseWriter
         if (error.IsTemporary && DownloadClients.FindLibtorrentRange(context.Request) is { } range)
             return WriteTruncatedAsync(context.Response, range);
         if (error.AbsentFromCommit.Length > 0) headers["X-Repo-Commit"] = error.AbsentFromCommit;
-        // Clients print only the first warning with each topic, which is the text before the first semicolon.
-        if (error.Warning.Length > 0)
-            headers["X-HF-Warning"] = ToHeaderValue($"{error.Warning.Split(';')[0]}; {error.Warning}");
+        if (error.Warning.Length > 0) SetWarning(context.Response, error.Warning);
         // Ollama shows the message of every error except a 404.
         var isHidden = error.Status == StatusCodes.Status404NotFound
             && context.Request.Headers.UserAgent.ToString().StartsWith("ollama/", StringComparison.Ordinal);
@@ -64,6 +62,10 @@ public static class HuggingFaceResponseWriter
             json.WriteEndObject();
         });
     }
+
+    // Clients print only the first warning with each topic, which is the text before the first semicolon.
+    internal static void SetWarning(HttpResponse response, string warning) =>
+        response.Headers["X-HF-Warning"] = ToHeaderValue($"{warning.Split(';')[0]}; {warning}");
 
     /// <summary>Replaces the characters that an HTTP header cannot contain.</summary>
     internal static string ToHeaderValue(string text) =>

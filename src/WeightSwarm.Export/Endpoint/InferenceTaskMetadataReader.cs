@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Endpoint;
@@ -12,7 +11,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// Reads what <c>model_info</c> reports from a model's card (README.md) and config.json. They are hash-checked like any
 /// other file that this node serves.
 /// </summary>
-public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, IReadOnlyReplicaTable table, Clock clock)
+public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, Clock clock)
 {
     // Clients wait 10 s for metadata.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
@@ -50,7 +49,7 @@ public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, I
     {
         if (revision.Files.GetValueOrDefault(path) is not { File.Bytes: > 0 } file) return [];
         var range = new ByteRange(0, Math.Min(file.File.Bytes, maxBytes) - 1);
-        if (!mayFetch && !(IsHeld(file, range.First) && IsHeld(file, range.Last))) return [];
+        if (!mayFetch && !streamer.IsHeld(file)) return [];
         using var timeout = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.RequestAborted);
         using var bytes = new MemoryStream();
@@ -71,7 +70,4 @@ public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, I
             return [];
         }
     }
-
-    private bool IsHeld(ServedModelFile file, long offset) => file.Attached is not null || table.GetSliceState(
-        file.Content.Entry.ModelId, file.Content.Entry.GetSliceIndex(file.GetPieceAt(offset))).Held;
 }

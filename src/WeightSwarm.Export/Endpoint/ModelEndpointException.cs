@@ -35,6 +35,9 @@ public sealed class ModelEndpointException(int status, string code, string messa
     /// <summary>Whether the cause is likely to pass by itself within minutes.</summary>
     internal bool IsTemporary => status == StatusCodes.Status429TooManyRequests;
 
+    /// <summary>Whether the file contradicts the proof of the requested commit.</summary>
+    public bool IsMismatch => status == StatusCodes.Status409Conflict;
+
     /// <summary>The delay to suggest with status 429 or 503.</summary>
     internal TimeSpan RetryAfter { get; set; } = TimeSpan.FromSeconds(30);
 

@@ -11,12 +11,21 @@ public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
     internal string Disposition { get; init; } = "inline";
 
     /// <summary>Handles file downloads on Hugging Face's <c>resolve</c> and <c>raw</c> routes.</summary>
-    internal async Task HandleAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    internal Task HandleAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    {
+        var file = revision.GetFile(target.Path);
+        context.Response.Headers["X-Repo-Commit"] = revision.Revision.Commit;
+        return HandleAsync(context, file, isRaw: target.Operation == "raw");
+    }
+
+    /// <summary>Answers GET or HEAD for a file. A raw request may get its Git LFS pointer.</summary>
+    internal async Task HandleAsync(HttpContext context, ServedModelFile file, bool isRaw)
     {
         var (response, headers) = (context.Response, context.Response.Headers);
-        var file = revision.GetFile(target.Path);
-        headers["X-Repo-Commit"] = revision.Revision.Commit;
-        var pointer = target.Operation == "raw" && file.IsRawPointer ? file.Pointer : null;
+        var pointer = isRaw && file.IsRawPointer ? file.Pointer : null;
+        var mayOmitContents = HttpMethods.IsHead(context.Request.Method) || pointer is not null || file.File.Bytes == 0
+            || context.Request.Headers.IfNoneMatch.Count > 0;
+        if (mayOmitContents) await CheckIfHeldAsync(context, file);
         var (bytes, tag) = (pointer?.Length ?? file.File.Bytes, $"\"{(pointer is null ? file.Tag : file.GitId)}\"");
         headers.ETag = tag;
         if (pointer is null && file.IsPointer)
@@ -45,10 +54,24 @@ public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
     /// <summary>Sends a file, or the requested range of it, so that a browser can resume the download.</summary>
     public async Task SendAsync(HttpContext context, ServedModelFile file)
     {
+        await streamer.CheckAsync(file, mayFetch: false, context);
         var tag = $"\"{file.Tag}\"";
         context.Response.ContentType = "application/octet-stream";
         (context.Response.Headers.ETag, context.Response.Headers.AcceptRanges) = (tag, "bytes");
         if (SelectRange(context, file.File.Bytes, tag) is { } range) await streamer.SendAsync(file, range, context);
+    }
+
+    /// <summary>Refuses to describe a file that this node can tell to be false without fetching it.</summary>
+    internal async Task CheckIfHeldAsync(HttpContext context, ServedModelFile file)
+    {
+        try
+        {
+            await streamer.CheckAsync(file, mayFetch: false, context);
+        }
+        catch (ModelEndpointException error) when (!error.IsMismatch)
+        {
+            // The client may have the file in its cache. Otherwise its download reports the error.
+        }
     }
 
     /// <summary>Sends generated content, or the requested range of it. <paramref name="tag"/> is its ETag.</summary>

@@ -61,6 +61,7 @@ public sealed class OllamaRegistryHandler(
                 available.AddRange(ownTag is null ? GgufQuantisationSelector.ListTags(paths) : [ownTag]);
                 continue;
             }
+            await files.CheckIfHeldAsync(context, revision.Files[weights]);
             await SendManifestAsync(context, revision, weights);
             return;
         }
@@ -97,7 +98,8 @@ public sealed class OllamaRegistryHandler(
                 if (await TrySendBlobAsync(context, await library.OpenAsync(named, context.RequestAborted), hash))
                     return;
             }
-            catch (ModelEndpointException error) when (error.IsUnavailable && !context.Response.HasStarted)
+            catch (ModelEndpointException error)
+                when ((error.IsUnavailable || error.IsMismatch) && !context.Response.HasStarted)
             {
                 // Another revision may have the same file.
                 unavailable ??= error;

@@ -8,16 +8,24 @@ namespace WeightSwarm.Export.Endpoint;
 /// <summary>A file of a model revision, as served by the Hugging Face-compatible endpoint.</summary>
 /// <param name="Content">The model that contains it.</param>
 /// <param name="Index">Its index in the manifest and the .torrent; -1 if it is attached.</param>
-/// <param name="GitId">The Git object id of the file, or of its LFS pointer.</param>
-/// <param name="IsPointer">Whether the repository stores it in LFS, with a pointer that has its SHA-256 and
-/// size.</param>
-public sealed record ServedModelFile(ModelContent Content, int Index, string GitId, bool IsPointer)
+/// <param name="Commit">The commit of that model that lists it.</param>
+/// <param name="Expected">What the commit proof says it must be; null without a proof.</param>
+public sealed record ServedModelFile(ModelContent Content, int Index, CatalogueEntry Commit, CommitFileMatch? Expected)
 {
     // Up to this size, a raw request returns the file itself rather than its pointer.
     private const long MaxRawBytes = 1 << 20;
 
     /// <summary>The file's path, size and hashes.</summary>
     public ManifestFile File => Attached?.File ?? Content.Manifest.Files[Index];
+
+    /// <summary>
+    /// Whether it is presented as a Git LFS file. So is every file whose blob id is unknown, because a pointer's id can
+    /// be computed from the SHA-256 and size.
+    /// </summary>
+    internal bool IsPointer => Expected is not { IsPointer: false, Fault: "" };
+
+    /// <summary>The Git object id of the file, or of its LFS pointer.</summary>
+    internal string GitId => Expected is { Fault: "" } ? Expected.Id : GitObject.ComputeId("blob", Pointer);
 
     /// <summary>Null if the file is in the torrent.</summary>
     internal ServedAttachedFile? Attached { get; init; }

@@ -6,9 +6,11 @@ using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -18,15 +20,15 @@ namespace WeightSwarm.Export.Endpoint;
 /// </summary>
 public sealed class ServedModelLibrary(
     SwarmHandle swarm, IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
-    AttachmentFetcher attachments, HuggingFaceFallbackProxy fallback)
+    AttachmentFetcher attachments, HuggingFaceFallbackProxy fallback, ContentAddressedStore store, Clock clock)
 {
     private const int MaxCached = 16;
 
     // Clients can load a model without its commit proof, so the proof is not worth a long wait.
-    private static readonly TimeSpan _proofTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _proofTimeout = TimeSpan.FromSeconds(2), _proofRetry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
-    private readonly LinkedList<ServedModelRevision> _cache = new();
+    private readonly LinkedList<CachedRevision> _cache = new();
 
     /// <summary>Selects the models to serve from a snapshot that has a view. By default, all of them.</summary>
     internal Func<SwarmSnapshot, ImmutableArray<ModelView>> SelectModels { get; init; } =
@@ -101,7 +103,7 @@ public sealed class ServedModelLibrary(
     }
 
     /// <summary>
-    /// Removes each entry whose commit proof is invalid or withheld, if another entry of its revision has a valid one.
+    /// Removes each entry whose proof is invalid, withheld or contradicted, if another of its revision has a good one.
     /// Any curator can write a proof's hash, so the hash alone must not outrank a real proof.
     /// </summary>
     public async Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
@@ -114,8 +116,9 @@ public sealed class ServedModelLibrary(
             foreach (var entry in rivals)
             {
                 var (content, proof, _) = await LoadAsync(entry, cancellation);
-                hasValid |= proof is not null;
-                if (content is not null && proof is null) unproved.Add(entry);
+                var isValid = proof is not null && proofs.FindMismatch(entry) is null;
+                hasValid |= isValid;
+                if (content is not null && !isValid) unproved.Add(entry);
             }
 
             if (hasValid) entries = entries.RemoveRange(unproved);
@@ -139,9 +142,12 @@ public sealed class ServedModelLibrary(
     {
         if (FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
+        var (contradicted, missingProofs) = (proofs.ContradictedCommits, new List<Hash256>());
         var trusted = await RemoveFalseClaimsAsync(named.Entries, cancellation);
         // A proof that was only late may arrive.
-        var (isComplete, reason) = (named.Entries.Except(trusted).All(one => proofs.FindRejection(one) != null), "");
+        var isComplete = named.Entries.Except(trusted)
+            .All(one => (proofs.FindRejection(one) ?? proofs.FindMismatch(one)) is not null);
+        var reason = "";
         var found = new List<VerifiedCommitProof>();
         var proved = new HashSet<string>(StringComparer.Ordinal);
         foreach (var entry in CommitEntryRanking.OrderAsSources(trusted)
@@ -153,6 +159,7 @@ public sealed class ServedModelLibrary(
                 (isComplete, reason) = (false, problem);
                 continue;
             }
+            if (proof is null) AddMissingProof(entry);
             // The proof of another commit with the same files does not show what else this one has.
             if (proof?.Chain.Id == named.Commit) found.Add(proof);
             foreach (var file in GetFiles(content, proof))
@@ -163,17 +170,27 @@ public sealed class ServedModelLibrary(
             throw ModelEndpointException.Unavailable(
                 $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
                 $"hold it");
+        var listing = found.Count == 0 ? null
+            : new CommitFileListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
+        // One entry's proof also binds the files that other entries offer for its commit.
+        foreach (var file in files.Values.Where(file => !proved.Contains(file.File.Path)).ToList())
+            if (listing?.Match(file.File) is { } expected)
+                files[file.File.Path] = file with { Expected = expected };
         foreach (var entry in named.Earlier)
         {
             // An attached commit of main has the weights of its torrent, whose file list is easier to get.
             var (content, proof, _) = await LoadAsync(entry.GetStored(), cancellation);
+            if (proof is null) AddMissingProof(entry.GetStored());
             if (content is null) isComplete = false;
             else AddEarlierWeights(files, GetFiles(content, proof), named.Best);
         }
-        var listing = found.Count == 0 ? null
-            : new CommitFileListing(found[0].Chain.Commit.Tree, found.SelectMany(proof => proof.Proof.Trees));
         var served = new ServedModelRevision(named, files, listing);
-        return isComplete ? AddToCache(served) : served;
+        return isComplete ? AddToCache(new(served, clock.Now, contradicted, missingProofs)) : served;
+
+        void AddMissingProof(CatalogueEntry entry)
+        {
+            if (entry.ProofHash is { } hash && proofs.FindRejection(entry) is null) missingProofs.Add(hash);
+        }
     }
 
     /// <summary>
@@ -183,19 +200,15 @@ public sealed class ServedModelLibrary(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation) =>
         GetFiles(content, await TryGetProofAsync(content, holders, cancellation));
 
-    /// <summary>
-    /// Returns a commit's files in manifest order. Without a proof their Git blob ids are unknown, so each is presented
-    /// as a Git LFS file, whose id can be computed from the SHA-256 and size.
-    /// </summary>
-    public IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof = null)
+    private IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof)
     {
         var stored = content.GetStored();
         var indexes = content.Manifest.Files.Index().ToDictionary(one => one.Item, one => one.Index);
-        var files = proof?.Chain.Files ?? content.CommitManifest.Files.Select(file => new CommitFileMatch(
-            file, GitObject.ComputeId("blob", GitObject.CreateLfsPointer(file.Sha256, file.Bytes)), IsPointer: true));
-        return files.Select(one => indexes.TryGetValue(one.File, out var index)
-            ? new ServedModelFile(stored, index, one.Id, one.IsPointer)
-            : new(stored, -1, one.Id, one.IsPointer) { Attached = new(one.File, content.Entry, attachments) });
+        return content.CommitManifest.Files.Select((file, at) =>
+            new ServedModelFile(stored, indexes.GetValueOrDefault(file, -1), content.Entry, proof?.Chain.Files[at])
+            {
+                Attached = indexes.ContainsKey(file) ? null : new(file, content.Entry, attachments),
+            });
     }
 
     // A GGUF file is a model of its own. Beside a whole commit, other old weights could be loaded instead of the new.
@@ -217,15 +230,20 @@ public sealed class ServedModelLibrary(
     private async Task<VerifiedCommitProof?> TryGetProofAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(_proofTimeout);
         try
         {
-            return await proofs.GetAsync(content, holders, timeout.Token);
+            return await FetchAsync().WaitAsync(_proofTimeout, clock.Time, cancellation);
         }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        catch (TimeoutException)
         {
             return null;
+        }
+
+        // The fetch outlives the wait, so that a slow proof applies to later requests.
+        async Task<VerifiedCommitProof?> FetchAsync()
+        {
+            using var timeout = new CancellationTokenSource(_proofRetry, clock.Time);
+            return await proofs.GetAsync(content, holders, timeout.Token);
         }
     }
 
@@ -233,30 +251,44 @@ public sealed class ServedModelLibrary(
     {
         lock (_lock)
         {
-            var found = _cache.FirstOrDefault(cached =>
-                (cached.Revision.Model, cached.Revision.Commit) == (named.Model, named.Commit)
-                && cached.Revision.Entries.Select(GetCacheKey).SequenceEqual(named.Entries.Select(GetCacheKey))
-                && cached.Revision.Earlier.Select(GetCacheKey).SequenceEqual(named.Earlier.Select(GetCacheKey)));
+            var found = _cache.FirstOrDefault(cached => IsSame(cached.Served.Revision, named));
             if (found is null) return null;
             _cache.Remove(found);
+            if (IsStale(found)) return null;
             _cache.AddFirst(found);
-            return found;
+            return found.Served;
         }
+    }
+
+    private bool IsStale(CachedRevision cached)
+    {
+        // Another entry of the commit may have the right file.
+        if (cached.Served.Revision.Entries.Length > 1 && cached.Contradicted != proofs.ContradictedCommits) return true;
+        var isRetryDue = clock.Now.Since(cached.At) >= _proofRetry.TotalMilliseconds;
+        return cached.MissingProofs.Exists(proof => isRetryDue || store.GetSize(proof) is not null);
     }
 
     /// <summary>Returns the cached instance, so that concurrent first requests end up sharing one.</summary>
-    private ServedModelRevision AddToCache(ServedModelRevision served)
+    private ServedModelRevision AddToCache(CachedRevision added)
     {
         lock (_lock)
         {
-            if (FindCached(served.Revision) is { } cached) return cached;
-            _cache.AddFirst(served);
+            if (FindCached(added.Served.Revision) is { } cached) return cached;
+            _cache.AddFirst(added);
             if (_cache.Count > MaxCached) _cache.RemoveLast();
-            return served;
+            return added.Served;
         }
     }
 
-    // A commit proof may be added later, and another network may slice the model differently.
-    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) GetCacheKey(CatalogueEntry entry) =>
-        (entry.ModelId, entry.ProofHash, entry.PiecesPerSlice);
+    private static bool IsSame(CataloguedModelRevision left, CataloguedModelRevision right) =>
+        (left.Model, left.Commit) == (right.Model, right.Commit)
+        && left.Entries.Select(GetCacheKey).SequenceEqual(right.Entries.Select(GetCacheKey))
+        && left.Earlier.Select(GetCacheKey).SequenceEqual(right.Earlier.Select(GetCacheKey));
+
+    // A proof may be added later, a commit may be replaced, and another network may slice the model differently.
+    private static (Hash256, Hash256?, Hash256?, int) GetCacheKey(CatalogueEntry entry) =>
+        (entry.ModelId, entry.ProofHash, entry.Attachment?.ManifestHash, entry.PiecesPerSlice);
+
+    private sealed record CachedRevision(
+        ServedModelRevision Served, Instant At, int Contradicted, List<Hash256> MissingProofs);
 }

@@ -5,6 +5,7 @@ using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Disks;
@@ -34,17 +35,21 @@ public sealed class GatewayEndpoint : IDisposable
     public GatewayEndpoint(
         GatewayPolicy policy, GatewayFileSource source, GatewayTraffic traffic, SwarmHandle swarm,
         IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs, LiveSettings settings,
-        AttachmentFetcher attachments, VisitorLimiter visitors, DaemonOptions options, Clock clock)
+        AttachmentFetcher attachments, VisitorLimiter visitors, DaemonOptions options, ContentAddressedStore store,
+        Clock clock)
     {
         (_policy, _traffic, _visitors) = (policy, traffic, visitors);
         _noFallback = new HuggingFaceFallbackProxy(settings, options, clock) { IsForbidden = true };
-        var library = new ServedModelLibrary(swarm, table, contents, proofs, attachments, _noFallback)
+        var library = new ServedModelLibrary(swarm, table, contents, proofs, attachments, _noFallback, store, clock)
         {
             SelectModels = policy.SelectModels,
         };
-        var streamer = new VerifiedFileStreamer(source, clock) { Limiter = new VisitorSendLimiter(traffic, policy) };
+        var streamer = new VerifiedFileStreamer(source, proofs, table, clock)
+        {
+            Limiter = new VisitorSendLimiter(traffic, policy),
+        };
         var files = new ModelFileRequestHandler(streamer) { Disposition = "attachment" };
-        var tasks = new InferenceTaskMetadataReader(streamer, table, clock);
+        var tasks = new InferenceTaskMetadataReader(streamer, clock);
         _api = new HuggingFaceApiEndpoint(library, files, tasks, ollama: null, _noFallback);
         _seeds = new WebSeedHandler(policy, library, files, streamer);
     }

@@ -41,8 +41,9 @@ internal sealed class WebSeedHandler(
         // Some clients take a torrent with one file for a single-file torrent, whose URL ends with its name.
         var path = parts.Length == 1 && metainfo.Files is [var only] ? only.Path : string.Join('/', parts.Skip(1));
         var hasName = parts.FirstOrDefault() == metainfo.Name;
-        if (hasName && revision.Files.ContainsKey(path))
-            await files.HandleAsync(context, revision, new("resolve", model.Entry.Model, commit, path));
+        // A web seed supplies a torrent's bytes by its ID, and claims no commit.
+        if (hasName && revision.Files.TryGetValue(path, out var file))
+            await files.HandleAsync(context, file with { Expected = null }, isRaw: false);
         else if (hasName && parts is [_, ".pad", var name] && FindPadding(metainfo, name) is { } bytes)
             await SendPaddingAsync(context, bytes);
         else

@@ -31,8 +31,12 @@ public interface IRestoreSource
     /// <summary>Describes a staged file that still fails verification after a retry.</summary>
     CommandException CreateMismatchError(FileVerificationResult bad, RestoreStagingFolder staging);
 
-    /// <summary>Checks intact files against their Git commit; null if the source claims none.</summary>
-    Task<CommitProofResult?> CheckProofAsync(ImmutableArray<ManifestFile> files, string folder) =>
+    /// <summary>
+    /// Checks files against their Git commit; null if the source claims none. <paramref name="getPath"/> locates those
+    /// that are present and intact.
+    /// </summary>
+    /// <exception cref="CommandException">The <see cref="CommitProofPolicy"/> refuses them.</exception>
+    Task<CommitProofResult?> CheckProofAsync(ImmutableArray<ManifestFile> files, Func<ManifestFile, string?> getPath) =>
         Task.FromResult<CommitProofResult?>(null);
 
     /// <summary>Stages the intact pieces of damaged files in a folder, if the source can recognise them.</summary>

@@ -16,8 +16,9 @@ public delegate Task<byte[]?> AttachedReader(AttachedContent content);
 
 /// <summary>The files of a catalogued model, which are verified against the SHA-256 hashes in its manifest.</summary>
 public sealed class ModelRestoreSource(
-    RestoreFileSelection selection, RestoreFetcher fetch, AttachedReader read,
-    Func<ImmutableArray<ManifestFile>, string, Task<CommitProofResult?>> checkProof) : IRestoreSource
+    RestoreFileSelection selection, RestoreFetcher fetch, AttachedReader read, CommitProofPolicy policy,
+    Func<ImmutableArray<ManifestFile>, Func<ManifestFile, string?>, Task<CommitProofResult?>> checkProof)
+    : IRestoreSource
 {
     private static readonly TimeSpan _pieceReadTimeout = TimeSpan.FromMinutes(2);
 
@@ -70,8 +71,13 @@ public sealed class ModelRestoreSource(
         $"the downloaded data is in {staging.Folder}");
 
     /// <inheritdoc/>
-    public Task<CommitProofResult?> CheckProofAsync(ImmutableArray<ManifestFile> files, string folder) =>
-        checkProof(files, folder);
+    public async Task<CommitProofResult?> CheckProofAsync(
+        ImmutableArray<ManifestFile> files, Func<ManifestFile, string?> getPath)
+    {
+        var result = await checkProof(files, getPath);
+        if (result is not null) policy.Enforce(selection.Commit, result);
+        return result;
+    }
 
     /// <inheritdoc/>
     public Task SalvageAsync(

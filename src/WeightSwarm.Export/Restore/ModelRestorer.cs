@@ -28,6 +28,9 @@ public sealed record RestoreJob(
 {
     /// <summary>Whether to compare the folder with the model, without modifying anything.</summary>
     public bool OnlyVerifies { get; init; }
+
+    /// <inheritdoc cref="CommitProofPolicy"/>
+    public CommitProofPolicy ProofPolicy { get; init; } = new();
 }
 
 /// <summary>The result of restoring or verifying a number of files with a total size in bytes.</summary>
@@ -78,7 +81,7 @@ public sealed class ModelRestorer(
         {
             using var subscription = subscriptions.Subscribe(entry.ModelId);
             var content = await metadata.LocateAsync(entry, _ => { }, token);
-            return (content, await metadata.CheckCommitProofAsync(content, [], "", token));
+            return (content, await metadata.CheckCommitProofAsync(content, token));
         }, cancellation);
 
     /// <summary>
@@ -135,7 +138,8 @@ public sealed class ModelRestorer(
             RestoreFileSelection.Create(content, request.Files),
             (missing, staging) => fetcher.FetchAsync(missing, request.SwarmOnly, staging, report, cancellation),
             attached => ReadAttachedAsync(request.Entry, attached, cancellation),
-            (files, folder) => metadata.CheckCommitProofAsync(content, files, folder, cancellation));
+            request.ProofPolicy,
+            (files, getPath) => metadata.CheckCommitProofAsync(content, files, getPath, cancellation));
         return await new RestorePipeline(source, request.Folder, volumes, report, cancellation)
             .RunAsync(request.OnlyVerifies);
     }

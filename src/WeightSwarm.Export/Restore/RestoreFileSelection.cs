@@ -14,6 +14,9 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
     /// <summary>The selected files that are not in the torrent, and so not among <see cref="Files"/>.</summary>
     internal ImmutableArray<ManifestFile> Attached { get; init; } = [];
 
+    /// <summary>The commit whose files were selected, which may be attached to the torrent's.</summary>
+    internal CatalogueEntry Commit { get; private init; } = Content.Entry;
+
     internal ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
     internal long Bytes => Files.Sum(f => f.Bytes);
@@ -26,7 +29,12 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
             .Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(file.Path))).ToHashSet();
         var files = content.Manifest.Files;
         var indexes = Enumerable.Range(0, files.Length).Where(i => chosen.Contains(files[i]));
-        if (chosen.Count > 0) return new(content.GetStored(), [.. indexes]) { Attached = [.. chosen.Except(files)] };
+        if (chosen.Count > 0)
+            return new(content.GetStored(), [.. indexes])
+            {
+                Attached = [.. chosen.Except(files)],
+                Commit = content.Entry,
+            };
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchFile,
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +

@@ -34,14 +34,16 @@ public sealed class RestoreMetadataSource(
     }
 
     /// <summary>Checks verified files against the model's commit proof; null if it has none.</summary>
-    public async Task<CommitProofResult?> CheckCommitProofAsync(
-        ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
+    internal async Task<CommitProofResult?> CheckCommitProofAsync(
+        ModelContent content, IEnumerable<ManifestFile> files, Func<ManifestFile, string?> getPath,
+        CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
         var holders = await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation);
-        var paths = files.Select(file => file.Path).ToHashSet();
-        return await proofs.VerifyAsync(
-            content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
-            isHashed: true, cancellation);
+        return await proofs.VerifyAsync(content, holders, getPath, isHashed: true, cancellation, files);
     }
+
+    /// <summary>Checks only the list of files against the model's commit proof; null if it has none.</summary>
+    public Task<CommitProofResult?> CheckCommitProofAsync(ModelContent content, CancellationToken cancellation) =>
+        CheckCommitProofAsync(content, content.CommitManifest.Files, _ => null, cancellation);
 }

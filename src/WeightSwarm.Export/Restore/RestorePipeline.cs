@@ -22,10 +22,7 @@ public sealed class RestorePipeline(
     /// </summary>
     public bool Repairs { get; init; }
 
-    /// <summary>Whether files that contradict the proof are refused, instead of restored with a warning.</summary>
-    public bool EnforcesProof { get; init; }
-
-    /// <summary>Restores the files, or only verifies those in the target. Then checks the commit proof.</summary>
+    /// <summary>Restores the files, or only verifies those in the target, and checks the commit proof.</summary>
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
     public async Task<RestoreOutcome> RunAsync(bool onlyVerifies)
@@ -35,21 +32,23 @@ public sealed class RestorePipeline(
         if (onlyVerifies)
         {
             var verdicts = await VerifyAsync(files, folder, RestorePhase.Verifying);
-            return outcome with { Verdicts = verdicts, Proof = await CheckProofAsync(SelectIntact(verdicts), folder) };
+            var intact = SelectIntact(verdicts);
+            return outcome with { Verdicts = verdicts, Proof = await CheckProofAsync(intact, GetTargetPath) };
         }
 
         var kept = await FindIntactAsync(files);
-        if (EnforcesProof) await CheckProofAsync(kept, folder);
         ImmutableArray<ManifestFile> missing = [.. files.Except(kept)];
+        // The list of files alone may contradict the proof, which saves the download.
+        var (fetchedBytes, proof) = (0L, await CheckProofAsync(missing, stagingRoot: null));
         var hasStaging = Directory.Exists(RestoreStagingFolder.GetFolder(source.Id, folder));
-        var fetchedBytes = !missing.IsEmpty || hasStaging ? await RestoreAsync(missing) : 0;
+        if (!missing.IsEmpty || hasStaging) (fetchedBytes, proof) = await RestoreAsync(missing);
         return outcome with
         {
             FetchedBytes = fetchedBytes,
             Kept = kept.Length,
             Created = [.. missing.Select(file => file.Path)],
             Paths = [.. files.Select(file => file.Path)],
-            Proof = await CheckProofAsync(files, folder),
+            Proof = proof,
         };
     }
 
@@ -65,7 +64,7 @@ public sealed class RestorePipeline(
         return present;
     }
 
-    private async Task<long> RestoreAsync(ImmutableArray<ManifestFile> files)
+    private async Task<(long FetchedBytes, CommitProofResult? Proof)> RestoreAsync(ImmutableArray<ManifestFile> files)
     {
         using var staging = RestoreStagingFolder.Open(source.Id, source.Name, folder);
         staging.CheckSpace(files, volumes);
@@ -85,7 +84,7 @@ public sealed class RestorePipeline(
             staging.Pieces.Delete();
             staging.HashedFiles.Clear();
         }
-        if (EnforcesProof) await CheckProofAsync(files, root);
+        var proof = await CheckProofAsync(files, root);
 
         report(new RestoreProgress(RestorePhase.Publishing, bytes, bytes, 0, 0, ""));
         foreach (var file in damaged)
@@ -95,7 +94,7 @@ public sealed class RestorePipeline(
         }
         await Task.Run(() => RestoredFileMover.Publish(root, folder, files), CancellationToken.None);
         staging.Delete();
-        return fetchedBytes;
+        return (fetchedBytes, proof);
     }
 
     private Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
@@ -106,17 +105,24 @@ public sealed class RestorePipeline(
         return source.VerifyAsync(files, root, progress, cancellation);
     }
 
-    private async Task<CommitProofResult?> CheckProofAsync(ImmutableArray<ManifestFile> files, string root)
+    /// <summary>Checks all files. The root is that of the missing ones, and null until they have arrived.</summary>
+    private Task<CommitProofResult?> CheckProofAsync(ImmutableArray<ManifestFile> missing, string? stagingRoot)
+    {
+        var staged = missing.ToDictionary(
+            file => file, file => stagingRoot is null ? null : Path.Combine(stagingRoot, file.Path));
+        return CheckProofAsync(source.Files, file => staged.GetValueOrDefault(file, GetTargetPath(file)));
+    }
+
+    private async Task<CommitProofResult?> CheckProofAsync(
+        ImmutableArray<ManifestFile> files, Func<ManifestFile, string?> getPath)
     {
         if (files.IsEmpty) return null;
-        var result = await source.CheckProofAsync(files, root);
-        if (EnforcesProof && result is { IsRejected: true })
-            throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
-                $"{source.Name}: {result.Problem}; no file was restored. Do not use the data in {root}, and try " +
-                "another site");
-        return result;
+        var result = await source.CheckProofAsync(files, getPath);
+        return result?.Proof is null && GitCommitFileVerifier.FindLfsPointer(files, getPath) is { } pointer
+            ? CommitProofResult.Create(null, new(0, 0) { LfsPointer = pointer }) : result;
     }
+
+    private string GetTargetPath(ManifestFile file) => Path.Combine(folder, file.Path);
 
     private static ImmutableArray<ManifestFile> SelectIntact(ImmutableArray<FileVerificationResult> results) =>
         [.. results.Where(result => result.Outcome == FileVerificationStatus.Intact).Select(result => result.File)];

@@ -76,8 +76,8 @@ internal sealed class FoundCommitDownloader(
                 || FileHasher.Compute(handle, file.Bytes, Report, cancellation) != file.Sha256)
                 throw Reject($"'{file.Path}' differs from the file in the commit");
         }
-        var result = CommitProofProvider.CheckFilesStrictly(proof, job.Stored.Revision, files, root, cancellation);
-        if (result.IsRejected) throw Reject(result.Problem);
+        var result = CommitProofProvider.CheckFiles(proof, job.Stored.Revision, files, root, cancellation);
+        if (result.Problem.Length > 0) throw Reject(result.Problem);
 
         void Report(ReadOnlySpan<byte> block, long offset) => job.Progress.Add(block.Length, isFetched: true);
 

@@ -99,7 +99,7 @@ internal sealed class CataloguedModelAdder(
             throw Reject($"its files do not match its catalogue entry: {fault}");
         if (proof.Length == 0) return;
         var result = CommitProofProvider.CheckFiles(
-            proof, new(claimed, model.Manifest, model.Metainfo), model.Manifest.Files, folder, cancellation);
+            proof, claimed.Revision, model.Manifest.Files, folder, cancellation);
         if (result.IsRejected) throw Reject(result.Problem);
         store.Content.Put(proof);
     }

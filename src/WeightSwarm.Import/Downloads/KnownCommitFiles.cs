@@ -16,7 +16,7 @@ internal sealed class KnownCommitFiles
 {
     private readonly ILookup<long, ManifestFile> _bySize;
     private readonly HashSet<ManifestFile> _inTorrent;
-    private readonly Dictionary<Hash256, string> _gitIds = [];
+    private readonly Dictionary<Hash256, string> _gitIds = [], _claimedIds = [];
     private readonly ContentAddressedStore _store;
     private readonly Func<ManifestFile, string?> _getPath;
 
@@ -29,7 +29,7 @@ internal sealed class KnownCommitFiles
             .Union(_inTorrent).ToLookup(file => file.Bytes);
         if (entry.ProofHash is not { } hash || store.Read(hash).Bytes is not { } proof) return;
         var proved = CommitProofProvider.Check(proof, entry.Revision, torrent.Manifest).Proof?.Chain.Files ?? [];
-        foreach (var file in proved.Where(file => !file.IsPointer)) _gitIds[file.File.Sha256] = file.Id;
+        foreach (var file in proved.Where(file => !file.IsPointer)) _claimedIds[file.File.Sha256] = file.Id;
     }
 
     /// <summary>Describes a file that the torrent or the store has; null if it must be downloaded.</summary>
@@ -48,9 +48,10 @@ internal sealed class KnownCommitFiles
     private string? FindGitId(ManifestFile file)
     {
         if (_gitIds.TryGetValue(file.Sha256, out var known)) return known;
+        // The contents come first, because the entry's file may contradict its proof.
         if ((_store.Attachments.FindPath(file) ?? _getPath(file)) is not { } path
             || DiskFiles.TryRead(path, CommitAttachment.MaxFileBytes) is not { } bytes
-            || Hash256.Compute(bytes) != file.Sha256) return null;
+            || Hash256.Compute(bytes) != file.Sha256) return _claimedIds.GetValueOrDefault(file.Sha256);
         return _gitIds[file.Sha256] = GitObject.ComputeId("blob", bytes);
     }
 }

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;
@@ -55,8 +56,10 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
 
     /// <summary>
     /// Fetches and checks a model's manifest, .torrent and proof, or throws <see cref="CommandException"/>.
+    /// Unless the model <paramref name="isMirrored"/>, its proof may be missing, and its files may contradict it.
     /// </summary>
-    public async Task<SiteModelMetadata> ReadModelAsync(CatalogueEntry entry, CancellationToken cancellation)
+    public async Task<SiteModelMetadata> ReadModelAsync(
+        CatalogueEntry entry, CancellationToken cancellation, bool isMirrored = true)
     {
         var manifest = await GetManifestAsync(entry, cancellation);
         var torrent = await GetAsync(entry, SiteLayout.Torrent, entry.MetainfoHash, entry.MetainfoBytes, cancellation);
@@ -64,9 +67,17 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         if (content is null) throw Refuse(SiteLayout.GetPath(entry.ModelId, ""), $"cannot be used: {problem}");
         if (entry.ProofHash is not { } hash) return new SiteModelMetadata(content, torrent, null);
 
-        var proof = await GetAsync(entry, SiteLayout.Proof, hash, GitCommitProof.MaxBytes, cancellation);
-        (var commit, problem) = GitCommitProof.Parse(proof) is { } parsed
-            ? GitCommitProofVerifier.Verify(parsed, entry.Revision, content.Manifest) : (null, "it is malformed");
+        byte[] proof;
+        try
+        {
+            proof = await GetAsync(entry, SiteLayout.Proof, hash, GitCommitProof.MaxBytes, cancellation);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NotOnSite && !isMirrored)
+        {
+            return new SiteModelMetadata(content, torrent, null);
+        }
+        (var commit, problem) = isMirrored ? CommitProofProvider.Check(proof, entry.Revision, content.Manifest)
+            : CommitProofProvider.Open(proof, entry.Revision, content.Manifest);
         return commit is not null ? new SiteModelMetadata(content, torrent, proof) : throw Refuse(
             SiteLayout.GetPath(entry.ModelId, SiteLayout.Proof),
             $"does not prove the commit of {entry.Model}: {PlainText.Sanitise(problem)}");

@@ -13,11 +13,16 @@ internal static class SiteModelPage
 {
     private const int MaxTaskLength = 40;
 
-    /// <summary>Renders the page. The content is null if unavailable, and the proof null unless it is valid.</summary>
+    /// <summary>Renders the page. The content and the proof are null if unavailable.</summary>
     public static Html Render(
         SitePages pages, ListedModel model, ModelContent? content, V1.ProofInfo? proof, ShownCard card)
     {
         var (entry, site) = (model.Entry.GetLatestCommit(), model.Site);
+        // A browser checks nothing, so it gets no link to a file that may be false.
+        var isContradicted = proof is { WrongFile: true };
+        if (isContradicted) model = model with { Gateways = [] };
+        var warnings = ListWarnings(model);
+        if (proof is { Problem.Length: > 0 }) warnings = warnings.Prepend($"The commit proof fails: {proof.Problem}");
         var downloads = new SiteDownloads(pages, model, content);
         return pages.Render(entry.Model, "../../", $"""
             <section class="answer site-answer"><h1><bdi>{entry.Model}</bdi></h1>
@@ -26,7 +31,7 @@ internal static class SiteModelPage
             That says nothing about whether the model is harmless to run.</p>
             </section>
             <div class="stack">
-            {Html.Each(ListWarnings(model), warning => Html.Of($"""<p class="problem">{warning}.</p>"""))}
+            {Html.Each(warnings, warning => Html.Of($"""<p class="problem">{warning}.</p>"""))}
             {downloads.RenderRecommended()}
             {(card.Body.IsEmpty ? Html.None : Html.Card("model-card", "Model card", "", $"""
                 <p class="small">Written by the model's authors. Images are left out, and a very long card is cut
@@ -34,7 +39,7 @@ internal static class SiteModelPage
                 <div class="markdown">{card.Body}</div>
                 """))}
             {downloads.RenderOthers()}
-            {(content is null ? Html.None : RenderFiles(content, model.Gateways))}
+            {(content is null ? Html.None : RenderFiles(content, model.Gateways, linksAttached: !isContradicted))}
             {Html.Card("about", "Details", "", $"""
                 <dl class="facts">
                 {RenderRow("Licence", entry.Licence)}
@@ -70,10 +75,11 @@ internal static class SiteModelPage
         SiteModelList.FormatParameters(entry) is { Length: > 0 } count ? $"{count} parameters" : "",
         ByteSize.Format(entry.Bytes), entry.Licence.Length > 0 ? $"Licence: {entry.Licence}" : "");
 
-    private static Html RenderFiles(ModelContent content, IReadOnlyList<GatewayUrl> gateways)
+    private static Html RenderFiles(ModelContent content, IReadOnlyList<GatewayUrl> gateways, bool linksAttached)
     {
         var folders = gateways.Select(gateway => gateway.GetFolder(content)).OfType<OriginUrl>().ToList();
-        var attached = CommitAttachment.ListFiles(content.CommitManifest, content.Manifest).ToHashSet();
+        var attached = linksAttached
+            ? CommitAttachment.ListFiles(content.CommitManifest, content.Manifest).ToHashSet() : [];
         return Html.Card("files", "Files", "", $"""
             <table><tr><th>Name and SHA-256</th><th>Size</th></tr>
             {Html.Each(content.CommitManifest.Files, file => Html.Of($"""
@@ -100,12 +106,12 @@ internal static class SiteModelPage
         : ModelWarnings.List(model.Site)
             .Append("No online node could supply this model's file list and .torrent. Try the magnet link");
 
-    // Files outside Git LFS can be compared with the commit only by a node that has them.
-    private static string DescribeProof(V1.ProofInfo? proof) => (proof?.FilesBySha256 + proof?.FilesCompared) switch
+    private static string DescribeProof(V1.ProofInfo? proof) => proof switch
     {
         null => "None verified. The files are checked only against the hashes in the catalogue.",
-        var matched when matched >= proof!.Files => $"Proved commit {proof.Commit}: every file matches it.",
-        var matched => $"{matched} of {proof!.Files} files match commit {proof.Commit}. The publisher does not store " +
-            "the others; WeightSwarm checks them when you fetch the model.",
+        { Problem.Length: > 0 } => $"Failed: {proof.Problem}.",
+        _ when proof.FilesCompared >= proof.Files => $"Proved commit {proof.Commit}: every file matches it.",
+        _ => $"The file list matches commit {proof.Commit}. The publisher checked the contents of " +
+            $"{proof.FilesCompared} of {proof.Files} files; WeightSwarm checks all when you restore the model.",
     };
 }

@@ -97,7 +97,8 @@ internal sealed class SiteModelWriter(
         var inputs = string.Join(
             '\n', pages.Version, Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray()), model.Reference,
             site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
-            proofs.FindRejection(entry), model.IsStoredHere, cards.HasCard(entry),
+            proofs.FindRejection(entry), proofs.FindMismatch(entry.GetLatestCommit()),
+            model.IsStoredHere, cards.HasCard(entry),
             SiteModelPage.RenderRelatives(model), string.Join(' ', model.Gateways));
         if (published is not null && folder.Record[page] == ComputeStamp(published))
             return WithLinks(published.Magnet, published.Version1Magnet);
@@ -160,9 +161,11 @@ internal sealed class SiteModelWriter(
         {
             return await verifier.VerifyAsync(content, withObjects: false, cancellation);
         }
-        catch (CommandException)
+        catch (CommandException e)
         {
-            return null;
+            if (proofs.FindMismatch(content.Entry) is { } mismatch)
+                return new() { Problem = mismatch, WrongFile = true };
+            return e.Code == ErrorCode.ProofRefused ? new() { Problem = PlainText.Sanitise(e.Message) } : null;
         }
     }
 

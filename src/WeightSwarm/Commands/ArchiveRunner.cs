@@ -13,6 +13,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
 {
     private readonly RestoreArchiveOutput _output = new() { Folder = folder };
     private ExitCode _exit;
+    private bool _hasWrongFile;
 
     /// <summary>
     /// Archives the models with the given names, matching patterns against <paramref name="listed"/>. Returns the exit
@@ -62,6 +63,8 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
     private void Add(RestoreResult result)
     {
         if (IsArchived(result.Model.InfoHashV2)) return;
+        GitCommitProofReport.AddWarning(result);
+        _hasWrongFile |= GitCommitProofReport.HasWrongFile(result);
         _output.Models.Add(new ArchivedModel
         {
             Model = result.Model,
@@ -88,9 +91,10 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
     private void WriteSummary(TextOutput text)
     {
         var bytes = (ulong)_output.Models.Sum(done => (long)done.Model.Bytes);
+        var state = _hasWrongFile ? "as preserved" : "verified";
         text.Line(
             $"Archived {Plural.Format(_output.Models.Count, "model")}, {ByteSize.FormatCompact(bytes)}, in {folder}" +
-            (_output.Failed.Count == 0 ? "; all files verified" : $"; {_output.Failed.Count} failed"));
+            (_output.Failed.Count == 0 ? $"; all files {state}" : $"; {_output.Failed.Count} failed"));
         foreach (var line in PublishedSitesReport.Describe(_output.Sites)) text.Line(line);
     }
 }

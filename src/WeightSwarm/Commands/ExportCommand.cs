@@ -76,8 +76,11 @@ internal static class ExportCommand
         var folder = options.Folder ?? GetDefaultFolder(target.Tool, session);
         using var daemon = await session.ConnectAsync();
         var request = new LocateRequest { Model = options.Model, Files = { options.Files } };
-        var model = await daemon.Client.LocateAsync(request, daemon.Unary());
+        // No timeout: under a rate limit, the files of an attached commit can take minutes.
+        var model = await daemon.Client.LocateAsync(request, daemon.Streaming());
         var layout = target.Layout(model, options.Files);
+        if (!session.Json)
+            foreach (var warning in model.Model.Warnings) session.PrintHint($"Warning: {warning}.");
         session.AfterInterrupt = "run the same command again to resume";
         try
         {

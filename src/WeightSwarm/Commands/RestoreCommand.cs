@@ -123,6 +123,7 @@ internal static class RestoreCommand
         CliSession session, RestoreRequest request, RestoreResult result, StandaloneSession? standalone)
     {
         if (standalone is { HasSites: true }) result.Proof ??= new ProofInfo { Problem = "the site lists no proof" };
+        GitCommitProofReport.AddWarning(result);
         if (!request.Drill && !session.Json)
             foreach (var warning in result.Model.Warnings) session.PrintHint($"Warning: {warning}.");
         if (request.Verify) return RestoreVerificationReport.Print(session, result);
@@ -149,8 +150,9 @@ internal static class RestoreCommand
         session.Print(output, text =>
         {
             var name = RestoreVerificationReport.FormatName(result.Model);
+            var state = GitCommitProofReport.HasWrongFile(result) ? "as preserved" : "all verified";
             text.Line($"Restored {name}: {Plural.Format(result.Files, "file")}, " +
-                $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
+                $"{ByteSize.FormatCompact(result.Bytes)}, {state}, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
             if (GitCommitProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
             if (result.Hazards.Count > 0) text.Line("No curator has accepted this proposal. Found in its files:");

@@ -8,10 +8,22 @@ internal static class GitCommitProofReport
     /// <summary>Returns the proof, or null if it does not prove that the files match the commit.</summary>
     public static ProofInfo? GetIfValid(ProofInfo? proof) => proof is { Problem.Length: 0 } ? proof : null;
 
+    /// <summary>Whether a restored file contradicts the commit, or is only a Git LFS pointer.</summary>
+    public static bool HasWrongFile(RestoreResult result) => result.Proof is { WrongFile: true, Problem.Length: > 0 };
+
+    /// <summary>Adds such a file to the model's warnings, which <c>--json</c> shows too.</summary>
+    public static void AddWarning(RestoreResult result)
+    {
+        if (HasWrongFile(result)) result.Model.Warnings.Add(result.Proof.Problem);
+    }
+
     /// <summary>Writes the commit, the files it covers, and how to confirm it independently.</summary>
     public static void Write(TextOutput text, ModelInfo model, ProofInfo proof)
     {
-        text.Line($"The files of {model.Name} match the Git commit below (verified offline just now).");
+        text.Line(proof.FilesCompared >= proof.Files
+            ? $"The files of {model.Name} match the Git commit below (verified offline just now)."
+            : $"The file list of {model.Name} matches the Git commit below. The contents of " +
+                $"{Plural.Format(proof.Files - proof.FilesCompared, "file")} were not checked.");
         text.Line();
         text.Field("Commit", proof.Commit);
         if (proof.Title.Length > 0) text.Field("Title", proof.Title);

@@ -84,7 +84,7 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
         await Assertions.Expect(tab.Page.Locator(".model bdi")).ToHaveTextAsync([gone.Name, kept.Name]);
         await tab.CheckLayoutAsync("site-vanished");
         await tab.PressAsync(gone.Name);
-        await tab.ExpectAsync($"Proved commit {gone.Commit}");
+        await tab.ExpectAsync($"The file list matches commit {gone.Commit}");
         await tab.ExpectAsync($"{Path.GetFileName(file)} {ModelFolder.ComputeSha256(file)}");
         await tab.ExpectAsync($"--from '{server.Urls.Single()}/archive/#key={key}'");
         await tab.CheckLayoutAsync("site-model");

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Content.Models;
+
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>Whether a commit has a file or folder at some path.</summary>
@@ -34,6 +36,14 @@ public sealed class CommitFileListing
 
     /// <summary>Whether the commit has the object with this id at a path.</summary>
     public bool Has(string path, string id) => GetState(path, out var item) == PathExistence.Present && item?.Id == id;
+
+    /// <summary>Matches a file with the commit; null if the available objects do not show what it must be.</summary>
+    public CommitFileMatch? Match(ManifestFile file) => GetState(file.Path, out var item) switch
+    {
+        PathExistence.Absent => CommitFileMatch.CreateAbsent(file, "is not in the commit"),
+        PathExistence.Present when item is { IsLink: false } => CommitFileMatch.Create(file, item.Id),
+        _ => null,
+    };
 
     private PathExistence GetState(string path, out GitTreeEntry? item)
     {

@@ -8,10 +8,30 @@ namespace WeightSwarm.Core.Content.Provenance;
 /// with the manifest's SHA-256 and size. Otherwise the id is a hash of the content, and can be checked only where the
 /// content is available.
 /// </summary>
-public sealed record CommitFileMatch(ManifestFile File, string Id, bool IsPointer);
+public sealed record CommitFileMatch(ManifestFile File, string Id, bool IsPointer)
+{
+    /// <summary>Why the file cannot be the commit's, whatever its contents; empty if it can be.</summary>
+    public string Fault { get; init; } = "";
+
+    /// <summary>Describes the file, given that it contradicts the commit.</summary>
+    public string DescribeMismatch() => Fault.Length > 0 ? Fault : $"'{File.Path}' differs from the file in the commit";
+
+    /// <summary>Matches a file with the id that the commit has at its path.</summary>
+    internal static CommitFileMatch Create(ManifestFile file, string id)
+    {
+        var isPointer = GitObject.ComputeId("blob", GitObject.CreateLfsPointer(file.Sha256, file.Bytes)) == id;
+        var canBeBlob = file.Bytes == 0 ? id == GitObject.ComputeId("blob", []) : file.Bytes <= GitObject.MaxBlobBytes;
+        var match = new CommitFileMatch(file, id, isPointer);
+        return isPointer || canBeBlob ? match : match with { Fault = match.DescribeMismatch() };
+    }
+
+    /// <summary>Describes a file whose path leads to no file of the commit.</summary>
+    internal static CommitFileMatch CreateAbsent(ManifestFile file, string problem) =>
+        new(file, "", IsPointer: false) { Fault = $"'{file.Path}' {problem}" };
+}
 
 /// <summary>
-/// A git commit that is proven to contain a model's files: every hash from the commit to the files was recomputed.
+/// A git commit and what it has at the paths of a model's files. Every hash on the way to them was recomputed.
 /// <c>Id</c> has 40 hexadecimal digits, and <c>Files</c> lists all files in manifest order.
 /// </summary>
 public sealed record VerifiedCommit(string Id, GitCommit Commit, ImmutableArray<CommitFileMatch> Files);
@@ -35,6 +55,18 @@ public static class GitCommitProofVerifier
     public static (VerifiedCommit? Chain, string Problem) Verify(
         GitCommitProof proof, string revision, Manifest manifest)
     {
+        var (chain, problem) = Match(proof, revision, manifest);
+        var faulty = chain?.Files.FirstOrDefault(file => file.Fault.Length > 0);
+        return faulty is null ? (chain, problem) : (null, faulty.Fault);
+    }
+
+    /// <summary>
+    /// Like <see cref="Verify"/>, but fails only if the proof is not that of the revision. Files that contradict it
+    /// have a <see cref="CommitFileMatch.Fault"/>.
+    /// </summary>
+    public static (VerifiedCommit? Chain, string Problem) Match(
+        GitCommitProof proof, string revision, Manifest manifest)
+    {
         var id = GitObject.ComputeId("commit", proof.Commit.Span);
         if (GetCommitId(revision) != id)
             return (null, $"the proof is for the commit {id}, but the revision is {revision}");
@@ -46,11 +78,8 @@ public static class GitCommitProofVerifier
         foreach (var file in manifest.Files)
         {
             var (item, problem) = walk.Find(commit.Tree, file.Path);
-            if (item is null) return (null, $"'{file.Path}' {problem}");
-            var isPointer = GitObject.ComputeId("blob", GitObject.CreateLfsPointer(file.Sha256, file.Bytes)) == item.Id;
-            if (!isPointer && file.Bytes > GitObject.MaxBlobBytes)
-                return (null, $"'{file.Path}' differs from the file in the commit");
-            files.Add(new CommitFileMatch(file, item.Id, isPointer));
+            files.Add(
+                item is null ? CommitFileMatch.CreateAbsent(file, problem) : CommitFileMatch.Create(file, item.Id));
         }
         return (new VerifiedCommit(id, commit, files.MoveToImmutable()), "");
     }

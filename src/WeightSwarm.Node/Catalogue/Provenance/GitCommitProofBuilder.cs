@@ -51,6 +51,8 @@ public sealed class GitCommitProofBuilder(ContentAddressedStore store)
         if (found is null) return Mismatch(problem);
         var compared = GitCommitFileVerifier.Run(found.Chain, getPath, isHashed, cancellation);
         if (compared.Fault.Length > 0) return Mismatch(compared.Fault);
+        if (compared.LfsPointer is not null)
+            return (store.Put(bytes), $"warning: saved the proof of commit {found.Chain.Id}, but {compared.Problem}");
         var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
         return compared.Files == needed
             ? Saved(store.Put(bytes), found.Chain.Id)

@@ -49,7 +49,7 @@ internal sealed class GitCommitProofPrefetcher(
             && Manifest.Parse(listed).Manifest is { } manifest)
             await fetcher.GetAsync(
                 proof, MaxSpareBytes, holders, stopping,
-                bytes => CommitProofProvider.Check(bytes, entry.Revision, manifest).Proof is not null);
+                bytes => CommitProofProvider.Open(bytes, entry.Revision, manifest).Proof is not null);
         // Counted last, so that a full disk uses up no attempt.
         _spareAttempts[proof] = _spareAttempts.GetValueOrDefault(proof) + 1;
     }

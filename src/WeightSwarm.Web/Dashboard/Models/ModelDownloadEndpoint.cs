@@ -61,16 +61,21 @@ internal sealed class ModelDownloadEndpoint(
         }
     }
 
-    private static CommandException? ToExpectedError(Exception e) => e is ModelEndpointException
-        ? new CommandException(CommandExitCode.Incomplete, ErrorCode.Unavailable, e.Message)
-        : ControlService.ToExpectedError(e);
+    private static CommandException? ToExpectedError(Exception e) => e switch
+    {
+        ModelEndpointException { IsMismatch: true } =>
+            new(CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed, e.Message),
+        ModelEndpointException => new(CommandExitCode.Incomplete, ErrorCode.Unavailable, e.Message),
+        _ => ControlService.ToExpectedError(e),
+    };
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
         var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry.GetLatestCommit();
-        var (content, problem) = await metadata.GetAsync(entry, cancellation);
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
+        var (content, problem) = await metadata.GetAsync(entry, holders, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
-            : [.. library.GetFiles(content)];
+            : [.. await library.GetFilesAsync(content, holders, cancellation)];
     }
 
     private Task SendFileAsync(HttpContext context, List<ServedModelFile> all)
@@ -85,6 +90,8 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task SendArchiveAsync(HttpContext context, List<ServedModelFile> all)
     {
+        // An error can be shown only before the first byte.
+        foreach (var file in all) await streamer.CheckAsync(file, mayFetch: true, context);
         var folder = all[0].Content.Entry.Model.Split('/')[^1];
         SetFileName(context.Response, $"{folder}.zip");
         context.Response.ContentType = "application/zip";

@@ -42,9 +42,9 @@ internal static class ModelProvenanceSection
         var date = proof.CommittedMs == 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds((long)proof.CommittedMs)
             .ToString("', dated 'd MMMM yyyy", CultureInfo.InvariantCulture);
         return Html.Of($"""
-            The model's {Plural.Format(proof.Files, "file")} {(proof.Files == 1 ? "matches" : "match")}
-            commit {proof.Commit[..12]}{date}
+            The file list matches commit {proof.Commit[..12]}{date}
             {(proof.Title.Length == 0 ? Html.None : Html.Of($"<q><bdi>{proof.Title}</bdi></q>"))}
+            (contents checked: {proof.FilesCompared} of {Plural.Format(proof.Files, "file")})
             """);
     }
 

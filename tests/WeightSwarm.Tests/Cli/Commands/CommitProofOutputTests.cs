@@ -18,7 +18,7 @@ public sealed class CommitProofOutputTests
         var reply = new ShowReply { Model = Samples.Model(), Proof = CreateProof(compared: 2) };
         Assert.Equal(
             $"""
-            The files of org/model match the Git commit below (verified offline just now).
+            The file list of org/model matches the Git commit below. The contents of 3 files were not checked.
 
             Commit:      {_commit}
             Title:       Upload

@@ -46,7 +46,7 @@ public sealed class CommitCoverageTests
     public void Compute_ProofOfAnotherCommit_IsRejected() => Assert.Null(Compute(new string('1', 40), []));
 
     [Fact]
-    public void CheckFilesStrictly_PointerInsteadOfWeights_IsRejectedAlthoughTheCommitStoresIt()
+    public void CheckFiles_PointerInsteadOfWeights_IsNotVerifiedAlthoughTheCommitStoresIt()
     {
         var repository = new TestRepository().AddLfsFile("model.bin", 500_000_000);
         var real = repository.BuildManifest().Files[0];
@@ -55,11 +55,11 @@ public sealed class CommitCoverageTests
         using var cleanup = new DisposeAction(() => folder.Delete(recursive: true));
         File.WriteAllBytes(Path.Combine(folder.FullName, real.Path), pointer);
 
-        var result = CommitProofProvider.CheckFilesStrictly(
+        var result = CommitProofProvider.CheckFiles(
             repository.BuildProof().ToBytes(), repository.Revision,
             [real with { Bytes = pointer.Length, Sha256 = Hash256.Compute(pointer) }], folder.FullName, default);
 
-        Assert.True(result.IsRejected);
+        Assert.Equal(0, result.Compared.Files);
         Assert.Equal("'model.bin' is a Git LFS pointer instead of the file", result.Problem);
     }
 

@@ -1,10 +1,15 @@
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Provenance;
 
 namespace WeightSwarm.Tests.Node.Catalogue.Provenance;
@@ -72,6 +77,39 @@ public sealed class CommitProofProviderTests : IDisposable
         Assert.NotNull((await VerifyAsync(_repository.BuildProof().ToBytes(), "{}", model: "another")).Proof);
     }
 
+    [Fact]
+    public async Task LfsPointer_IsRefusedOnlyFromAStranger()
+    {
+        var pointer = GitObject.CreateLfsPointer(default, 5);
+        var text = System.Text.Encoding.ASCII.GetString(pointer);
+        _repository.AddFile("config.json", text).SetModelFile("config.json", Hash256.Compute(pointer), pointer.Length);
+        var (result, entry) = (await VerifyAsync(_repository.BuildProof().ToBytes(), text), CreateContent(null).Entry);
+
+        new CommitProofPolicy().Enforce(entry, result);
+        Assert.Throws<CommandException>(() => new CommitProofPolicy { IsFromStranger = true }.Enforce(entry, result));
+    }
+
+    [Fact]
+    public async Task Weights_WithAFalseHashInTheManifest_AreNeverSentCompletely()
+    {
+        _repository.AddLfsFile("weights.bin", 30);
+        var content = CreateContent(_store.Put(_repository.BuildProof().ToBytes()));
+        var expected = (await _proofs.GetAsync(content, [], default))!.Chain.Files[2];
+        var file = new ServedModelFile(content, 2, content.Entry, expected);
+        using var source = new ZeroSource();
+        using var sent = new MemoryStream();
+        var streamer = new VerifiedFileStreamer(source, _proofs, null!, new Clock(TimeProvider.System));
+
+        foreach (var range in new ByteRange[] { new(0, 29), new(20, 29) })
+        {
+            var context = new DefaultHttpContext { Response = { Body = sent } };
+            var error = await Assert.ThrowsAsync<ModelEndpointException>(
+                () => streamer.SendAsync(file, range, context));
+            Assert.True(error.IsMismatch);
+        }
+        Assert.InRange(sent.Length, 0, 20);
+    }
+
     private async Task<CommitProofResult> VerifyAsync(byte[] proof, string config, string model = "model")
     {
         var path = Path.Combine(_folder, "config.json");
@@ -104,5 +142,21 @@ public sealed class CommitProofProviderTests : IDisposable
             ProofHash = proof,
         };
         return new ModelContent(entry, manifest, null!);
+    }
+
+    private sealed class ZeroSource : IModelFileSource, IVerifiedFileReader
+    {
+        public Task<IVerifiedFileReader> OpenAsync(ServedModelFile file, ByteRange range, HttpContext context) =>
+            Task.FromResult<IVerifiedFileReader>(this);
+
+        public Task<ReadOnlyMemory<byte>> ReadAsync(long offset, CancellationToken cancellation) =>
+            Task.FromResult<ReadOnlyMemory<byte>>(new byte[10]);
+
+        public Task<ReadDelay> WaitAsync(long offset, CancellationToken cancellation) =>
+            throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
     }
 }
