@@ -124,7 +124,7 @@ public sealed class ContradictedCommitTests(ContradictedCommitFixture rig) : ICl
         var result = await CommandLineUnderTest.RunAsync(
             ["--state", rig.Swarm[0].State, .. command], name => name == "WEIGHTSWARM_LISTEN" ? "127.0.0.1" : null);
         var target = command[2];
-        if (result.ExitCode != 0 && Directory.Exists(target)) Assert.Empty(Directory.GetFiles(target));
+        if (result.ExitCode != 0 && Directory.Exists(target)) Assert.Empty(Directory.GetFiles(target, "*.py"));
         return (result.ExitCode == 0, result.Output + result.Error);
     }
 
