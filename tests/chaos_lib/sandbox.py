@@ -26,7 +26,7 @@ def find_faketime() -> str | None:
 
 
 def list_missing_tools() -> list[str]:
-    tools = ("setpriv", "unshare", "nsenter", "mount", "ip", "nft", "bindfs")
+    tools = ("setpriv", "unshare", "nsenter", "mount", "ip", "nft", "bindfs", "git")
     missing = [tool for tool in tools if not shutil.which(tool)]
     return missing if find_faketime() else [*missing, "libfaketime"]
 

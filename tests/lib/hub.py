@@ -1,4 +1,4 @@
-"""As much of Hugging Face's API as 'add' and 'follow' need. Each repository has one commit."""
+"""As much of Hugging Face's API as 'add' and 'follow' need."""
 import hashlib
 import json
 import re
@@ -10,9 +10,12 @@ from pathlib import Path
 from socketserver import ThreadingTCPServer
 from urllib.parse import parse_qs, unquote, urlsplit
 
+from .git_store import GitStore
+
 PORT = 8000
 RELEASED_AT = "2024-01-01T00:00:00.000Z"
 WEIGHTS = (".safetensors", ".gguf")
+GIT_TYPE = "application/x-git-upload-pack"
 # docs/getting-started.md shows this commit.
 MANUAL_COMMIT = "89abcdef" * 5
 
@@ -25,17 +28,21 @@ class Repository:
 
 
 class Hub(ThreadingTCPServer):
-    """Serves until this process ends."""
+    """Serves until this process ends. Without a Git store, its commits have no proofs."""
     daemon_threads = True
     request_queue_size = 64
 
-    def __init__(self, address: str, port: int = PORT) -> None:
+    def __init__(self, address: str, port: int = PORT, git: GitStore | None = None) -> None:
         super().__init__((address, port), Handler)
+        self.git = git
+        # Each repository at its newest commit, and every commit by its id.
         self.models: dict[str, Repository] = {}
+        self.commits: dict[str, Repository] = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def release(self, name: str, files: dict[str, bytes], commit: str | None = None) -> None:
-        self.models[name] = Repository(name, commit or hashlib.sha1(name.encode()).hexdigest(), files)
+        commit = commit or hashlib.sha1(name.encode()).hexdigest()
+        self.models[name] = self.commits[commit] = Repository(name, commit, files)
 
 
 def serve_folder(name: str, folder: Path) -> str:
@@ -64,14 +71,26 @@ class Handler(BaseHTTPRequestHandler):
             authors = parse_qs(url.query).get("author", [])
             self._send_json([describe(model) for name, model in models.items() if name.split("/")[0] in authors])
             return
+        if self.server.git and url.path.endswith("/info/refs"):
+            self._send(200, self.server.git.advertise(), {"Content-Type": f"{GIT_TYPE}-advertisement"})
+            return
         parts = unquote(url.path).removeprefix("/api/models").strip("/").split("/")
         model, route, file = models.get("/".join(parts[:2])), parts[2:3], "/".join(parts[4:])
+        if model and len(parts) > 3:
+            model = self.server.commits.get(parts[3], model)
         if model and route in ([], ["revision"]):
             self._send_json(describe(model))
         elif model and route == ["tree"]:
             self._send_json([describe_file(name, data) for name, data in model.files.items()])
         elif model and route == ["resolve"] and file in model.files:
             self._send_file(model.files[file])
+        else:
+            self._send(404, b"", {})
+
+    def do_POST(self) -> None:
+        request = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.server.git and self.path.endswith("/git-upload-pack"):
+            self._send(200, self.server.git.upload(request), {"Content-Type": f"{GIT_TYPE}-result"})
         else:
             self._send(404, b"", {})
 
@@ -102,10 +121,16 @@ def describe(model: Repository) -> dict[str, object]:
 def describe_file(path: str, data: bytes) -> dict[str, object]:
     """Returns a file's entry in the tree of a commit."""
     entry: dict[str, object] = {"type": "file", "path": path, "size": len(data)}
-    blob = data
+    blob = get_blob(path, data)
     if path.endswith(WEIGHTS):
-        digest = hashlib.sha256(data).hexdigest()
-        blob = f"version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize {len(data)}\n".encode()
-        entry["lfs"] = {"oid": digest, "size": len(data), "pointerSize": len(blob)}
+        entry["lfs"] = {"oid": hashlib.sha256(data).hexdigest(), "size": len(data), "pointerSize": len(blob)}
     entry["oid"] = hashlib.sha1(b"blob %d\0" % len(blob) + blob).hexdigest()
     return entry
+
+
+def get_blob(path: str, data: bytes) -> bytes:
+    """Returns what Git stores for a file, which for weights is an LFS pointer."""
+    if not path.endswith(WEIGHTS):
+        return data
+    digest = hashlib.sha256(data).hexdigest()
+    return f"version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize {len(data)}\n".encode()

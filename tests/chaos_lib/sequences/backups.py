@@ -2,6 +2,7 @@
 import json
 import os
 import shutil
+import time
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,6 +14,7 @@ from .oracle import Oracle
 from .world import World, get_own_folder
 
 FILE_NAME = "backup.key"
+CATCH_UP_SECONDS = 10
 
 
 @dataclass(frozen=True)
@@ -38,7 +40,8 @@ class Backups:
         """No order to delete survives, so the oracle rejects any deletion that an old deadline would cause."""
         world, orders = self._world, self._oracle.orders
         self._oracle.read()
-        shutil.rmtree(machine.state)
+        with self._oracle.injecting_fault():
+            shutil.rmtree(machine.state)
         shutil.rmtree(machine.home / ".config", ignore_errors=True)
         in_use = json.loads(require(machine, "--json", "keys", "restore", machine.home / FILE_NAME))["donations"]
         for disk in world.list_disks(machine):
@@ -61,11 +64,28 @@ class Backups:
         os.chown(spare.home, spare.uid, spare.uid)
         require(spare, "keys", "restore", machine.home / FILE_NAME)
 
+    def pass_on_key(self, heir: Machine) -> None:
+        """Gives the heir some time to start using the key, which it does once it has caught up with a peer."""
+        if is_founder(heir):
+            return
+        original, copy = self._world.founder.home / "founder.key", heir.home / "founder.key"
+        require(self._world.founder, "keys", "backup", original, "--founder")
+        original.replace(copy)
+        os.chown(copy, heir.uid, heir.uid)
+        require(heir, "keys", "restore", copy)
+        deadline = time.monotonic() + CATCH_UP_SECONDS
+        while not is_founder(heir) and time.monotonic() < deadline:
+            time.sleep(0.5)
+
     def _read_settings(self, machine: Machine) -> Settings:
         return Settings(
             {each for each in self._world.declined if each[0] is machine},
             [each for each in self._commands.undoing if each[0] is machine and each[1].startswith("peers ")],
             {model for model in self._world.models.values() if get_own_folder(machine, model).exists()})
+
+
+def is_founder(machine: Machine) -> bool:
+    return bool(json.loads(require(machine, "--json", "network", "show"))["network"]["founder"])
 
 
 def require(machine: Machine, *command: str | Path) -> str:

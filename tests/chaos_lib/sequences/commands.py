@@ -8,6 +8,7 @@ from lib import hub
 from ..disks import erase
 from ..models import SLICE_BYTES, Model
 from ..node import PROCESS_TIMEOUT, Reply, Violation
+from .commit_commands import CommitCommands
 from .homes import HARNESS_ADDRESS, Machine
 from .oracle import Oracle, Order, Subject
 from .world import World, get_own_folder, measure_data
@@ -24,31 +25,38 @@ class Commands:
     def __init__(self, world: World, oracle: Oracle) -> None:
         self._world = world
         self._oracle = oracle
+        self.commits = CommitCommands(world, oracle)
         # The commands that would lift the blocks and the need for approval.
         self.undoing: list[tuple[Machine, str]] = []
 
     def run(self, machine: Machine, words: list[str]) -> Reply:
-        """Sizes are in KiB and deadlines in seconds. HUB, INVITE, machines, disks and ~/ are expanded."""
+        """Sizes are in KiB and deadlines in seconds. HUB, INVITE, machines, disks, NAME@cN and ~/ are expanded."""
         world, oracle = self._world, self._oracle
         oracle.read()
+        if commit := self.commits.find_commit(words):
+            handle = self.commits.add if words[0] == "add" else self.commits.remove
+            return handle(machine, commit, lambda: self._execute(machine, ["--json", *words], may_wait=False))
         subject, order = self._find_order(machine, words)
         if words[0] == "add":
             oracle.relist(world.models[words[1].removeprefix("~/")])
+        elif words[:2] == ["network", "offer"] and machine is world.founder:
+            oracle.relist(world.models[words[2]])
         is_download = words[0] == "add" and "HUB" in words
-        may_wait = is_download and bool(oracle.watched)
-        reply = machine.run(*(self._expand(machine, word) for word in words),
-                            timeout=DOWNLOAD_SECONDS if may_wait else PROCESS_TIMEOUT)
-        if reply.code < 0 and not may_wait:
-            raise Violation(f"crash: {machine.name}: {' '.join(words)}: {reply}")
+        reply = self._execute(machine, words, may_wait=is_download and bool(oracle.watched))
+        if words[0] == "verify":
+            oracle.promises.verify(machine)
         if reply.code != 0:
+            if words[:2] == ["network", "join"]:
+                raise Violation(f"recovery: {machine.name} cannot join the network: {reply}")
             if words[0] == "add" and not is_download:
                 self.delete_own_folder(machine, world.models[words[1].removeprefix("~/")])
             return reply
 
         self._track_standing(machine, " ".join(words))
+        self._track_membership(machine, words)
         if words[0] == "withdraw":
             oracle.withdraw(world.models[words[1]])
-        elif words[:2] == ["network", "create"]:
+        elif words[:2] == ["network", "create"] and machine is world.founder:
             world.target = int(words[words.index("--copies") + 1])
         elif words[:3] == ["network", "set", "--copies"]:
             world.target = min(world.target, int(words[3]))
@@ -76,6 +84,25 @@ class Commands:
             with self._oracle.injecting_fault():
                 erase(folder)
                 shutil.rmtree(folder)
+
+    def _execute(self, machine: Machine, words: list[str], may_wait: bool) -> Reply:
+        reply = machine.run(*(self._expand(machine, word) for word in words),
+                            timeout=DOWNLOAD_SECONDS if may_wait else PROCESS_TIMEOUT)
+        if reply.code < 0 and not may_wait:
+            raise Violation(f"crash: {machine.name}: {' '.join(words)}: {reply}")
+        return reply
+
+    def _track_membership(self, machine: Machine, words: list[str]) -> None:
+        world = self._world
+        if words[:2] == ["network", "leave"]:
+            world.away.add(machine)
+        elif words[:2] == ["network", "join"]:
+            world.away.discard(machine)
+        elif words[:2] == ["network", "curator"] and (words[2] == "remove" or "--scope" in words):
+            self._oracle.promises.restrict(world.machines[words[3]])
+        elif words[0] == "add" and machine in world.away:
+            self._oracle.read()
+            self._oracle.promises.record(machine, world.history.commits[f"{words[1]}@c0"], "has added it")
 
     def _record_preview(self, machine: Machine, order: Order, reply: Reply) -> None:
         """A reply previews all of a machine's deadlines. Blocks hide copies from a machine."""
@@ -127,6 +154,8 @@ class Commands:
             return self._world.machines[word].id
         if word in self._world.disks:
             return str(self._world.disks[word].folder)
+        if word in self._world.history.commits:
+            return self._world.history.commits[word].reference
         if word.startswith("~/"):
             return str(machine.home / word.removeprefix("~/"))
         if word == "INVITE":

@@ -6,18 +6,32 @@ import shutil
 import signal
 from pathlib import Path
 
-from lib.hub import Hub
+from lib.git_store import GitStore
+from lib.hub import Hub, get_blob
 
 from ..disks import Disk, create_volume, erase, list_files
 from ..models import SLICE_BYTES, Model, make_safetensors
-from ..sandbox import shell
+from ..sandbox import ROOT, shell
 from . import homes
 from .backups import Backups
 from .commands import Commands
+from .commits import Commit, list_small_files
+from .journal import note
 from .oracle import Oracle
 from .world import World, get_own_folder
 
 HEADER_BYTES = 128
+
+
+def damage(path: Path, rng: random.Random) -> None:
+    """Changes a byte that is not zero, and so not in a hole. As with real rot, the size and the time stay."""
+    data, status = path.read_bytes(), path.stat()
+    offset = rng.randrange(len(data))
+    while not data[offset]:
+        offset = rng.randrange(len(data))
+    with path.open("r+b") as file:
+        os.pwrite(file.fileno(), bytes([data[offset] % 255 + 1]), offset)
+    os.utime(path, ns=(status.st_atime_ns, status.st_mtime_ns))
 
 
 class Events:
@@ -30,7 +44,8 @@ class Events:
         self._commands = commands
         self._backups = Backups(world, oracle, commands)
         homes.create_internet()
-        self._hub = Hub(homes.HARNESS_ADDRESS)
+        self._git = GitStore(ROOT / "hub.git")
+        self._hub = Hub(homes.HARNESS_ADDRESS, git=self._git)
         self._unused_homes = itertools.count(10)
         self._clones: list[homes.Machine] = []
 
@@ -57,6 +72,10 @@ class Events:
     def reinstall(self, machine: str) -> None:
         """A stopped machine loses its system disk, and is restored from its last backup."""
         self._backups.restore(self._world.machines[machine])
+
+    def entrust(self, machine: str) -> None:
+        """The founder gives its key to a second machine."""
+        self._backups.pass_on_key(self._world.machines[machine])
 
     def readdress(self, machine: str) -> None:
         """The provider gives the machine's home an address in another subnet."""
@@ -104,6 +123,22 @@ class Events:
         with self._oracle.injecting_fault():
             for path in self._list_weights(disk):
                 shell("fallocate", "--punch-hole", f"--offset={4 * SLICE_BYTES}", f"--length={SLICE_BYTES}", path)
+
+    def rot(self, name: str, place: str, number: str) -> None:
+        """Changes a byte in a machine's 'content', 'recovery' or 'weights'. The number selects the file and byte."""
+        machine, promises, rng = self._world.machines[name], self._oracle.promises, random.Random(number)
+        disks = [disk for disk in self._world.list_disks(machine) if disk.attached]
+        with self._oracle.injecting_fault():
+            before = promises.copies
+            paths = {"content": list_small_files(machine, None),
+                     "recovery": [path for disk in disks for path in list_small_files(machine, disk)],
+                     "weights": [path for disk in disks for path in self._list_weights(disk.name)]}[place]
+            if paths := [path for path in paths if any(path.read_bytes())]:
+                path = rng.choice(paths)
+                note(f"      {self._world.history.identify(path) or path.name} rots in {path.parent}")
+                damage(path, rng)
+                promises.unverified.add(machine)
+        promises.unnoticed |= before - promises.copies
 
     def _list_weights(self, disk: str) -> list[Path]:
         """Leaves out downloads, whose folders are named MODEL@REVISION."""
@@ -155,8 +190,18 @@ class Events:
         rng, size = random.Random(name), int(slices) // int(files) * SLICE_BYTES - HEADER_BYTES
         names = [f"{name.replace('/', '-')}-{letter}.safetensors" for letter in "ab"[:int(files)]]
         self._world.models[name] = Model(name, {file: make_safetensors(rng, size) for file in names})
+        self.commit(name)
+
+    def commit(self, name: str) -> None:
+        """The lab changes a model's chat template. The commits are named NAME@c0, NAME@c1 and so on."""
+        model, history = self._world.models[name], self._world.history
+        commit = Commit(model, len(history.list_commits(model)))
+        history.commits[str(commit)] = commit
         if not name.startswith("own/"):
-            self._hub.release(name, self._world.models[name].files)
+            blobs = {path: get_blob(path, data) for path, data in commit.files.items()}
+            commit.id = self._git.commit(blobs, commit.message)
+            self._hub.release(name, commit.files, commit.id)
+            note(f"      {commit} is {commit.id}")
 
     def write(self, machine: str, name: str) -> None:
         """Puts a model in the owner's folder ~/NAME."""

@@ -17,18 +17,6 @@ MAX_MODELS = 9
 PAUSES = ["", "", "", "", "wait 1", "wait 1", "wait 2", "wait 4", "check"]
 
 
-def generate(seed: int, steps: int) -> list[str]:
-    generator = Generator(random.Random(seed))
-    # Recoveries are drawn apart, so that a seed's other lines can also be played on a release without them.
-    recoveries = random.Random(f"recovery {seed}")
-    lines = [f"# seed {seed}", *generator.lines, *(f"backup {machine}" for machine in generator.machines)]
-    for _ in range(steps):
-        length = len(generator.lines)
-        generator.add_step()
-        lines += generator.lines[length:] + generator.choose_recovery(recoveries)
-    return lines
-
-
 def format_quota(slices: int) -> str:
     """Half a slice is added for the recovery files, so that it is never in doubt how many slices fit."""
     return f"{(2 * slices + 1) * SLICE_BYTES // 2048}KiB" if slices else "0"
@@ -63,12 +51,15 @@ class Generator:
         self._set_up()
 
     def add_step(self) -> None:
+        self._add_one_of(self._weights)
+        if pause := self._rng.choice(PAUSES):
+            self.lines.append(pause)
+
+    def _add_one_of(self, weights: dict[Callable[[], None], int]) -> None:
         length = len(self.lines)
         while len(self.lines) == length:
             with suppress(NotApplicable):
-                self._rng.choices(list(self._weights), list(self._weights.values()))[0]()
-        if pause := self._rng.choice(PAUSES):
-            self.lines.append(pause)
+                self._rng.choices(list(weights), list(weights.values()))[0]()
 
     def choose_recovery(self, rng: random.Random) -> list[str]:
         """Mostly returns no lines; otherwise a new backup, or the loss of a system disk and the manual's remedy."""
@@ -89,9 +80,7 @@ class Generator:
             self._remote += names if home else []
             self.lines.append(f"home {self._rng.choice(['open', 'closed']) if home else 'open'} {' '.join(names)}")
         self.lines.append(f"{FOUNDER}: network create chaos --pace drill --copies {self._copies} --slice {SLICE_BYTES}")
-        for number, machine in enumerate(self.machines[1:], start=1):
-            address = get_lan_address(0) if number < layout[0] else get_public_address(0)
-            self.lines.append(f"{machine}: network join INVITE --at {address}:{GOSSIP_PORT}")
+        self.lines += map(self._format_join, self.machines[1:])
         for machine in self.machines:
             for number in range(self._rng.choice([1, 1, 2])):
                 self.lines.append(f"disk {machine}/d{number}")
@@ -105,6 +94,10 @@ class Generator:
         self.lines.append(f"{FOUNDER}: network curator add {self._curators[1]}")
         self._add_folder()
         self.lines.append("check")
+
+    def _format_join(self, machine: str) -> str:
+        address = get_public_address(0) if machine in self._remote else get_lan_address(0)
+        return f"{machine}: network join INVITE --at {address}:{GOSSIP_PORT}"
 
     # Space
 
@@ -168,8 +161,11 @@ class Generator:
         if any("unfollow" in line for line in self._endings):
             self._create_model("lab")
 
+    def _can_create_model(self) -> bool:
+        return len(self._models) < MAX_MODELS
+
     def _create_model(self, organisation: str) -> str:
-        if len(self._models) == MAX_MODELS:
+        if not self._can_create_model():
             raise NotApplicable
         self._models.append(f"{organisation}/m{len(self._models)}")
         slices = self._rng.randint(1, 2)
@@ -191,8 +187,11 @@ class Generator:
 
     def _relist(self) -> None:
         model = self._pick(self._withdrawn)
-        self._add(self._pick_running([FOUNDER]), model)
+        self._list_again(self._pick_running([FOUNDER]), model)
         self._withdrawn.remove(model)
+
+    def _list_again(self, founder: str, model: str) -> None:
+        self._add(founder, model)
 
     # Members
 

@@ -14,8 +14,10 @@ from typing import Literal
 from ..disks import Disk
 from ..models import Model
 from ..node import Violation, frozen
+from .commits import SmallCopy
 from .homes import Machine
-from .world import Copy, Part, World, describe, measure_data
+from .promises import Promises
+from .world import Copy, Part, World, describe, list_parts, measure_data
 
 # For so many seconds after a copy was destroyed, other nodes may still rely on it when they empty their trash.
 NOTICE_SECONDS = 15
@@ -46,6 +48,7 @@ class Oracle:
     def __init__(self, world: World) -> None:
         self._world = world
         self._destroyed_at: dict[Copy, float] = {}
+        self.promises = Promises(world)
         self.copies: set[Copy] = set()
         self.orders: dict[Subject, Order] = {}
         self.trash: set[Copy] = set()
@@ -65,7 +68,7 @@ class Oracle:
         """Those that their machine must know by now to be withdrawn, or stored on another machine."""
         known = time.monotonic() - NOTICE_SECONDS
         settled = {copy for copy, since in self._online_since.items() if since < known}
-        if not all(machine.running for machine in self._world.machines.values()):
+        if self._world.away or not all(machine.running for machine in self._world.machines.values()):
             return set()
         return {copy for copy in copies & settled
                 if (copy.machine, copy.part.model) not in self._world.ever_pinned and (
@@ -80,6 +83,7 @@ class Oracle:
         for models in self.listed.values():
             models.discard(model)
         self._withdrawn_at[model] = time.monotonic()
+        self.promises.excuse(self._world.history.list_commits(model), "its model was withdrawn")
 
     def relist(self, model: Model) -> None:
         self._withdrawn_at.pop(model, None)
@@ -87,16 +91,18 @@ class Oracle:
     def read(self) -> None:
         """Reads the disks. Raises a Violation if a last copy has gone without a reason since the previous reading."""
         met = [disk for disk in self._world.disks.values() if disk in self.orders and measure_data(disk) <= disk.quota]
-        copies = self._world.read_copies()
-        if met or self.copies - copies:
+        copies, small_copies = self._world.read_copies(), self._world.read_small_copies()
+        if met or self.copies - copies or self.promises.copies - small_copies:
             # A slice that moves during a reading can be missed in both places.
             with frozen(self._world.machines.values()):
                 copies, self.trash = self._world.read_copies(), self._world.read_trash()
+                small_copies = self._world.read_small_copies()
         else:
             # Nothing is judged by this reading, which a checkpoint may tear.
             with suppress(sqlite3.DatabaseError):
                 self.trash = self._world.read_trash()
         self._judge(copies)
+        self.promises.judge(small_copies, self._find_excuse)
         for disk in met:
             self._check_victims(self.orders.pop(disk))
 
@@ -124,6 +130,7 @@ class Oracle:
                 active = {row["name"] for row in answer["models"] if row["state"] == "active"}
                 self.listed[machine] |= {model for model in awaited if model.name in active}
         self.watched |= {copy for copy in self.copies if copy.disk and copy.part.model in self.listed[copy.machine]}
+        self.promises.read_catalogues(self.listed[founder])
 
     @contextmanager
     def injecting_fault(self) -> Iterator[None]:
@@ -131,7 +138,9 @@ class Oracle:
         with frozen(self._world.machines.values()):
             self.trash = self._world.read_trash()
             self._judge(self._world.read_copies())
+            self.promises.judge(self._world.read_small_copies(), self._find_excuse)
             yield
+            self.promises.judge(self._world.read_small_copies(), lambda _: "the fault")
             before, self.copies = self.copies, self._world.read_copies()
         self._destroyed_at |= dict.fromkeys(before - self.copies, time.monotonic())
 
@@ -159,6 +168,16 @@ class Oracle:
         for order in self.orders.values():
             order.copies &= copies
             order.expendable = self.find_expendable(order.expendable)
+
+    def _find_excuse(self, small: SmallCopy) -> str | None:
+        """A small file may go with weights that an order erases, or because another copy has rotted unnoticed."""
+        model, now = small.file.commit.model, time.monotonic()
+        if not all(map(self.find, list_parts(model))):
+            return "the loss of the weights"
+        if any(copy.part.model is model and copy.machine is small.machine and now - at < NOTICE_SECONDS
+               for copy, at in self._destroyed_at.items()):
+            return "an order for its model"
+        return "unnoticed rot" if any(copy.file == small.file for copy in self.promises.unnoticed) else None
 
     def _is_excused(self, copy: Copy) -> bool:
         return copy.part.model not in self.listed[copy.machine] or any(

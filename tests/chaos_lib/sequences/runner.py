@@ -14,8 +14,10 @@ from ..node import Reply, Violation, frozen
 from .commands import Commands
 from .events import Events
 from .homes import Machine
+from .journal import note
 from .oracle import Oracle
 from .properties import Properties
+from .restores import Restores
 from .world import World, describe, list_parts
 
 POLL_SECONDS = 1
@@ -39,11 +41,6 @@ def run(program: Path, lines: list[str], timeout: int, keep_in: Path | None) -> 
             runner.save(keep_in)
 
 
-def note(text: str) -> None:
-    """Prints a line of the journal, with the time of day in UTC as in the daemons' logs."""
-    print(time.strftime("%H:%M:%S ", time.gmtime()), text, flush=True)
-
-
 class Runner:
     def __init__(self, program: Path, timeout: int) -> None:
         self._timeout = timeout
@@ -51,7 +48,8 @@ class Runner:
         self._oracle = Oracle(self._world)
         self._commands = Commands(self._world, self._oracle)
         self._events = Events(program, self._world, self._oracle, self._commands)
-        self._properties = Properties(self._world, self._oracle)
+        self._restores = Restores(program, self._world, self._oracle)
+        self._properties = Properties(self._world, self._oracle, self._restores)
         self._played: list[str] = []
         self._accepted = self._refused = 0
         self._places: dict[str, str] = {}
@@ -82,6 +80,8 @@ class Runner:
             self._wait_for(lambda: self._insist(machine, list_remedies(machine)))
         for machine, command in list(self._commands.undoing):
             self._wait_for(lambda: self._insist(machine, [command]))
+        for machine in sorted(self._oracle.promises.unverified, key=lambda each: each.name):
+            self._run_command(machine, ["verify"])
         self._wait_for(properties.check_copies)
 
         note("every donation gets room for everything")
@@ -90,9 +90,17 @@ class Runner:
         self._wait_for(
             lambda: itertools.chain(properties.check_copies(), properties.check_counts(), properties.check_verdicts()))
 
+        note("every promised commit is restored")
+        self._wait_for(properties.check_restores)
+        for source, commits in (("nodes", self._restores.from_nodes), ("disks", self._restores.from_disks)):
+            note(f"      from {source}: {', '.join(sorted(map(str, commits))) or 'none'}")
+
     def print_failure(self, problems: Iterable[str]) -> None:
         for machine in self._world.machines.values():
-            report.print_node(machine, ("health", "donations", "plan", "network members"))
+            report.print_node(machine, ("health", "donations", "plan", "network members", "proposals"))
+        print("\n== The commits that must restore, as read from the disks")
+        for commit in self._oracle.promises.debtors:
+            print(f"{commit} ({commit.id[:12] or 'a folder'}): {self._oracle.promises.describe(commit)}")
         print("\n== The sequence: save it in a file, and run tests/chaos --replay FILE", *self._played, sep="\n")
         print("\n== Broken properties", *problems, sep="\n", flush=True)
 
@@ -104,7 +112,11 @@ class Runner:
     def _play_line(self, words: list[str]) -> None:
         verb, *arguments = words
         if verb.endswith(":"):
-            self._run_command(self._world.machines[verb.removesuffix(":")], arguments)
+            machine = self._world.machines[verb.removesuffix(":")]
+            if obstacle := self._commands.commits.find_obstacle(machine, arguments):
+                note(f"skipped '{' '.join(words)}': {obstacle}")
+            else:
+                self._run_command(machine, arguments)
         else:
             note(" ".join(words))
             if verb == "wait":

@@ -1,4 +1,5 @@
 """The machines, disks and models of one sequence, and what is really stored on them."""
+import json
 import os
 import shutil
 import sqlite3
@@ -6,13 +7,16 @@ import tempfile
 from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 from ..disks import Disk, list_files
 from ..models import Model
+from .commits import Commit, History, SmallCopy
 from .homes import Machine
 
 DATABASE = "weightswarm.db"
 PAGE_BYTES = 4096
+MODEL_AT_RISK = 10
 
 
 @dataclass(frozen=True)
@@ -65,6 +69,13 @@ def measure_data(disk: Disk) -> int:
     return sum(sizes.values())
 
 
+def read_health(machine: Machine) -> dict[str, dict[str, Any]] | None:
+    reply = machine.run("--json", "health")
+    if reply.code not in (0, MODEL_AT_RISK):
+        return None
+    return {row["name"]: row for row in json.loads(reply.out)["models"]}
+
+
 def list_trashed(machine: Machine) -> list[tuple[str, int]]:
     """Each trashed slice with its folder. Only the database tells trash from a copy."""
     with tempfile.TemporaryDirectory() as folder:
@@ -85,6 +96,10 @@ class World:
     machines: dict[str, Machine] = field(default_factory=dict)
     disks: dict[str, Disk] = field(default_factory=dict)
     models: dict[str, Model] = field(default_factory=dict)
+    history: History = field(default_factory=History)
+    # The machines that are outside the founder's network now, and the curators that have ever lost rights.
+    away: set[Machine] = field(default_factory=set)
+    restricted: set[Machine] = field(default_factory=set)
     # The lowest number of copies that the network has had. No model is given fewer.
     target: int = 0
     declined: set[tuple[Machine, Model]] = field(default_factory=set)
@@ -98,6 +113,25 @@ class World:
 
     def list_disks(self, machine: Machine) -> list[Disk]:
         return [disk for disk in self.disks.values() if disk.node is machine]
+
+    def ask_commits(self, machine: Machine, model: Model) -> list[Commit]:
+        """The commits of a hub's model in a machine's catalogue, oldest first."""
+        commits = self.history.list_commits(model)
+        answer = machine.query("show", commits[0].reference)
+        if not answer or answer["model"]["state"] != "active":
+            return []
+        listed = {row["revision"] for row in [answer["model"], *answer.get("commits", [])]}
+        return [commit for commit in commits if commit.id in listed]
+
+    def ask_main(self, machine: Machine, model: Model) -> Commit | None:
+        """The commit that the name of a hub's model leads to on a machine."""
+        answer = machine.query("show", model.name)
+        revision = answer["model"]["revision"] if answer else None
+        return next((commit for commit in self.history.list_commits(model) if commit.id == revision), None)
+
+    def read_small_copies(self) -> set[SmallCopy]:
+        return {copy for machine in self.machines.values() for disk in [None, *self.list_disks(machine)]
+                for copy in self.history.read_copies(machine, disk)}
 
     def read_copies(self) -> set[Copy]:
         """Compares the files with the original bytes, also on unplugged disks and stopped machines."""
