@@ -98,9 +98,15 @@ class CommitGenerator(Generator):
         """An owner runs a network alone for a while, and brings a new model or a new commit back."""
         self._pick_running([FOUNDER])
         machine, model = self._pick_running(self.machines[1:]), self._pick_repository()
+        brings_model = self._can_create_model() and self._rng.random() < 0.7
+        if not brings_model:
+            # Only a holder can offer the model in its own network.
+            self._donate(f"{machine}/d0", self._quotas[f"{machine}/d0"] + 2)
+            self._begin(f"{machine}: pin {model}", f"{machine}: unpin {model}")
+            self.lines.append("wait 4")
         self.lines += [f"{machine}: network leave --yes",
                        f"{machine}: network create alone --pace drill --copies 1 --slice {SLICE_BYTES}"]
-        if self._can_create_model() and self._rng.random() < 0.7:
+        if brings_model:
             model = self._download(machine)
         else:
             self.lines.append(f"{machine}: network offer {model}")
