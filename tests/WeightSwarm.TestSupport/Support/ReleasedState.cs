@@ -52,6 +52,14 @@ internal static class ReleasedState
     /// </summary>
     internal const string Version04 = "7fb6795e";
 
+    /// <summary>
+    /// Written by f7dce066 (0.5.0): org/own in place, lab/plain in the donation, and a curator's lab/pooled in
+    /// <c>pool</c>, which was on mergerfs and has a file per slice. Those two have three commits each, with proofs; the
+    /// originals are in NAME/NUMBER-COMMIT. Their last commits were added after <c>backup.key</c> and
+    /// <c>founder.key</c> were written.
+    /// </summary>
+    internal const string Version05 = "f7dce066";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
@@ -74,6 +82,8 @@ internal static class ReleasedState
             ("$new", folder));
         Execute(connection, "UPDATE local_model SET folder = replace(folder, $old, $new)",
             ("$old", OriginalFolder), ("$new", folder));
+        Execute(connection, "UPDATE meta SET key = replace(key, $old, $new)", ("$old", OriginalFolder),
+            ("$new", folder));
         // Unpacking changes inodes and times. Update the stamps so that the files do not appear replaced.
         foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
             if (FileChangeStamp.Read(path) is { } stamp)
