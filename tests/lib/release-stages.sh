@@ -16,7 +16,7 @@ stage_daemons() {
 }
 
 stage_versions() {
-  build_releases native d34b1fd 7ae0314e 1a2fcbaf 7fb6795e
+  build_releases native d34b1fd 7ae0314e 1a2fcbaf 7fb6795e f7dce066
   run Versions "$integration" 'FullyQualifiedName~.MixedVersionTests.'
 }
 

@@ -9,6 +9,7 @@ namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 public sealed class MixedVersionTests
 {
     private const string Version01 = "d34b1fd", Version02 = "7ae0314e", Version03 = "1a2fcbaf", Version04 = "7fb6795e";
+    private const string Version05 = "f7dce066";
     private const string Model = "org/model";
 
     [Fact]
@@ -51,6 +52,9 @@ public sealed class MixedVersionTests
 
     [NamespaceFact]
     public Task Version04_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version04);
+
+    [NamespaceFact]
+    public Task Version05_KeepsWorking_InANetworkThatRelays() => AssertWorksWithRelaysAsync(Version05);
 
     private static async Task AssertWorksWithRelaysAsync(string release)
     {
@@ -120,6 +124,8 @@ public sealed class MixedVersionTests
     [InlineData(Version03, 1)]
     [InlineData(Version04, 0)]
     [InlineData(Version04, 1)]
+    [InlineData(Version05, 0)]
+    [InlineData(Version05, 1)]
     public async Task PrivateNetwork_AdmitsBothVersions_WhicheverCreatedIt(string release, int oldNode)
     {
         await using var swarm = new Swarm();
@@ -141,6 +147,7 @@ public sealed class MixedVersionTests
     [InlineData(Version02)]
     [InlineData(Version03)]
     [InlineData(Version04)]
+    [InlineData(Version05)]
     public async Task FullNetwork_WithAnOldDaemon_FreesSpaceForANewModel(string release)
     {
         const string Added = "org/added";
@@ -168,6 +175,7 @@ public sealed class MixedVersionTests
     [InlineData(Version02)]
     [InlineData(Version03)]
     [InlineData(Version04)]
+    [InlineData(Version05)]
     public async Task OldDaemon_CopiesAModelWithAliases_AndForwardsThem(string release)
     {
         const string FormerName = "was/model";
