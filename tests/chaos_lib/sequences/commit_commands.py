@@ -45,9 +45,9 @@ class CommitCommands:
     def add(self, machine: Machine, commit: Commit, run: Callable[[], Reply]) -> Reply:
         promises = self._oracle.promises
         reply = run()
-        promises.added.add(commit)
         if reply.code != 0:
             return reply
+        promises.added.add(commit)
         if any(row["revision"] == commit.id for row in (machine.query("ls") or {}).get("models", [])):
             raise Violation(f"second model: {commit} changes one small file, but {machine.name} made it a model")
         promises.removed.discard(commit)

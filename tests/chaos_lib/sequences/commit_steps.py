@@ -61,6 +61,8 @@ class CommitGenerator(Generator):
         """Two holders of the founder's key each add a commit that the other has not seen."""
         founder, heir, model = self._pick_running([FOUNDER]), self._pick_running([self._heir]), self._pick_repository()
         others = [machine for machine in self.machines if machine not in (founder, heir) and self._runs(machine)]
+        # This fetches the file list, which neither could get while it is alone.
+        self.lines += [f"{machine}: show {model}" for machine in (founder, heir)]
         self.lines += [f"entrust {heir}", *(f"stop {machine}" for machine in [*others, founder])]
         self._commit(heir, model)
         self.lines += [f"stop {heir}", f"start {founder}"]

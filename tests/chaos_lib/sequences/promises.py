@@ -19,7 +19,7 @@ class Promises:
         # The copies that have rotted since their machine's last 'verify', and every machine with such damage.
         self.unnoticed: set[SmallCopy] = set()
         self.unverified: set[Machine] = set()
-        # The later commits that a machine has been told to add, and those that an order has named since.
+        # The later commits that a machine has added or proposed, and those that an order has named since.
         self.added: set[Commit] = set()
         self.removed: set[Commit] = set()
         self._listed: defaultdict[Machine, set[Commit]] = defaultdict(set)
