@@ -64,6 +64,7 @@ public static class NodeServices
     private static IServiceCollection AddCatalogue(this IServiceCollection services) => services
         .AddSingleton<SigningKeySelector>()
         .AddSingleton<CatalogueService>()
+        .AddSingleton<CommitCurator>()
         .AddSingleton<ModelAliasRecorder>()
         .AddSingleton<GitCommitProofBuilder>()
         .AddSingleton<RuleSigner>()

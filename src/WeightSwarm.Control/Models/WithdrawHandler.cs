@@ -10,7 +10,8 @@ namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>withdraw</c>, which takes a model or one attached commit out of the catalogue.</summary>
 internal sealed class WithdrawHandler(
-    SwarmHandle swarm, ModelLookup lookup, ModelFileLookup files, CatalogueService catalogue) : IControlHandler
+    SwarmHandle swarm, ModelLookup lookup, ModelFileLookup files, CatalogueService catalogue,
+    CommitCurator curator) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync)];
 
@@ -31,7 +32,7 @@ internal sealed class WithdrawHandler(
 
     private async Task<WithdrawReply> WithdrawCommitAsync(CatalogueEntry commit, CancellationToken cancellation)
     {
-        await catalogue.WithdrawCommitAsync(commit, cancellation);
+        await curator.WithdrawCommitAsync(commit, cancellation);
         var reply = new WithdrawReply { Name = commit.Model, Revision = commit.Revision, OnlyCommit = true };
         try
         {

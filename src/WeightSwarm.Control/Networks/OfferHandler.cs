@@ -18,7 +18,8 @@ namespace WeightSwarm.Control.Networks;
 /// <summary>Handles <c>network offer</c>, which submits local models and undoes withdrawals.</summary>
 public sealed class OfferHandler(
     NetworkMembershipService network, OfferQueue queue, ReplicaWorkQueue replicas, CatalogueService catalogue,
-    SigningKeySelector keys, SwarmHandle swarm, OfferReporter reporter, Clock clock) : IControlHandler
+    CommitCurator curator, SigningKeySelector keys, SwarmHandle swarm, OfferReporter reporter,
+    Clock clock) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("OfferModels", OfferAsync)];
@@ -42,7 +43,7 @@ public sealed class OfferHandler(
         var whole = relisted.Where(entry => entry.Attachment is null).Select(entry => entry.ModelId).ToList();
         if (whole.Count > 0) await catalogue.UndoWithdrawalsAsync(whole, cancellation);
         foreach (var commit in relisted.Where(entry => entry.Attachment is not null))
-            await catalogue.UndoCommitWithdrawalAsync(commit, cancellation);
+            await curator.UndoCommitWithdrawalAsync(commit, cancellation);
         if (added.Count > 0) await queue.AddAsync(added, cancellation);
         if (added.Count + relisted.Count > 0) await replicas.ReconcileAsync();
         var shown = models.UnionBy(

@@ -37,7 +37,7 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
 /// </summary>
 public sealed class CommitAttacher(
     SwarmHandle swarm, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
-    NetworkMembershipService network, PublishingTurns turns, OfferQueue offers, Clock clock)
+    CommitCurator curator, NetworkMembershipService network, PublishingTurns turns, OfferQueue offers, Clock clock)
 {
     private const int MaxCompared = 32;
 
@@ -126,21 +126,21 @@ public sealed class CommitAttacher(
             && (known.ProofHash is not null || attachment.ProofHash is null
                 || !await catalogue.IsAuthorAsync(entry, cancellation))) return known;
 
-        var maySign = catalogue.CanAttach(entry, attachment.Model);
+        var maySign = curator.CanAttach(entry, attachment.Model);
         if (entry.Commits.Find(attachment) is { } earlier)
         {
             if (earlier.IsWithdrawn && (trigger != AddTrigger.Command || !maySign))
-                throw CatalogueService.CreateWithdrawnCommitError(entry.Describe(earlier));
+                throw CommitCurator.CreateWithdrawnCommitError(entry.Describe(earlier));
             attachment = earlier.IsWithdrawn ? attachment.Replace(earlier) : attachment with { Round = earlier.Round };
         }
         return maySign || catalogued is null
-            ? await catalogue.AttachAsync(entry, attachment, cancellation)
+            ? await curator.AttachAsync(entry, attachment, cancellation)
             : await offers.ProposeCommitAsync(entry, attachment, cancellation);
     }
 
     private bool MayAttachOrPropose(SwarmSnapshot snapshot, CatalogueEntry entry, string model)
     {
-        if (catalogue.CanAttach(entry, model)) return true;
+        if (curator.CanAttach(entry, model)) return true;
         // A curator of only the new name can catalogue the commit as a model, without waiting for anyone.
         if (snapshot.Charter is not { } charter || charter.IsCurator(snapshot.Self, model, clock.Now.UnixMs))
             return false;

@@ -12,7 +12,7 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>Copies the commits that are attached to a followed site's models.</summary>
 public sealed partial class MirroredCommits(
-    CommitAttacher attacher, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
+    CommitAttacher attacher, ModelContentProvider contents, ContentAddressedStore store, CommitCurator curator,
     DeclinedHashMatcher declined, AttachedFileGate gate, Clock clock, ILogger<MirroredCommits> log)
 {
     /// <summary>Attaches to a mirrored entry the commits that the site has gained since.</summary>
@@ -50,7 +50,7 @@ public sealed partial class MirroredCommits(
         var known = store.Attachments.ListStored(torrent.Entry).ToHashSet();
         foreach (var commit in listed.ListUncatalogued(torrent.Entry))
         {
-            if (!catalogue.CanAttach(torrent.Entry, commit.Model)) continue;
+            if (!curator.CanAttach(torrent.Entry, commit.Model)) continue;
             try
             {
                 var seen = MirroredNames.Restrict(listed.Describe(commit), own).Aliases

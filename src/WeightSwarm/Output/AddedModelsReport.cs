@@ -60,9 +60,8 @@ internal static class AddedModelsReport
 
     private static string GetHeadline(AddResult result) => result switch
     {
-        { Preserved: true, Proposed: true } => "Proposed",
         { Preserved: true, Existing: true } => "Already in the network, so nothing was fetched:",
-        { Preserved: true } => "Added",
+        { Preserved: true } => result.Proposed ? "Proposed" : "Added",
         { Held: true } => "Already shared and unchanged:",
         { Existing: true } => "Joined",
         { Proposed: true } => "Proposed",

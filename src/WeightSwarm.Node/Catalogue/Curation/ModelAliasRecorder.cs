@@ -5,7 +5,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>Adds <see cref="ModelAliases"/> to a model that is already in the catalogue.</summary>
-public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
+public sealed class ModelAliasRecorder(
+    SigningKeySelector keys, CatalogueService catalogue, CommitCurator commits, SwarmHandle swarm)
 {
     /// <summary>
     /// Adds any new aliases to a catalogue entry and re-signs it. Returns the current entry, and a note if a requested
@@ -29,7 +30,7 @@ public sealed class ModelAliasRecorder(SigningKeySelector keys, CatalogueService
         if (key.Curator is { } curator && seen.Commits.Except(seen.LimitToScope(curator.Scope).Commits).Any())
             return (entry, unknown is null ? "" : FormatNote(unknown));
         if (entry.Attachment is { } attached)
-            return (await catalogue.AttachAsync(entry.GetStored(), attached with { Aliases = seen }, cancellation), "");
+            return (await commits.AttachAsync(entry.GetStored(), attached with { Aliases = seen }, cancellation), "");
         var updated = await catalogue.AmendAsync(
             key, entry.ModelId, current => current with { Aliases = current.Aliases.Add(seen) }, cancellation);
         return (updated ?? entry, "");

@@ -12,8 +12,9 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// Reviews proposals: requests to add a model or a commit, made by members that may not add it themselves.
 /// </summary>
 public sealed class ModelProposalService(
-    SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm, ModelContentProvider contents,
-    CommitProofProvider proofs, AttachmentFetcher attachments, ContentAddressedStore store, Clock clock)
+    SigningKeySelector keys, CatalogueService catalogue, CommitCurator curator, SwarmHandle swarm,
+    ModelContentProvider contents, CommitProofProvider proofs, AttachmentFetcher attachments,
+    ContentAddressedStore store, Clock clock)
 {
     /// <summary>
     /// Fetches the file lists of the first of a model's proposals, and returns the entry that accepting would sign.
@@ -54,7 +55,7 @@ public sealed class ModelProposalService(
 
         if (proposals[0].AddsOnlyCommits)
         {
-            foreach (var commit in entry.Attachments) await catalogue.AttachAsync(entry, commit, cancellation);
+            foreach (var commit in entry.Attachments) await curator.AttachAsync(entry, commit, cancellation);
             if (copies > 0)
                 await catalogue.UpdateAsync(key, entry.ModelId, now => now with { Copies = copies }, cancellation);
             return;

@@ -1,0 +1,76 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>Attaches commits to catalogued models, and withdraws them. Writes are durable on return.</summary>
+public sealed class CommitCurator(SigningKeySelector keys, CatalogueService catalogue, SwarmHandle swarm)
+{
+    /// <summary>Whether this node may attach commits to an entry under a name.</summary>
+    public bool CanAttach(CatalogueEntry entry, string model)
+    {
+        using CatalogueSigningKey? key = keys.FindForModel(entry.Model), renamed = keys.FindForModel(model);
+        return key is not null && renamed is not null;
+    }
+
+    /// <summary>
+    /// Attaches a commit whose contents are in this node's store, and returns it. For another curator's model, this
+    /// node signs an entry of its own.
+    /// </summary>
+    /// <exception cref="CommandException">The model was withdrawn, or does not fit in the budget.</exception>
+    public async Task<CatalogueEntry> AttachAsync(
+        CatalogueEntry entry, CommitAttachment commit, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(entry.Model);
+        if (!await TakesEffectAsync(key, entry, commit, cancellation))
+            throw CreateWithdrawnCommitError(entry.Describe(commit));
+        if (!await catalogue.IsAuthorAsync(key, entry, cancellation))
+            await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+        // Older versions see no attachments, so after a revert the entry itself must take main back for them.
+        var named = (await swarm.ListEntriesAsync(cancellation)).Where(one => one.Model == entry.Model).ToList();
+        var seen = ModelAliases.None;
+        if (commit.Aliases.FindRef(GitRef.Main) is { } main
+            && ModelReferenceResolver.FindMain(named).All(one => one.ModelId != entry.ModelId))
+        {
+            seen = ModelAliases.Create([main], []);
+            commit = commit with { Aliases = commit.Aliases.WithTimes(one => one.SeenMs + 1) };
+        }
+        var updated = await catalogue.AmendAsync(
+            key, entry.ModelId, current => current.Attach([commit]) with { Aliases = current.Aliases.Add(seen) },
+            cancellation);
+        return updated?.FindCommit(commit.Model, commit.Revision) ?? throw new CommandException(
+            CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
+    }
+
+    /// <summary>Withdraws one attached commit. The model's other commits stay, and no file is deleted.</summary>
+    /// <exception cref="CommandException">This node is not the founder, and another key lists the commit.</exception>
+    public async Task WithdrawCommitAsync(CatalogueEntry commit, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(commit.Model);
+        var withdrawal = commit.Attachment!.Withdraw();
+        if (!await TakesEffectAsync(key, commit, withdrawal, cancellation))
+            throw new CommandException(
+                CommandExitCode.Refused, ErrorCode.NotYours,
+                $"{ModelReferenceResolver.FormatShortName(commit)} was catalogued by another node: ask the founder " +
+                "to withdraw it");
+        await catalogue.WriteCommitsAsync(key, commit.ModelId, _ => [withdrawal], cancellation);
+    }
+
+    /// <summary>Lists a withdrawn commit again, with the branches and tags that it had.</summary>
+    /// <exception cref="CommandException">This node may not, or the model is withdrawn too.</exception>
+    public Task UndoCommitWithdrawalAsync(CatalogueEntry commit, CancellationToken cancellation) => AttachAsync(
+        commit.GetStored(), (commit.Attachment! with { Round = 0 }).Replace(commit.Attachment), cancellation);
+
+    /// <summary>Creates the error for a withdrawn commit that this node may not list again.</summary>
+    public static CommandException CreateWithdrawnCommitError(CatalogueEntry commit) => new(
+        CommandExitCode.Refused, ErrorCode.Withdrawn,
+        $"{ModelReferenceResolver.FormatShortName(commit)} was withdrawn from the catalogue; ask the founder to add " +
+        "it again");
+
+    private Task<bool> TakesEffectAsync(
+        CatalogueSigningKey key, CatalogueEntry entry, CommitAttachment statement, CancellationToken cancellation) =>
+        swarm.QueryNetworkAsync(
+            core => ListingDraft.TakesEffect(core, key.Author.Id, entry.ModelId, statement), cancellation);
+}
