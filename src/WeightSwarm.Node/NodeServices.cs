@@ -160,6 +160,7 @@ public static class NodeServices
             .AddHosted<StartupDiskSearch>(StartupOrder.Replicas)
             .AddHosted<DiskCatalogueLoop>(StartupOrder.Upkeep)
             .AddHosted<GitCommitProofPrefetcher>(StartupOrder.Upkeep)
+            .AddHosted<CommitReporter>(StartupOrder.Upkeep)
             .AddHosted<AttachmentKeeper>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataImportLoop>(StartupOrder.Upkeep)
             .AddHosted<RecoveryMetadataUpdateLoop>(StartupOrder.Upkeep)

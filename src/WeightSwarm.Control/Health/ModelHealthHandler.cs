@@ -98,7 +98,8 @@ public sealed class ModelHealthHandler(
         foreach (var (model, health) in requested.Watched.Zip(ModelHealthReport.Enumerate(reach.WithView(requested))))
         {
             var info = Map(health, view);
-            info.AwaitsHolders = health.Risk == ModelLossRisk.Lost && moved.Value.Contains(health.Entry.ModelId);
+            info.CommitNotes.AddRange(CommitMessages.Explain(reach, health));
+            info.AwaitsHolders = health.WeightsRisk == ModelLossRisk.Lost && moved.Value.Contains(health.Entry.ModelId);
             info.Verified = (uint)audits.CountMinVerified(model);
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
             info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target
@@ -111,11 +112,13 @@ public sealed class ModelHealthHandler(
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             // One copy may be under way although no node can take the one after it.
             var mayGrow = failure is null || failure is { LacksPath: false } && !model.Claims.IsEmpty;
-            if (health.Risk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
+            if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
                 && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
             if (model.Entry.WeightMetadata?.Related is { } related) info.Needed.AddRange(needed.Map(related));
-            if (loss is not null && health.Risk != ModelLossRisk.Checking) info.LossWithinAYear = loss.Compute(model);
+            // The estimate is about the weights, so it would understate the risk of a commit with fewer copies.
+            if (loss is not null && health.Risk != ModelLossRisk.Checking && health.Risk == health.WeightsRisk)
+                info.LossWithinAYear = loss.Compute(model);
             info.LastDrill = lastDrills.TryGetValue(health.Entry.ModelId, out var drill)
                 ? RestoreHandler.MapTestRestore(drill) : null;
             reply.Models.Add(info);
@@ -167,6 +170,7 @@ public sealed class ModelHealthHandler(
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
         Risk = health.Risk.ToName(),
+        WeightsRisk = health.Risk == health.WeightsRisk ? "" : health.WeightsRisk.ToName(),
         UnreachableHolders = { health.Unreachable.Holders.Select(each => UnreachableNodeFormatter.Map(each, view)) },
         SlicesUnreachable = (uint)health.Unreachable.Slices,
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,

@@ -10,6 +10,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -61,6 +62,7 @@ public sealed class ReplicationPlanHandler(
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",
             AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(id),
+            CommitNotes = { CommitMessages.Explain(report.Reach, model) },
         };
         if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);

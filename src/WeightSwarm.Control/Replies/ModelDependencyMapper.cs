@@ -32,7 +32,7 @@ internal sealed class ModelDependencyMapper
         var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
         foreach (var model in known.Models.Where(model => !model.IsWatched))
             Set(model.Entry.Model, DependencyState.Unwatched.ToName());
-        foreach (var health in ModelHealthReport.FromView(known, now).Models.OrderByDescending(GetRank))
+        foreach (var health in ModelHealthReport.FromView(known, now).Models.Select(RateUse).OrderByDescending(GetRank))
             if (health.Risk != ModelLossRisk.Lost || _states[health.Entry.Model] == DependencyState.None.ToName())
                 Set(health.Entry.Model, IsPartial(health) ? DependencyState.Partial.ToName() : health.Risk.ToName());
     }
@@ -55,6 +55,11 @@ internal sealed class ModelDependencyMapper
     {
         if (_states.ContainsKey(model)) _states[model] = state;
     }
+
+    // A model that has lost only a commit still runs from an earlier one.
+    private static ModelHealth RateUse(ModelHealth health) =>
+        health is { Risk: ModelLossRisk.Lost, WeightsRisk: not ModelLossRisk.Lost }
+            ? health with { Risk = ModelLossRisk.Critical } : health;
 
     /// <summary>Ranks a revision by health: complete, then partial, then lost. Lower is better.</summary>
     private static int GetRank(ModelHealth health) =>

@@ -28,6 +28,10 @@ public static class ReplyStateReader
     /// <inheritdoc cref="ModelLossRisk"/>
     public static ModelLossRisk? GetRisk(this V1.ModelHealth reply) => EnumNames.Parse<ModelLossRisk>(reply.Risk);
 
+    /// <summary>Returns the risk of a model's weights, which its numbers of copies describe.</summary>
+    public static ModelLossRisk? GetWeightsRisk(this V1.ModelHealth reply) =>
+        EnumNames.Parse<ModelLossRisk>(reply.WeightsRisk) ?? reply.GetRisk();
+
     /// <inheritdoc cref="ModelLossRisk"/>
     public static ModelLossRisk? GetRisk(this NeededInfo reply) => EnumNames.Parse<ModelLossRisk>(reply.State);
 

@@ -2,6 +2,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas;
@@ -16,8 +17,17 @@ internal static class BlockedDrainExplainer
     private const string DrainCommand = "drain";
 
     /// <summary>Returns advice on a drain, started or not; empty if other nodes can take over all replicas.</summary>
-    public static IReadOnlyList<string> Build(SwarmView? view, Instant now) =>
-        view is null ? [] : Build(view, [.. ModelBlockingDrain.ListDonated(view)], [DrainCommand], now);
+    public static IReadOnlyList<string> Build(SwarmView? view, Instant now)
+    {
+        if (view is null) return [];
+        var advice = Build(view, [.. ModelBlockingDrain.ListDonated(view)], [DrainCommand], now);
+        // No slice holds up the drain for these commits, but its owner may be about to retire the machine.
+        var spare = view.Watched
+            .Where(model => !model.Holders.Any(holder => holder.Node == view.Self && !holder.Verified.IsEmpty))
+            .SelectMany(view.ListLastCommits).ToList();
+        if (spare.Count > 0) advice.Add(CommitMessages.ExplainHandover(spare));
+        return advice;
+    }
 
     /// <summary>Returns advice on the handovers that the owner has requested; empty if all can finish.</summary>
     public static IReadOnlyList<string> Build(

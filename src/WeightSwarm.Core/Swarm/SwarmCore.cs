@@ -129,6 +129,9 @@ public sealed class SwarmCore
                 _parts.Cache.OnFetchFailed(failed.Model, failed.Slice, View, timings, now);
                 break;
             case CoreInput.TrashedSlicesChanged trash: replication.SetTrash(trash.Model, trash.Slices); break;
+            case CoreInput.HeldCommitsChanged commits:
+                replication.SetCommits(commits.Model, commits.Report, !_parts.Health.HasRecovered, timings, now);
+                break;
 
             case CoreInput.CacheRestored saved: replication.Cache.Restore(saved.Saved); break;
             case CoreInput.SliceReadStarted started: replication.Cache.OnReadStarted(started.Read); break;

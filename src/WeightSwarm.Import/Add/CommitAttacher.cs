@@ -6,6 +6,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -37,7 +38,8 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
 /// </summary>
 public sealed class CommitAttacher(
     SwarmHandle swarm, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
-    CommitCurator curator, NetworkMembershipService network, PublishingTurns turns, OfferQueue offers, Clock clock)
+    CommitCurator curator, NetworkMembershipService network, PublishingTurns turns, OfferQueue offers,
+    CommitReporter reporter, Clock clock)
 {
     private const int MaxCompared = 32;
 
@@ -115,6 +117,14 @@ public sealed class CommitAttacher(
     internal async Task<CatalogueEntry> PublishAsync(
         CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
     {
+        var commit = await SignOrProposeAsync(entry, attachment, trigger, cancellation);
+        await reporter.ReportAsync(cancellation);
+        return commit;
+    }
+
+    private async Task<CatalogueEntry> SignOrProposeAsync(
+        CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
+    {
         if (trigger != AddTrigger.Command) await turns.WaitAsync(entry.Model, cancellation);
         using var membership = await network.LockAsync(cancellation);
         if (trigger != AddTrigger.Command) await catalogue.CheckUnattendedAsync(entry, cancellation);
@@ -160,7 +170,7 @@ public sealed class CommitAttacher(
         if (snapshot.Held.GetValueOrDefault(model.Entry.ModelId)?.Count == model.Entry.Slices) return true;
         if (commit.IsLocal) return ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty;
         return ModelHealthReport.FromView(snapshot.View! with { Models = [model] }, snapshot.Now).Models
-            .All(health => health.Risk != ModelLossRisk.Lost);
+            .All(health => health.WeightsRisk != ModelLossRisk.Lost);
     }
 
     private static bool IsSameRepository(CatalogueEntry entry, NewCommit commit) =>

@@ -22,7 +22,7 @@ public sealed class LostModelTracker(NodeStore store, FollowStore rules, Clock c
         // Another node's disk check is only a claim, and must not delay a repair.
         view = view with { Models = sourceless, DiskChecks = [] };
         _sinceMs = sourceless.IsEmpty ? [] : ModelHealthReport.FromView(view, now).Models
-            .Where(health => health.Risk == ModelLossRisk.Lost).Select(health => health.Entry.ModelId)
+            .Where(health => health.WeightsRisk == ModelLossRisk.Lost).Select(health => health.Entry.ModelId)
             .Except(store.Unshared.List())
             .ToDictionary(id => id, id => _sinceMs.GetValueOrDefault(id, now.MonotonicMs));
         // After a start, every model looks lost until the holders' records have arrived.

@@ -27,8 +27,8 @@ public sealed record SiteModel(CatalogueEntry Entry)
     /// <summary>The model's state, as <c>ls</c> names it.</summary>
     public string Health { get; init; } = "";
 
-    /// <summary>Whether the site reports that its network cannot restore the model.</summary>
-    public bool IsLost => EnumNames.Parse<ModelLossRisk>(Health) == ModelLossRisk.Lost;
+    /// <summary>Whether the site reports that its network cannot restore the weights.</summary>
+    public bool IsLost => EnumNames.Parse<ModelLossRisk>(Health) == ModelLossRisk.Lost && Copies == 0;
 
     /// <summary>The model's number of copies when the site was published.</summary>
     public int Copies { get; init; }

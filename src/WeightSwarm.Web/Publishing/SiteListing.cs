@@ -63,9 +63,10 @@ internal static class SiteListing
             .Where(health => health.Risk != ModelLossRisk.Lost
                 || !isStarting && view.Find(health.Entry.ModelId)!.AddedMs < recentMs)
             .ToDictionary(health => health.Entry.ModelId);
-        // Subscribers download whatever enters the feed, so an ordinary night must not add to it.
+        // Subscribers download whatever enters the feed, so neither a night nor a late commit may add to it.
         var atRisk = ModelHealthReport.Compute(reach.WithReturned(node => !alerts.IsOverdue(node))).Models
-            .Where(health => health.Risk != ModelLossRisk.Safe).Select(health => health.Entry.ModelId).ToHashSet();
+            .Where(health => health.WeightsRisk != ModelLossRisk.Safe).Select(health => health.Entry.ModelId)
+            .ToHashSet();
         var byName = view.Models.ToLookup(one => one.Entry.Model, one => one.Entry, StringComparer.OrdinalIgnoreCase);
         return
         [

@@ -41,6 +41,8 @@ internal static class WhyCommand
                     : $"{FormatVerdict(copy)}   {copy.NodeName}");
             text.Hanging("  next: ", FormatNextStep(first));
         }
+        if (reply.CommitNotes.Count > 0) text.Line();
+        foreach (var note in reply.CommitNotes) text.Line($"{note}.");
         if (reply.Slices.All(slice => slice.Durable > 0 || slice.Restorable)) return;
         text.Line();
         text.Line($"{LostModelRemedy.Format(model.InfoHashV2, reply.AwaitsHolders)}.");

@@ -195,7 +195,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var copies = GetRemarksOnCopies(model, showsOnline: !isBrief);
         if (isBrief) copies = copies.Take(hasNetworkProblem && model.Online > 0 ? 0 : 1);
-        return copies.Concat(GetRemarksOnFiles(model));
+        return copies.Concat(model.CommitNotes).Concat(GetRemarksOnFiles(model));
     }
 
     private IEnumerable<string> GetRemarksOnCopies(ModelHealth model, bool showsOnline)
@@ -231,8 +231,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
-        if (model.GetRisk() == ModelLossRisk.Checking) return "found on a node's disks, and not verified yet";
-        if (model.GetRisk() == ModelLossRisk.Lost)
+        if (model.GetWeightsRisk() == ModelLossRisk.Checking) return "found on a node's disks, and not verified yet";
+        if (model.GetWeightsRisk() == ModelLossRisk.Lost)
             return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2, model.AwaitsHolders)}";
         if (model.Counted == 0 && model.NextCopy is null)
             return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";

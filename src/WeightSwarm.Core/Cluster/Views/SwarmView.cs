@@ -128,6 +128,9 @@ public sealed record NodeView
     public bool UsesRelays { get; init; }
     /// <summary>Whether the daemon is older than 0.5, which has fixed rate limits and no attachments.</summary>
     public bool IsBeforeVersion05 { get; init; }
+
+    /// <summary>Whether the daemon is older than 0.6, and so does not say which attached commits it has.</summary>
+    public bool IsBeforeVersion06 { get; init; }
     /// <summary>Whether the node is dialable and currently relays for members that cannot reach each other.</summary>
     public bool IsRelay { get; init; }
     /// <summary>The subnets in which it is ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>
@@ -194,6 +197,9 @@ public sealed record ModelView(
 {
     /// <summary>Announced deletions of model slices, including this node's, ordered by slice, then node id.</summary>
     public ImmutableArray<AnnouncedRelease> Intents { get; init; } = [];
+    /// <summary>Which nodes have the attached commits. The planner ignores them: they never move weights.</summary>
+    public CommitHoldings Commits { get; init; } = CommitHoldings.None;
+
     /// <summary>How fast nodes are copying the model. Read it with <see cref="FetchRateMeter"/>.</summary>
     internal ImmutableSortedDictionary<NodeId, ProgressRate> FetchRates { get; init; } =
         ImmutableSortedDictionary<NodeId, ProgressRate>.Empty;

@@ -397,6 +397,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         records.View = new ModelView(entry, holders, [.. claims])
         {
             Intents = [.. records.Intents.Values.Where(i => i.Slice < entry.Slices)],
+            Commits = CreateCommits(entry, records, holders),
             FetchRates = records.FetchRates,
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
@@ -404,6 +405,15 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Origin = CreateOriginView(entry.ModelId, records, holders),
         };
         return UpdateWatched(records.View, records);
+    }
+
+    private static CommitHoldings CreateCommits(
+        CatalogueEntry entry, GossipedModelRecords records, ImmutableArray<ModelSlicesOnNode> holders)
+    {
+        if (entry.Attachments.IsEmpty) return CommitHoldings.None;
+        return new CommitHoldings(entry, records.Holdings
+            .Where(holding => !holding.Value.Commits.IsEmpty || holders.BinarySearch(holding.Key) is not null)
+            .ToImmutableSortedDictionary(holding => holding.Key, holding => holding.Value.Commits));
     }
 
     private OriginAvailabilityVerdict CreateOriginView(

@@ -138,6 +138,18 @@ public sealed record TimingProfile
     public required long ReconcileFarMs { get; init; }
     /// <summary>Minimum interval between a node's announcements of which slices of a model it stores.</summary>
     public required long HoldingGapMs { get; init; }
+
+    /// <summary>Interval at which a node notices new attached commits, and the first backoff in fetching one.</summary>
+    public required long CommitPollMs { get; init; }
+
+    /// <summary>Maximum backoff between a holder's attempts to fetch an attached commit.</summary>
+    public required long MaxCommitRetryMs { get; init; }
+
+    /// <summary>How long the holders have to fetch and report a new commit before its absence is a problem.</summary>
+    public required long CommitSpreadMs { get; init; }
+
+    /// <summary>Interval between checks that the files of attached commits still exist.</summary>
+    public required long CommitRecountMs { get; init; }
     /// <summary>How long a fetch tries the holders alone before it may use the download origin too.</summary>
     public required long HolderHeadStartMs { get; init; }
     /// <summary>Initial backoff for a failing download origin; doubles with each failure.</summary>
@@ -241,6 +253,10 @@ public sealed record TimingProfile
         ReconcileMs = 5 * Minute,
         ReconcileFarMs = 15 * Minute,
         HoldingGapMs = Minute,
+        CommitPollMs = 5 * Second,
+        MaxCommitRetryMs = 5 * Minute,
+        CommitSpreadMs = 5 * Minute,
+        CommitRecountMs = Day,
         HolderHeadStartMs = 15 * Second,
         OriginRetryMs = Second,
         MaxOriginRetryMs = 15 * Minute,
@@ -303,6 +319,10 @@ public sealed record TimingProfile
         ReconcileMs = 5 * Second,
         ReconcileFarMs = 15 * Second,
         HoldingGapMs = Second / 4,
+        CommitPollMs = Second / 2,
+        MaxCommitRetryMs = 5 * Second,
+        CommitSpreadMs = 5 * Second,
+        CommitRecountMs = 10 * Second,
         HolderHeadStartMs = 5 * Second,
         OriginRetryMs = Second / 10,
         MaxOriginRetryMs = 2 * Second,

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Common.Values;
 
-/// <summary>A model's risk of being lost.</summary>
+/// <summary>A model's risk of being lost. The commit that its name leads to counts as one more slice.</summary>
 public enum ModelLossRisk
 {
     /// <summary>Every model slice has its target number of replicas.</summary>

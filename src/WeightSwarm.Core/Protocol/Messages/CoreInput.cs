@@ -268,6 +268,9 @@ public abstract record CoreInput
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashedSlicesChanged(Hash256 Model, SliceSet Slices) : CoreInput;
 
+    /// <summary>The attached commits to advertise for a model, as encoded for its holding; empty for none.</summary>
+    public sealed record HeldCommitsChanged(Hash256 Model, Google.Protobuf.ByteString Report) : CoreInput;
+
     /// <summary>A delayed broadcast step is due; see <see cref="Swarm.SwarmCore.NextBroadcastMs"/>.</summary>
     public sealed record BroadcastDue : CoreInput;
 

@@ -20,7 +20,9 @@ public enum CopyValue
     /// <summary>The owner has pinned the model, and an online node keeps the slice.</summary>
     Pinned,
 
-    /// <summary>The other copies are offline or being given up. From here on, the copy may be the last.</summary>
+    /// <summary>
+    /// The other copies are offline, are being given up, or lack a commit. From here on, the copy may be the last.
+    /// </summary>
     Unconfirmed,
 
     /// <summary>The last copy, of a model that already lacks other slices.</summary>
@@ -84,6 +86,7 @@ public sealed record ValuedCopy(Hash256 Model, int Slice, long Bytes, CopyValue 
             // A pinned model is not staked on a copy that is being given up, or whose holder has left.
             else if (isPinned ? !last.Contains(first) : !others.Holders.IsEmpty) value = CopyValue.Unconfirmed;
 
+            if (value < CopyValue.Unconfirmed && view.GuardsCommit(model, first)) value = CopyValue.Unconfirmed;
             var isStaying = model.Holders.Any(holder =>
                 holder.Node == view.Self && holder.Verified.Contains(first) && !holder.Releasing.Contains(first));
             for (var slice = first; slice < first + count; slice++)

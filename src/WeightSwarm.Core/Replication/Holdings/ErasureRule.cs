@@ -42,6 +42,9 @@ public readonly record struct ErasureFacts
     /// <summary>Whether two such nodes have, or one that has also proved every piece.</summary>
     public bool IsProvedElsewhere { get; init; }
 
+    /// <inheritdoc cref="CommitHolderLookup.GuardsCommit"/>
+    public bool GuardsCommit { get; init; }
+
     /// <summary>Whether the duplicate that was read is still present and unchanged, and is another file.</summary>
     public bool HasLocalDuplicate { get; init; }
 
@@ -57,7 +60,7 @@ public static class ErasureRule
     {
         ErasureReason.CopiesElsewhere when facts.IsUncatalogued =>
             facts.WasReleasedWithProofs && !facts.MayBeListedAgain,
-        ErasureReason.CopiesElsewhere => facts.IsProvedElsewhere,
+        ErasureReason.CopiesElsewhere => facts.IsProvedElsewhere && !facts.GuardsCommit,
         ErasureReason.LocalDuplicate => facts.HasLocalDuplicate,
         ErasureReason.OwnersOrder => facts.IsOrdered,
         ErasureReason.Evicted => facts.IsSampledElsewhere && facts.WasReleasedWithProofs,
@@ -65,13 +68,22 @@ public static class ErasureRule
         _ => false,
     };
 
-    /// <summary>Returns the slices that no other node keeps, counting offline nodes during the grace period.</summary>
+    /// <summary>
+    /// Returns the slices that no other node keeps, or that guard a commit which has had time to spread. Offline nodes
+    /// count during the grace period.
+    /// </summary>
     public static SliceSet FindLastCopies(SwarmView view, ModelView model, Instant now)
     {
         var nodes = view.Nodes;
         foreach (var holder in model.Holders)
             if (nodes.TryGetValue(holder.Node, out var node) && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs)
                 nodes = nodes.SetItem(node.Id, node with { AbsentSinceMs = null });
-        return (view with { Nodes = nodes }).GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying);
+        view = view with { Nodes = nodes };
+        var last = view.GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying);
+        if (model.Entry.Attachments.IsEmpty) return last;
+        return last.Union(SliceSet.Create(Enumerable.Range(0, model.Entry.Slices).Where(
+            slice => view.ListGuardedCommits(model, slice).Any(HadTimeToSpread))));
+
+        bool HadTimeToSpread(CommitGroup group) => !group.IsNewerThan(view.Policy.Timings.NightMs, now);
     }
 }

@@ -16,6 +16,9 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
     // Bounds the work for each slice in a large network.
     private const int MaxDonors = 128;
 
+    /// <summary>If the weights can be handed over, the commit that their other holders do not confirm.</summary>
+    public CatalogueEntry? Commit { get; init; }
+
     /// <summary>Lists the slices in this node's donated folders, which a drain hands over.</summary>
     public static IEnumerable<(Hash256 Model, int Slice)> ListDonated(SwarmView view) => view.Watched.SelectMany(
         model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
@@ -43,10 +46,12 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
             var eligible = donors.FindAll(donor =>
                 donor.Node.Declines.FindMatchingRule(model.Entry) is null && paths.CanConnect(donor.Node.Id, sources));
             var target = usesRaisedTargets ? model.GetTarget(view.Policy) : model.GetCataloguedTarget(view.Policy);
-            var blocked = group.Where(slice => slice < model.Entry.Slices)
+            var homesBySlice = group.Where(slice => slice < model.Entry.Slices)
                 .Select(slice => FindHomes(
-                    model, slice, finder.Read(group.Key, slice)! with { Target = target }, eligible))
-                .Where(homes => ReleaseProcedure.CountIndependent(homes, target) < target).ToList();
+                    model, slice, finder.Read(group.Key, slice)! with { Target = target }, eligible)).ToList();
+            var blocked = homesBySlice.FindAll(homes => ReleaseProcedure.CountIndependent(homes, target) < target);
+            if (blocked.Count == 0 && FindStrandedCommit(view, model, homesBySlice) is { } commit)
+                obstacles.Add(new(model.Entry, target, ReachableTarget: 0, ProbationEndMs: null) { Commit = commit });
             if (blocked.Count == 0) continue;
             var ends = blocked.ConvertAll(homes => ReleaseProcedure.GetProbationEndMs(homes, target, target));
             // How many new nodes count depends on the target, so each one has to be tried.
@@ -59,9 +64,21 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
 
     /// <summary>Returns the fewest replicas that other online nodes keep of any of the slices.</summary>
     public static int CountFewestOtherCopies(SwarmView view, IEnumerable<(Hash256 Model, int Slice)> slices) => slices
-        .Select(key => view.Find(key.Model) is { } model
+        .Select(key => view.Find(key.Model) is { } model && !view.GuardsCommit(model, key.Slice)
             ? view.CountOtherCopies(model, key.Slice, ReplicaAvailability.Staying) : 0)
         .DefaultIfEmpty().Min();
+
+    /// <summary>Finds a commit that no home of some slice has, or will report once it becomes a holder.</summary>
+    private static CatalogueEntry? FindStrandedCommit(
+        SwarmView view, ModelView model, List<List<PeerReplica>> homesBySlice)
+    {
+        var stranded = view.ListOwnCommits(model).FirstOrDefault(group => homesBySlice.Exists(
+            homes => !homes.Exists(home => group.Confirmed.Contains(home.Node) || WillReport(home))));
+        return stranded is null ? null : model.Entry.Describe(stranded.Newest);
+
+        bool WillReport(PeerReplica home) =>
+            model.Holders.BinarySearch(home.Node) is null && !view.Nodes[home.Node].IsBeforeVersion06;
+    }
 
     /// <summary>Returns a slice's present and future replicas elsewhere. Charges the donors for the latter.</summary>
     private static List<PeerReplica> FindHomes(

@@ -47,6 +47,7 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
                 .Select(h => Describe(h.Node, view.GetAvailability(model, h, slice) == ReplicaAvailability.Staying))],
             Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
+            Commits = [.. view.ListOwnCommits(seen)],
             IsFragment = NeedsSpace && IsFragment(seen),
         };
     }

@@ -27,6 +27,9 @@ internal sealed record ReleaseInput
     public required ImmutableArray<PeerReplica> Holders { get; init; }
     /// <summary>Other nodes' announced plans to delete their replicas of the model slice.</summary>
     public ImmutableArray<AnnouncedRelease> Intents { get; init; } = [];
+    /// <summary>The model's attached commits that this node may have. They leave its disks with the slices.</summary>
+    public ImmutableArray<CommitGroup> Commits { get; init; } = [];
+
     /// <summary>Whether this node stores part of the model, will not fetch the rest, and needs the space.</summary>
     public bool IsFragment { get; init; }
     /// <summary>Whether this node still wants to delete its replica of the model slice.</summary>
@@ -74,4 +77,11 @@ internal sealed record ReleaseInput
     public int GetRequiredReplicas(ReleaseReason reason) =>
         reason is ReleaseReason.MakeRoom or ReleaseReason.LowSpace ? CopiesToLeave ?? Target
         : Target + (reason == ReleaseReason.Trim && !IsFragment ? ReleaseProcedure.TrimMargin : 0);
+
+    /// <summary>
+    /// Returns how many of those replicas must be on nodes that confirm each of the <see cref="Commits"/>. An owner who
+    /// wants space back waits only for one.
+    /// </summary>
+    public int GetRequiredCommitCopies(ReleaseReason reason) =>
+        reason is ReleaseReason.Trim or ReleaseReason.MakeRoom ? Math.Min(Target, GetRequiredReplicas(reason)) : 1;
 }

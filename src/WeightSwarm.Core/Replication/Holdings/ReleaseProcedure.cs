@@ -121,20 +121,37 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     /// to delete theirs. Replicas that share a failure domain count once.
     /// </summary>
     public static int CountAvailable(ReleaseInput input) =>
-        CountIndependent(input.Holders.Where(h => h.Counts && !HasIntent(input, h.Node)), input.ProbationBasis);
+        CountIndependent(ListAvailable(input), input.ProbationBasis);
 
     /// <summary>Counts the replicas proved during this attempt, at most one per failure domain.</summary>
     public static int CountProven(ReleaseAttempt attempt, ReleaseInput input) =>
-        CountIndependent(input.Holders.Where(holder =>
-        holder.Counts && !attempt.Excluded.Contains(holder.Node) &&
-        attempt.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == StorageChallengeOutcome.Proven),
-        input.ProbationBasis);
+        CountIndependent(ListProven(attempt, input), input.ProbationBasis);
+
+    private static IEnumerable<PeerReplica> ListAvailable(ReleaseInput input) =>
+        input.Holders.Where(holder => holder.Counts && !HasIntent(input, holder.Node));
+
+    private static IEnumerable<PeerReplica> ListProven(ReleaseAttempt attempt, ReleaseInput input) =>
+        input.Holders.Where(holder => holder.Counts && !attempt.Excluded.Contains(holder.Node)
+            && attempt.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == StorageChallengeOutcome.Proven);
+
+    /// <summary>Returns why a deletion must wait if too few of the holders confirm some commit; else null.</summary>
+    private static string? CheckCommits(ReleaseAttempt attempt, ReleaseInput input, IEnumerable<PeerReplica> holders)
+    {
+        foreach (var group in input.Commits)
+        {
+            var copies = CountIndependent(holders.Where(holder => group.Confirmed.Contains(holder.Node)), int.MaxValue);
+            if (copies < input.GetRequiredCommitCopies(attempt.Reason))
+                return $"waiting for another node to confirm the commit {group.Newest.Revision[..12]}";
+        }
+        return null;
+    }
 
     private ReleaseStep Wait(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
         var (visible, needed) = (CountAvailable(input), input.GetRequiredReplicas(attempt.Reason));
         if (visible < needed)
             return KeepWaiting(attempt, $"waiting for copies elsewhere: {visible} of {needed} seen");
+        if (CheckCommits(attempt, input, ListAvailable(input)) is { } commit) return KeepWaiting(attempt, commit);
         if (input.BlockedReason is { } why) return KeepWaiting(attempt, why);
         if (input.MonitorsUnreachable) return KeepWaiting(attempt, MonitorsUnreachableText);
         if (now.MonotonicMs < attempt.DueMs) return KeepWaiting(attempt, "waiting for this node's turn to delete");
@@ -213,12 +230,14 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
         if (!attempt.NeedsEveryPiece) needed = Math.Max(needed, 2);
         // If processing was delayed past the deadline, the proofs are too old to use.
         var late = now.MonotonicMs > attempt.DueMs;
-        if (proven >= needed && !late)
+        var commit = CheckCommits(attempt, input, ListProven(attempt, input));
+        if (proven >= needed && commit is null && !late)
             return new ReleaseStep(
                 attempt with { StatusText = $"copies proven elsewhere: {proven} ({needed} needed)" },
                 ReleaseAction.Complete);
         if (!attempt.Challenged.IsEmpty && now.MonotonicMs < attempt.DueMs)
             return new ReleaseStep(attempt, ReleaseAction.None);
+        if (proven >= needed && commit is not null) return Requeue(attempt, now, commit);
         var why = $"other nodes proved that they hold only {proven} of the {needed} copies needed";
         return input.IsFullProofRunning ? Requeue(attempt, now, why) : Withdraw(attempt, now, why);
     }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
@@ -35,6 +36,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         public SliceSet Trash { get; set; } = SliceSet.Empty;
         public SliceSet Away { get; set; } = SliceSet.Empty;
         public long AwaySinceMs { get; set; }
+        public ByteString Commits { get; set; } = ByteString.Empty;
         public bool InPlace { get; set; }
 
         /// <summary>Whether the previous run advertised the model, which has not been loaded from disk yet.</summary>
@@ -174,6 +176,20 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         held.Trash = SliceSet.Create(slices.Slices.Except(held.Slices.Slices));
     }
 
+    /// <summary>
+    /// Sets the attached commits to advertise. A change is published immediately, unless the model may still be loading
+    /// from disk, when the holding would withdraw its slices.
+    /// </summary>
+    public void SetCommits(Hash256 model, ByteString report, bool isRecovering, TimingProfile timings, Instant now)
+    {
+        var known = _held.GetValueOrDefault(model);
+        if (report == (known?.Commits ?? ByteString.Empty)) return;
+        var held = GetOrAddHeld(model);
+        (held.Commits, held.Dirty) = (report, true);
+        held.IsAwaitingRecovery |= known is null;
+        if (!(isRecovering && held.IsAwaitingRecovery)) PublishHolding(model, held, timings, now);
+    }
+
     /// <summary>Sets the slices whose space the owner is reclaiming, so that peers make replacement replicas.</summary>
     public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
@@ -261,6 +277,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             || held is { Slices.IsEmpty: true, Trash.IsEmpty: true, Dirty: false, InPlace: false }) return;
         _held.Remove(model);
         HeldSlices = HeldSlices.Remove(model);
+        // The files of attached commits stay in the state folder.
+        GetOrAddHeld(model).Commits = held.Commits;
         PublishHolding(model, GetOrAddHeld(model), timings, now);
     }
 
@@ -340,6 +358,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         var held = GetOrAddHeld(model);
         held.AwaySinceMs = (long)holding.AwaySinceMs;
         if (!isKnown) held.Releasing = SliceSet.FromBitmap(holding.Releasing.Span, 8 * holding.Releasing.Length);
+        if (!isKnown) held.Commits = holding.Commits;
         // If recovery finds nothing, publish an empty holding then instead of waiting for the lease to expire.
         if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
@@ -431,12 +450,13 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         _oldestPublishedMs = null;
         var body = new V1.Holding
         {
-            Verified = Google.Protobuf.ByteString.CopyFrom(held.Slices.ToBitmap()),
-            Releasing = Google.Protobuf.ByteString.CopyFrom(held.Releasing.ToBitmap()),
-            Trash = Google.Protobuf.ByteString.CopyFrom(held.Trash.ToBitmap()),
+            Verified = ByteString.CopyFrom(held.Slices.ToBitmap()),
+            Releasing = ByteString.CopyFrom(held.Releasing.ToBitmap()),
+            Trash = ByteString.CopyFrom(held.Trash.ToBitmap()),
             InPlace = held.InPlace,
-            Away = Google.Protobuf.ByteString.CopyFrom(held.Away.ToBitmap()),
+            Away = ByteString.CopyFrom(held.Away.ToBitmap()),
             AwaySinceMs = held.Away.IsEmpty ? 0 : (ulong)held.AwaySinceMs,
+            Commits = held.Commits,
         };
         var unchanged = held.NeedsNewLease ? null : publisher.FindUnchanged(RecordKind.Holding, model.ToArray(), body);
         var (record, ageMs) =

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
@@ -7,7 +9,6 @@ using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Disks;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
@@ -17,117 +18,146 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// It also keeps small ones of other models, whose holders may run a version that does not.
 /// </summary>
 internal sealed class AttachmentKeeper(
-    AttachmentFetcher fetcher, NodeStore store, SwarmHandle swarm, WorkPauseGate gate, Clock clock)
-    : PeriodicLoop(clock), IDiagnosticSource
+    AttachmentFetcher fetcher, CommitReporter reporter, NodeStore store, SwarmHandle swarm, WorkPauseGate gate,
+    Clock clock) : PeriodicLoop(clock), IDiagnosticSource
 {
-    private const long PollMs = 5000, SpareBytesPerModel = 1 << 20, SpareBytes = 64 << 20;
+    private const long SpareBytesPerModel = 1 << 20, SpareBytes = 64 << 20;
 
     // A curator's budget does not cover attachments, so they get 1 GiB and a hundredth of the stored models' size.
     private const long BaseBytes = 1L << 30, ModelBytesPerByte = 100;
     private const int ReportedFailures = 5, SpareFailures = 3, MaxReported = 10;
+    private const string BudgetUsedText =
+        "this node keeps at most 1 GiB of commits plus 1% of its models' size, so it needs a larger donation";
 
-    private readonly ConcurrentDictionary<Hash256, Attempt> _attempts = new();
-    private object? _seenEntries;
+    private readonly ConcurrentDictionary<Hash256, Failure> _failures = new();
+    private object? _seenEntries, _seenModels;
     private long _nextPassMs;
 
-    /// <summary>The last attempt for a model. <c>Bytes</c> are stored, and <c>DueMs</c> is monotonic.</summary>
-    private sealed record Attempt(CatalogueEntry Entry, bool IsHeld, long Bytes, int Failures, long DueMs)
+    /// <summary>The failed attempts to complete a model. <c>DueMs</c> is monotonic.</summary>
+    private sealed record Failure(LocalCommits Before, bool IsHeld, int Count, long DueMs, string Error);
+
+    protected override long IntervalMs => swarm.PollTimings.CommitPollMs;
+
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        public string Error { get; init; } = "";
+        if (snapshot?.Reach is not { } reach) return [];
+        var alerts = new AlertEvaluator(reach);
+        return _failures.Where(failure => failure.Value is { IsHeld: true, Count: >= ReportedFailures })
+            .OrderBy(failure => failure.Key)
+            .Select(failure => Describe(reach.View.Find(failure.Key), failure.Value.Error, alerts))
+            .OfType<Diagnostic>().Take(MaxReported);
     }
-
-    protected override long IntervalMs => Math.Min(PollMs, swarm.PollTimings.PlanMs);
-
-    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => _attempts.Values
-        .Where(attempt => attempt is { IsHeld: true, Failures: >= ReportedFailures })
-        .OrderBy(attempt => attempt.Entry.ModelId).Select(Describe).OfType<Diagnostic>().Take(MaxReported);
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        var local = store.Entries.Snapshot;
-        if (ReferenceEquals(local, _seenEntries) && Clock.Now.MonotonicMs < _nextPassMs) return;
-        if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
-        (_seenEntries, _nextPassMs) = (local, Clock.Now.MonotonicMs + swarm.PollTimings.ReconcileMs);
-        var entries = view.Watched.Select(model => model.Entry)
-            .Where(entry => !entry.Attachments.IsEmpty && snapshot.Declines.FindMatchingRule(entry) is null).ToList();
-        foreach (var gone in _attempts.Keys.Except(entries.Select(entry => entry.ModelId)))
-            _attempts.TryRemove(gone, out _);
-        if (entries.Count == 0) return;
+        if (gate.IsPaused) return;
+        var (local, models) = (store.Entries.Snapshot, reporter.Models);
+        var isUnchanged = ReferenceEquals(local, _seenEntries) && ReferenceEquals(models, _seenModels);
+        if (isUnchanged && Clock.Now.MonotonicMs < _nextPassMs) return;
+        if (await swarm.GetSnapshotAsync(stopping) is not { View: not null } snapshot) return;
+        (_seenEntries, _seenModels, _nextPassMs) = (local, models, long.MaxValue);
+        var wanted = models.Values.Where(one => IsWanted(snapshot, one.Model)).ToList();
+        var lacking = wanted.Where(one => one.Stored.LacksAny).Select(one => one.Model.Entry.ModelId);
+        foreach (var done in _failures.Keys.Except(lacking)) _failures.TryRemove(done, out _);
+        if (!lacking.Any()) return;
 
-        var byHeld = entries.ToLookup(entry => local.ContainsKey(entry.ModelId));
+        var byHeld = wanted.ToLookup(one => local.ContainsKey(one.Model.Entry.ModelId));
         var heldBytes = BaseBytes + local.Values.Sum(entry => entry.Bytes / ModelBytesPerByte);
-        await KeepAllAsync(snapshot, byHeld[true], isHeld: true, heldBytes, stopping);
-        await KeepAllAsync(snapshot, byHeld[false], isHeld: false, SpareBytes, stopping);
+        await KeepAllAsync(snapshot, [.. byHeld[true]], isHeld: true, heldBytes, stopping);
+        await KeepAllAsync(snapshot, [.. byHeld[false]], isHeld: false, SpareBytes, stopping);
+        if (gate.IsPaused) _seenModels = null;
     }
 
     private async Task KeepAllAsync(
-        SwarmSnapshot snapshot, IEnumerable<CatalogueEntry> entries, bool isHeld, long bytesLeft,
-        CancellationToken stopping)
+        SwarmSnapshot snapshot, List<LocalCommits> models, bool isHeld, long budgetBytes, CancellationToken stopping)
     {
-        foreach (var entry in entries.TakeWhile(_ => !gate.IsPaused && (isHeld || bytesLeft > 0)))
+        var bytesLeft = budgetBytes - models.Sum(one => one.Stored.Bytes);
+        foreach (var one in models.Where(one => one.Stored.LacksAny).OrderByDescending(LacksMain))
         {
-            var last = _attempts.GetValueOrDefault(entry.ModelId);
-            if (last?.IsHeld != isHeld || !ListHashes(last.Entry).SequenceEqual(ListHashes(entry))) last = null;
-            if (last is null || last.DueMs <= Clock.Now.MonotonicMs)
+            if (gate.IsPaused || (!isHeld && bytesLeft <= 0)) return;
+            var entry = one.Model.Entry;
+            var last = _failures.GetValueOrDefault(entry.ModelId);
+            if (last?.IsHeld != isHeld) last = null;
+            if (last is null || last.DueMs <= Clock.Now.MonotonicMs || HasChanged(last.Before, one))
             {
-                var maxBytes = isHeld ? bytesLeft : Math.Min(bytesLeft, SpareBytesPerModel);
-                last = await KeepAsync(snapshot, last ?? new(entry, isHeld, 0, 0, 0), maxBytes, stopping);
-                _attempts[entry.ModelId] = last;
+                var maxBytes = isHeld ? bytesLeft : Math.Min(bytesLeft, SpareBytesPerModel - one.Stored.Bytes);
+                var error = await FetchAsync(snapshot, one.Model, maxBytes, stopping);
+                bytesLeft -= store.Content.Attachments.CountBytes(entry) - one.Stored.Bytes;
+                // The next pass removes this record if nothing is missing any more.
+                var count = (last?.Count ?? 0) + 1;
+                _failures[entry.ModelId] = last = new Failure(one, isHeld, count, GetRetryMs(isHeld, count), error);
             }
-            bytesLeft -= last.Bytes;
             _nextPassMs = Math.Min(_nextPassMs, last.DueMs);
         }
     }
 
-    private async Task<Attempt> KeepAsync(
-        SwarmSnapshot snapshot, Attempt last, long maxBytes, CancellationToken stopping)
+    /// <summary>Fetches up to <paramref name="maxBytes"/>. Returns why nothing more can be saved, if so.</summary>
+    private async Task<string> FetchAsync(
+        SwarmSnapshot snapshot, ModelView model, long maxBytes, CancellationToken stopping)
     {
-        var (entry, index, timings) = (last.Entry, store.Content.Attachments, swarm.Timings);
-        var holders = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
-        var error = "";
+        var (entry, index) = (model.Entry, store.Content.Attachments);
+        var online = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
+        var counted = index.ListStored(entry).ToHashSet();
         try
         {
-            // Opening a damaged file removes it, so that it is fetched again.
-            if (last is { Failures: 0, DueMs: > 0 })
-                foreach (var hash in index.ListStored(entry)) store.Content.Open(hash)?.Dispose();
-            foreach (var commit in entry.Attachments.Reverse().Where(commit => !HasAll(entry, commit)))
-                if (!await fetcher.FetchAsync(entry, commit, holders, maxBytes - index.CountBytes(entry), stopping))
-                    holders = [];
+            foreach (var group in model.Commits.Groups)
+            {
+                List<NodeId> sources = [.. group.Confirmed.Concat(group.Unknown).Intersect(online)];
+                foreach (var commit in group.Commits.Reverse().TakeWhile(_ => !gate.IsPaused))
+                {
+                    if (index.IsComplete(entry, commit) && index.HasProof(commit)) continue;
+                    if (maxBytes <= 0) return BudgetUsedText;
+                    // Nodes that could not be dialled for one commit are not dialled for each of the others.
+                    if (!await fetcher.FetchAsync(entry, commit, sources, maxBytes, stopping)) sources = [];
+                    maxBytes -= CountNewBytes(commit);
+                }
+            }
+            return "";
         }
         catch (Exception e) when (e is CommandException || Disk.IsError(e))
         {
-            error = e.Message;
+            return e.Message;
         }
 
-        var failures = index.CountMissing(entry) == 0 ? 0 : last.Failures + 1;
-        var waitMs = failures == 0 || !last.IsHeld && failures >= SpareFailures
-            ? timings.TrashMs : Backoff.Compute(timings.PlanMs / 4, failures, timings.ReconcileMs);
-        return new(entry, last.IsHeld, index.CountBytes(entry), failures, Clock.Now.MonotonicMs + waitMs)
-        {
-            Error = error,
-        };
+        long CountNewBytes(CommitAttachment commit) => index.List(entry, commit)
+            .Sum(content => store.Content.GetSize(content.Hash) is { } bytes && counted.Add(content.Hash) ? bytes : 0);
     }
 
-    private bool HasAll(CatalogueEntry entry, CommitAttachment commit) =>
-        store.Content.Attachments.IsComplete(entry, commit)
-        && (commit.ProofHash is not { } proof || store.Content.GetSize(proof) is not null);
-
-    private static IEnumerable<(Hash256, Hash256?)> ListHashes(CatalogueEntry entry) =>
-        entry.Attachments.Select(commit => (commit.ManifestHash, commit.ProofHash));
-
-    private Diagnostic? Describe(Attempt attempt)
+    private long GetRetryMs(bool isHeld, int failures)
     {
-        var entry = attempt.Entry;
-        if (entry.Attachments.LastOrDefault(one => !store.Content.Attachments.IsComplete(entry, one)) is not { } commit)
-            return null;
-        var remedy = "Bring the node that added it online";
-        // Adding a selection's commit would download all of its files.
-        if (ModelName.IsCommit(commit.Revision))
-            remedy += ", or get them from the hub with " +
-                $"`weightswarm add {ShellQuoting.Quote($"{entry.Describe(commit).Repository}@{commit.Revision}")}`";
-        return new(
-            DiagnosticKinds.CommitMissing, entry.Model,
-            $"This node stores {entry.Model}, but lacks the small files of its commit {commit.Revision[..12]}",
-            attempt.Error.Length > 0 ? $"They cannot be saved: {attempt.Error}" : remedy);
+        var timings = swarm.Timings;
+        var waitMs = !isHeld && failures >= SpareFailures
+            ? timings.CommitRecountMs : Backoff.Compute(timings.CommitPollMs, failures - 1, timings.MaxCommitRetryMs);
+        return Clock.Now.MonotonicMs + waitMs;
+    }
+
+    // Unsharing one revision declines its whole name, but the node still answers for the other revisions that it keeps.
+    private static bool IsWanted(SwarmSnapshot snapshot, ModelView model) =>
+        snapshot.Declines.FindMatchingRule(model.Entry) is null || model.Holders.Any(
+            holder => holder.Node == snapshot.Self && !holder.Verified.Except(holder.Releasing).IsEmpty);
+
+    private static bool LacksMain(LocalCommits one) => one.Model.Commits.Groups
+        .Any(group => group.IsMain && !one.Stored.Complete.Contains(group.Newest.ManifestHash));
+
+    /// <summary>Whether commits were added or damaged, or other nodes report different ones.</summary>
+    private static bool HasChanged(LocalCommits before, LocalCommits now) => before.Report != now.Report
+        || before.Model.Entry.Attachments.Length != now.Model.Entry.Attachments.Length
+        || !before.Model.Commits.Reports.Values.SequenceEqual(now.Model.Commits.Reports.Values);
+
+    private Diagnostic? Describe(ModelView? model, string error, AlertEvaluator alerts)
+    {
+        if (model is null) return null;
+        foreach (var group in model.Commits.Groups)
+        {
+            var state = error.Length > 0 ? AlertState.Due : alerts.CheckMissingCommit(group);
+            if (state == AlertState.None || store.Content.Attachments.IsComplete(model.Entry, group.Newest)) continue;
+            var (name, commit) = (model.Entry.Model, model.Entry.Describe(group.Newest));
+            return new Diagnostic(
+                DiagnosticKinds.CommitMissing, name,
+                $"This node stores {name}, but lacks the small files of its commit {commit.Revision[..12]}",
+                error.Length > 0 ? $"They cannot be saved: {error}" : CommitMessages.SuggestFetch(commit))
+                .WithState(state);
+        }
+        return null;
     }
 }

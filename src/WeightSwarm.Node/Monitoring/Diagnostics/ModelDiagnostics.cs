@@ -11,7 +11,8 @@ using WeightSwarm.Platform.Linux;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// Reports models that are down to one copy or none, are missing files, or have changed at their download origin.
+/// Reports models and commits that are down to one copy or none, and models that are missing files or have changed at
+/// their download origin.
 /// </summary>
 internal sealed class ModelDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
@@ -42,10 +43,27 @@ internal sealed class ModelDiagnostics(
             atRisk = alerts.FindModelsAtRisk(acceptsSingleCopy: true);
         if (atRisk.Count > 0)
             yield return DescribeAtRisk(
-                [.. atRisk.OrderByDescending(m => m.Health.Risk == ModelLossRisk.Lost).ThenByDescending(m => m.State)],
+                [.. atRisk.OrderByDescending(m => (m.Health.WeightsRisk == ModelLossRisk.Lost, m.State))],
                 reach, isFounder, portAdvice, isNew, unshared, hasMoved);
+        foreach (var problem in CheckCommits(reach, alerts)) yield return problem;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
+    }
+
+    private static IEnumerable<Diagnostic> CheckCommits(PeerReachability reach, AlertEvaluator alerts)
+    {
+        var byKind = alerts.FindCommitsAtRisk().OrderByDescending(one => (one.State, one.Health.Group.IsMain)).GroupBy(
+            one => one.Health.Risk == ModelLossRisk.Lost ? DiagnosticKinds.CommitLost : DiagnosticKinds.CommitAtRisk);
+        foreach (var commits in byKind)
+        {
+            var first = commits.First().Health;
+            var text = $"The commit {CommitMessages.Describe(first, reach.View)}";
+            var others = commits.Skip(1).Select(one => ModelReferenceResolver.FormatShortName(one.Health.Commit));
+            if (commits.Count() > 1) text += $". Also affected: {SentenceFormatter.JoinFirst([.. others])}";
+            // The items are models, so that each further commit of one does not send another alert.
+            yield return new Diagnostic(commits.Key, "", text, CommitMessages.SuggestRemedy(first, reach))
+                .WithItems([.. commits.Select(one => (one.Health.Commit.Model, one.State)).Distinct()]);
+        }
     }
 
     /// <summary>
@@ -73,7 +91,7 @@ internal sealed class ModelDiagnostics(
         List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew,
         IReadOnlySet<Hash256>? unshared, Func<Hash256, bool>? hasMoved)
     {
-        var (view, isLost) = (reach.View, models[0].Health.Risk == ModelLossRisk.Lost);
+        var (view, isLost) = (reach.View, models[0].Health.WeightsRisk == ModelLossRisk.Lost);
         var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
         var text = DescribeCopies(models, isNextStep);
         text += NetworkDiagnostics.FormatMembers("Offline", view, models
@@ -94,7 +112,7 @@ internal sealed class ModelDiagnostics(
     {
         const string NoRepair = "and no node is making another";
         var first = models[0].Health;
-        var (name, isLost) = (first.Entry.Model, first.Risk == ModelLossRisk.Lost);
+        var (name, isLost) = (first.Entry.Model, first.WeightsRisk == ModelLossRisk.Lost);
         var names = SentenceFormatter.JoinFirst([.. models.Select(m => m.Health.Entry.Model)]);
         if (isNextStep) return $"The only copy of {names} is on this machine so far";
         if (!isLost && models.TrueForAll(m => m.Health.Leaving > 0))
@@ -118,7 +136,7 @@ internal sealed class ModelDiagnostics(
     {
         var (health, _, why) = worst;
         var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(health.Entry.Model)}`";
-        if (health.Risk == ModelLossRisk.Lost)
+        if (health.WeightsRisk == ModelLossRisk.Lost)
             return $"{LostModelRemedy.Format($"{health.Entry.ModelId}", awaitsHolders)}. {findOutWhy}";
         if (new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
             return NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy;
@@ -134,7 +152,7 @@ internal sealed class ModelDiagnostics(
     private static string AddWithdrawal(string remedy, ModelHealth health, bool isFounder)
     {
         var id = $"{health.Entry.ModelId}";
-        if (health.Risk != ModelLossRisk.Lost)
+        if (health.WeightsRisk != ModelLossRisk.Lost)
             return health.Leaving == health.Counted ? $"{remedy}. {RiskyRemedy.Withdraw(id)}" : remedy;
         return isFounder ? $"You removed {health.Entry.Model} from this node. {LostModelRemedy.FormatRemoved(id)}"
             : remedy;

@@ -141,7 +141,7 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
         var isNew = model.AddedMs >= _startedMs - Timings.StartupQuietMs;
         if (known is null && isNew) state.Copies = 0;
         if (health is null || IsLearning && !isNew) state.ClearCopies();
-        else if (health.Risk != ModelLossRisk.Checking) CompareCopies(state, health);
+        else if (health.WeightsRisk != ModelLossRisk.Checking) CompareCopies(state, health);
         _states = _states.SetItem(id, state);
         return id;
     }
@@ -149,7 +149,7 @@ internal sealed class NetworkChangeDetector(EventHistoryStore store)
     private void CompareCopies(HistoryState state, ModelHealth health)
     {
         // A last copy that does not count is still a copy.
-        var copies = health.Risk == ModelLossRisk.Lost ? 0 : Math.Clamp(health.Counted, 1, health.Target);
+        var copies = health.WeightsRisk == ModelLossRisk.Lost ? 0 : Math.Clamp(health.Counted, 1, health.Target);
         var before = Math.Min(state.Copies, health.Target);
         var most = Math.Min(state.MostCopies, health.Target);
         if (!state.HasCopies && !IsConfirmed($"counted {state.Subject.InfoHashV2}")) return;

@@ -62,7 +62,8 @@ public static class ModelSourceFinder
     /// <summary>Returns the other online nodes that can supply the model's metadata, even without its data.</summary>
     public static IReadOnlyList<NodeId> GetHolders(SwarmSnapshot? snapshot, Hash256 model) =>
         snapshot?.View?.Find(model) is { } view
-            ? [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(snapshot, n))] : [];
+            ? [.. view.Holders.Select(h => h.Node).Union(view.Commits.Reports.Keys).Where(n => IsPresent(snapshot, n))]
+            : [];
 
     /// <summary>Returns the other nodes from which a model's data or metadata can be requested.</summary>
     public static async Task<IReadOnlyList<NodeId>> GetHoldersAsync(

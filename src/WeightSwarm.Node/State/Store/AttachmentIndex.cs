@@ -36,7 +36,21 @@ public sealed class AttachmentIndex(ContentAddressedStore store)
 
     /// <summary>Counts an entry's incomplete commits, and the proofs of its commits that the store lacks.</summary>
     public int CountMissing(CatalogueEntry entry) => entry.Attachments.Count(commit => !IsComplete(entry, commit))
-        + entry.Attachments.Count(commit => commit.ProofHash is { } proof && !IsStored(proof));
+        + entry.Attachments.Count(commit => !HasProof(commit));
+
+    /// <summary>Whether the store has a commit's proof, or the commit has none.</summary>
+    internal bool HasProof(CommitAttachment commit) => commit.ProofHash is not { } proof || IsStored(proof);
+
+    /// <summary>Whether an entry's commits are known to depend on any of the contents. Touches no disk.</summary>
+    internal bool UsesAny(CatalogueEntry entry, IReadOnlySet<Hash256> contents)
+    {
+        return contents.Contains(entry.ManifestHash) || entry.Attachments.Any(Uses);
+
+        bool Uses(CommitAttachment commit) => contents.Contains(commit.ManifestHash)
+            || (commit.ProofHash is { } proof && contents.Contains(proof))
+            || _files.GetValueOrDefault((commit.ManifestHash, entry.ManifestHash), [])
+                .Any(file => contents.Contains(file.Hash));
+    }
 
     /// <summary>Reads a commit's manifest; null if it is invalid, or it or the entry's own is not stored.</summary>
     public Manifest? ReadManifest(CatalogueEntry entry, CommitAttachment commit) => Read(entry, commit).Commit;

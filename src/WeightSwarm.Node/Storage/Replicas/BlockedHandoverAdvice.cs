@@ -15,7 +15,7 @@ public static class BlockedHandoverAdvice
     public static List<string> Explain(IReadOnlyList<ModelBlockingDrain> obstacles, Instant now)
     {
         List<string> advice = [];
-        if (obstacles.Where(o => o.ProbationEndMs is null).ToList() is [var first, ..] homeless)
+        if (obstacles.Where(o => o is { ProbationEndMs: null, Commit: null }).ToList() is [var first, ..] homeless)
             advice.Add($"This node cannot finish handing over {FormatNames(homeless)}: " +
                 $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
                 "store one. It continues when another node joins, comes back online or donates more space. To add a " +
@@ -29,6 +29,8 @@ public static class BlockedHandoverAdvice
                 "new nodes ends and their copies count. It then continues by itself. An approval by the founder or " +
                 "a curator ends a node's probation at once");
         }
+        if (obstacles.Select(o => o.Commit).OfType<CatalogueEntry>().ToList() is [_, ..] commits)
+            advice.Add(CommitMessages.ExplainHandover(commits));
         return advice;
     }
 

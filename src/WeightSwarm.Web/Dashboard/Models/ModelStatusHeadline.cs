@@ -25,7 +25,9 @@ internal static class ModelStatusHeadline
                 """))}
             {(health?.NextCopy is not { Running: true } copy ? Html.None
                 : Html.Of($"<p>Next copy: {CopyProgressFormatter.Format(copy, now)}.</p>"))}
-            {(health?.GetRisk() != ModelLossRisk.Lost ? Html.None
+            {(health is not { CommitNotes.Count: > 0 } ? Html.None
+                : Html.Of($"<p>{ShellCommandMarkup.Inline(string.Join(". ", health.CommitNotes))}.</p>"))}
+            {(health?.GetWeightsRisk() != ModelLossRisk.Lost ? Html.None
                 : Html.Of($"<p>{ShellCommandMarkup.Inline(
                     LostModelRemedy.Format(health.InfoHashV2, health.AwaitsHolders))}.</p>"))}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
@@ -47,6 +49,8 @@ internal static class ModelStatusHeadline
         var (counted, wanted) = (health.Counted, health.TargetCopies);
         var state = health.GetRisk() switch
         {
+            _ when health.WeightsRisk.Length > 0 =>
+                $"Its latest commit is not safe. The weights have {counted} of {wanted} copies.",
             ModelLossRisk.Lost => "Some of this model's data has no usable copy left.",
             ModelLossRisk.Checking => "It is being checked on a node's disks, and counts once it is verified.",
             ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",

@@ -85,6 +85,8 @@ internal static class ModelList
 
     private static string DescribeCopies(ModelHealth model)
     {
+        if (model.WeightsRisk.Length > 0)
+            return model.GetRisk() == ModelLossRisk.Lost ? "its latest commit is lost" : "fewer of its latest commit";
         if (model.GetRisk() == ModelLossRisk.Lost) return "no complete copy is left";
         if (model.GetRisk() == ModelLossRisk.Checking) return "being checked";
         if (model.Counted == 0) return "no copy counts";

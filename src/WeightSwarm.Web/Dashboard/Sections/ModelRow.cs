@@ -16,7 +16,8 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
     public bool IsSingleCopyAccepted { get; init; }
 
     /// <summary>Whether the model is below its target, but not in a way that the owner wants to be warned of.</summary>
-    public bool IsAccepted => IsSingleCopyAccepted && Risk is (ModelLossRisk.Critical or ModelLossRisk.Endangered);
+    public bool IsAccepted => IsSingleCopyAccepted && Risk is (ModelLossRisk.Critical or ModelLossRisk.Endangered)
+        && Risk == Health?.GetWeightsRisk();
 
     public static bool AcceptsSingleCopy(StatusReply node) =>
         node.Troubles.FirstOrDefault(problem => problem.Name == DiagnosticKinds.ModelAtRisk.Name)?.NextStep

@@ -82,7 +82,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(bool acceptsSingleCopy = false)
     {
         var scarce = ModelHealthReport.Enumerate(reach)
-            .Where(health => health.Risk != ModelLossRisk.Checking)
+            .Where(health => health.WeightsRisk != ModelLossRisk.Checking)
             .Where(health => health.Entry.Slices > 0 && health.Expected < health.Needed).ToList();
         if (scarce.Count == 0) return [];
         RepairProgressChecker actual = new(reach, acceptsSingleCopy), usual = new(Usual, acceptsSingleCopy),
@@ -100,6 +100,44 @@ public sealed class AlertEvaluator(PeerReachability reach)
     }
 
     /// <summary>
+    /// Lists the attached commits that are lost, and those that a name leads to and that have too few copies to rely
+    /// on. A shortage that the weights share is left to <see cref="FindModelsAtRisk"/>.
+    /// </summary>
+    public IEnumerable<(CommitHealth Health, AlertState State)> FindCommitsAtRisk()
+    {
+        var models = reach.View.Models.RemoveAll(model => model.Entry.Attachments.IsEmpty);
+        if (models.IsEmpty) yield break;
+        PlannerNodeTable usual = new(Usual.View, reach.Now), awaited = new(Awaited.View, reach.Now);
+        foreach (var model in ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = models })))
+            foreach (var commit in model.Commits)
+                if (GetState(commit, Math.Min(model.Needed, model.Expected)) is not AlertState.None and var state)
+                    yield return (commit, state);
+
+        AlertState GetState(CommitHealth commit, int needed)
+        {
+            if (commit.Risk == ModelLossRisk.Lost) return Lasting;
+            var timings = reach.View.Policy.Timings;
+            if (!commit.Group.IsMain || commit.Risk == ModelLossRisk.Checking || commit.Expected >= needed
+                || commit.Group.IsNewerThan(timings.CommitSpreadMs, reach.Now)
+                || CountAfterReturn(commit, Usual, usual) >= needed) return AlertState.None;
+            // A laptop on battery is paused, so it may be online and still take a night to fetch a commit.
+            var mayBeNight = commit.Group.IsNewerThan(timings.NightMs, reach.Now)
+                || CountAfterReturn(commit, Awaited, awaited) >= needed;
+            return mayBeNight ? AlertState.Deferred : Lasting;
+        }
+    }
+
+    /// <summary>Returns the state of the problem that this node has been unable to fetch some commits.</summary>
+    public AlertState CheckMissingCommit(CommitGroup group)
+    {
+        var sources = (group.Confirmed.IsEmpty ? group.Unknown : group.Confirmed).Remove(reach.View.Self);
+        if (sources.Any(reach.IsOnline))
+            return group.IsNewerThan(reach.View.Policy.Timings.NightMs, reach.Now) ? AlertState.Deferred : Lasting;
+        if (sources.Any(Usual.IsOnline)) return AlertState.None;
+        return sources.Any(Awaited.IsOnline) ? AlertState.Deferred : Lasting;
+    }
+
+    /// <summary>
     /// Whether a copy has failed: its holder is overdue but still counted, reports its disk as unavailable, or failed
     /// an audit.
     /// </summary>
@@ -109,6 +147,17 @@ public sealed class AlertEvaluator(PeerReachability reach)
                 && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs
             || !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
                 slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice)))));
+
+    /// <summary>Counts a commit's copies once some nodes have returned, and have fetched or supplied it.</summary>
+    private int CountAfterReturn(CommitHealth commit, PeerReachability later, PlannerNodeTable nodes)
+    {
+        var sources = commit.Group.Confirmed;
+        var sourceReturns = !sources.Any(reach.IsOnline) && sources.Any(later.IsOnline);
+        var fetchers = commit.Awaited.Where(node => later.IsOnline(node) && (sourceReturns || !reach.IsOnline(node)))
+            .Where(node => reach.View.FindMember(node) is { IsBeforeVersion06: false });
+        var group = commit.Group with { Confirmed = [.. sources.Concat(fetchers).Order()] };
+        return CommitHealth.Rate(later, nodes, commit.Model, group).Expected;
+    }
 
     /// <summary>
     /// Members with closed ports see each other only through those that accept connections. While all of those are

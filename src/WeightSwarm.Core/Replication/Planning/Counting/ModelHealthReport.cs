@@ -12,11 +12,17 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <param name="Online">The fewest counted replicas whose node and disk are online, over all slices.</param>
 /// <param name="WorstSlice">The first slice that has only <c>Counted</c> replicas.</param>
 /// <param name="SlicesBelowTarget">Number of slices with fewer replicas than the target.</param>
-/// <param name="Risk">The risk level.</param>
+/// <param name="Risk">The worse of the risk levels of the weights and of the commit that the name leads to.</param>
 public sealed record ModelHealth(
     CatalogueEntry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
     ModelLossRisk Risk)
 {
+    /// <summary>The risk level of the weights alone, on which any decision to copy them must be based.</summary>
+    public ModelLossRisk WeightsRisk { get; } = Risk;
+
+    /// <summary>The attached commits that are lost, and those that a name leads to and some holder may lack.</summary>
+    public ImmutableArray<CommitHealth> Commits { get; init; } = [];
+
     /// <summary>
     /// Number of nodes with a complete copy of the model that counts towards its replica target; at most
     /// <see cref="Counted"/>.
@@ -78,8 +84,17 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             : ModelLossRisk.Thin;
     }
 
-    private static ModelHealth ComputeModelHealth(
-        PeerReachability reach, PlannerNodeTable nodes, ModelView model)
+    private static ModelHealth ComputeModelHealth(PeerReachability reach, PlannerNodeTable nodes, ModelView model)
+    {
+        var weights = RateWeights(reach, nodes, model);
+        if (model.Entry.Attachments.IsEmpty || weights.Risk >= ModelLossRisk.Checking) return weights;
+        var commits = CommitHealth.List(reach, nodes, model);
+        var risks = commits.Where(commit => commit.Group.IsMain).Select(commit => commit.Risk);
+        return weights with { Commits = commits, Risk = risks.Append(weights.Risk).Max() };
+    }
+
+    /// <summary>Rates a model's slices, without its attached commits.</summary>
+    internal static ModelHealth RateWeights(PeerReachability reach, PlannerNodeTable nodes, ModelView model)
     {
         reach = reach.ForModel(model.Entry);
         var most = model.Entry.Slices == 0 ? 0 : int.MaxValue;

@@ -68,13 +68,13 @@ public static class OtherHolderLookup
 
     /// <summary>
     /// Lists the models with a <paramref name="held"/> slice of which at most <paramref name="others"/> independent
-    /// replicas are readable on other nodes.
+    /// replicas are readable on other nodes, and then the attached commits of which this node has the last copy.
     /// </summary>
     public static IEnumerable<CatalogueEntry> FindLastCopies(
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0) => view.Models
         .Where(model => held.TryGetValue(model.Entry.ModelId, out var own)
             && view.GetSlicesWithFewerCopies(model, others + 1).Slices.Any(own.Contains))
-        .Select(model => model.Entry);
+        .Select(model => model.Entry).Concat(view.Watched.SelectMany(view.ListLastCommits));
 
     /// <summary>Like <see cref="FindLastCopies"/>, but without the slices whose volume is unavailable here.</summary>
     public static int CountLastOnlineCopies(
@@ -82,7 +82,8 @@ public static class OtherHolderLookup
     {
         var count = 0;
         foreach (var model in view.Models)
-            if (held.TryGetValue(model.Entry.ModelId, out var own) && HasLastOnlineCopy(view, model, own, others))
+            if ((held.TryGetValue(model.Entry.ModelId, out var own) && HasLastOnlineCopy(view, model, own, others))
+                || (!model.Entry.Attachments.IsEmpty && view.ListLastCommits(model).Any()))
                 count++;
         return count;
     }

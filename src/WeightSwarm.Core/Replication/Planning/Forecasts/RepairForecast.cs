@@ -26,6 +26,7 @@ public sealed record ModelRepairForecast(
 internal sealed class RepairForecast(PlannerNodeTable nodes)
 {
     private readonly ReplicaPlacementPredictor _placement = new(nodes);
+    private PeerReachability? _reach;
 
     /// <summary>Returns the predicted state of every model after repair, in the order of the view's models.</summary>
     public static ImmutableArray<ModelRepairForecast> Compute(SwarmView view, Instant now) =>
@@ -90,6 +91,15 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
             if (tally.Need > 0 && tally.Sources > 0)
                 needs.Add((new SliceAwaitingReplicas(counter, slice, tally, priority), totals));
             else totals.Unplaced += tally.Need * model.Entry.GetSliceBytes(slice);
+        }
+        if (model.Entry.Attachments.IsEmpty) return totals;
+        _reach ??= PeerReachability.FromView(nodes.View, nodes.Now);
+        foreach (var commit in CommitHealth.List(_reach, nodes, model).Where(commit => commit.Group.IsMain))
+        {
+            // A forecast counts only copies, so it has neither of these levels.
+            var risk = commit.Risk is ModelLossRisk.Unreachable or ModelLossRisk.Checking
+                ? ModelLossRisk.Critical : commit.Risk;
+            if (risk > totals.Risk) totals.Risk = risk;
         }
         return totals;
     }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
@@ -55,6 +56,7 @@ internal sealed class ErasureEvidence(
                 MayBeListedAgain = listing is { IsWithdrawn: true } && item?.TrashedMs > expiredMs,
                 IsSampledElsewhere = IsSampled(slice),
                 IsProvedElsewhere = proved.Contains(slice),
+                GuardsCommit = view?.Find(folder.Key.Model) is { } model && view.GuardsCommit(model, slice),
                 HasLocalDuplicate = isSeparate
                     && replica.Held.Contains(slice) && otherFolders.Contains(replica.GetFolder(slice)),
                 IsOrdered = isCovered && item is { Unproven: true },

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -216,8 +217,10 @@ internal sealed partial class SliceTrashBin(
         else if (network?.View is { } view && view.Find(folder.Key.Model) is { IsWatched: true } model)
         {
             var onlyHere = ErasureRule.FindLastCopies(view, model, network.Now);
-            last = items.FindAll(item => onlyHere.Contains(item.Slice)
-                || needed.Contains(item.Slice) && proofs.IsUnprovable(view, replica.Entry, item.Slice));
+            bool MustStay(int slice) =>
+                proofs.IsUnprovable(view, replica.Entry, slice) || view.GuardsCommit(model, slice);
+            last = items.FindAll(
+                item => onlyHere.Contains(item.Slice) || (needed.Contains(item.Slice) && MustStay(item.Slice)));
         }
         if (last.Count == 0) return;
 

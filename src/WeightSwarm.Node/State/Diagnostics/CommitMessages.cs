@@ -1,0 +1,79 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Diagnostics;
+
+/// <summary>
+/// Words the state of attached commits and its remedies, for every report that shows one. Sentences have no final full
+/// stop.
+/// </summary>
+public static class CommitMessages
+{
+    /// <summary>Explains each commit of a model that is lost, or that a name leads to and is not safe.</summary>
+    public static IEnumerable<string> Explain(PeerReachability reach, ModelView model) =>
+        ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = [model] }))
+            .SelectMany(health => Explain(reach, health));
+
+    /// <inheritdoc cref="Explain(PeerReachability, ModelView)"/>
+    public static IEnumerable<string> Explain(PeerReachability reach, ModelHealth health) => health.Commits
+        .Where(commit => commit.Group.IsMain ? commit.Risk != ModelLossRisk.Safe : commit.Risk == ModelLossRisk.Lost)
+        .Select(commit => $"The commit {Describe(commit, reach.View)}. {SuggestRemedy(commit, reach)}");
+
+    /// <summary>Explains that a handover waits for some commits, at least one.</summary>
+    public static string ExplainHandover(IReadOnlyList<CatalogueEntry> commits) =>
+        "This node may have the last copy of " +
+        $"{SentenceFormatter.JoinFirst([.. commits.Select(ModelReferenceResolver.FormatShortName)])}, and is needed " +
+        "until another node with the weights confirms its own. Such a node must be online, not be paused, and run " +
+        "version 0.6 or later. Resume or upgrade one, or run " +
+        $"`weightswarm pin {commits[0].ModelId.ToString()[..12]}` on another node";
+
+    /// <summary>Describes a commit's copies, starting with its name.</summary>
+    internal static string Describe(CommitHealth health, SwarmView view)
+    {
+        var (name, others) = (ModelReferenceResolver.FormatShortName(health.Commit), health.Group.Commits.Length - 1);
+        if (others > 0) name += $", like {Plural.Format(others, "earlier one")},";
+        else if (health.Group.IsMain) name += ", which the name leads to,";
+        return health.Risk == ModelLossRisk.Lost
+            ? $"{name} is lost: no node has its small files. The weights are not affected"
+            : $"{name} has {health.Counted} of {health.Model.GetTarget(view.Policy)} copies confirmed";
+    }
+
+    internal static string SuggestRemedy(CommitHealth health, PeerReachability reach)
+    {
+        var commit = health.Commit;
+        var recovery = $"{SuggestFetch(commit)}. " +
+            RiskyRemedy.Withdraw(ShellQuoting.Quote($"{commit.Model}@{commit.Revision}"));
+        if (health.Risk == ModelLossRisk.Lost) return recovery;
+
+        var awaited = health.Awaited.Select(reach.View.FindMember).OfType<NodeView>()
+            .ToLookup(node => node.IsBeforeVersion06);
+        var online = awaited[false].ToLookup(node => reach.IsOnline(node.Id));
+        var hasSource = health.Group.Confirmed.Any(reach.IsOnline);
+        List<string> steps = [];
+        if (awaited[true].Any())
+            steps.Add($"Upgrade {FormatNodes(awaited[true])}: versions before 0.6 do not confirm commits");
+        if (online[false].Any()) steps.Add($"It waits for {FormatNodes(online[false])} to come back online");
+        if (online[true].Any() && hasSource)
+            steps.Add($"It has yet to reach {FormatNodes(online[true])}. If a node is paused, run " +
+                "`weightswarm resume` there; otherwise `weightswarm status` there shows why");
+        if (!hasSource || steps.Count == 0)
+            steps.Add(health.Group.Confirmed.IsEmpty ? recovery : SuggestFetch(commit));
+        return string.Join(". ", steps);
+    }
+
+    /// <summary>Says how to get the files of a commit that no online node supplies.</summary>
+    internal static string SuggestFetch(CatalogueEntry commit)
+    {
+        const string Start = "Bring a node that has the commit online, or";
+        // Adding a selection's commit would download all of its files.
+        return ModelName.IsCommit(commit.Revision)
+            ? $"{Start} get it from the hub with " +
+                $"`weightswarm add {ShellQuoting.Quote($"{commit.Repository}@{commit.Revision}")}`"
+            : $"{Start} add the same selection of its files again";
+    }
+
+    private static string FormatNodes(IEnumerable<NodeView> nodes) =>
+        SentenceFormatter.JoinFirst([.. nodes.Select(node => NodeName.Format(node.Name, node.Id.ShortId))]);
+}

@@ -1,0 +1,71 @@
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.IntegrationTests.Cli.Remedies;
+
+/// <summary>Runs the remedies for attached commits that have too few copies.</summary>
+public sealed class CommitRemedyTests
+{
+    [RemedyFact("commit-at-risk")]
+    public async Task CommitThatAPausedHolderLacks_IsNotSafe_AndHoldsUpADrain_UntilResume()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await using var hub = await HubUnderTest.StartAsync();
+        var (founder, commit) = (rig.Swarm[0], await EditWhilePausedAsync(rig, hub));
+        var problem = await rig.WaitForAsync("commit-at-risk");
+        await WaitForRiskAsync(rig, founder, "critical");
+        await founder.AskAsync("network", "set", "--copies", "1");
+        await founder.AskAsync("drain", "--yes");
+        await rig.Swarm.UntilAsync(
+            async () => (await founder.AskAsync("drain", "show")).GetRawText()
+                .Contains($"confirm the commit {commit.Commit[..12]}", StringComparison.Ordinal),
+            "the drain to wait for the commit");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.WaitUntilClearedAsync(problem);
+        await rig.Swarm.UntilAsync(
+            async () => (await founder.AskAsync("drain", "show")).GetProperty("slices_left").GetInt32() == 0,
+            "the drain to finish");
+        await founder.KillAsync();
+        await rig.RestartAsync();
+        await WaitForRiskAsync(rig, rig.Node, "safe");
+        await rig.Node.AssertRestoresAsync(LabUnderTest.Model, commit.Folder);
+    }
+
+    [RemedyFact("commit-lost")]
+    public async Task CommitWhoseOnlyHolderHasLeft_IsLost_UntilAdd()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await using var hub = await HubUnderTest.StartAsync();
+        var commit = await EditWhilePausedAsync(rig, hub);
+        await rig.Swarm[0].AskAsync("network", "leave", "--yes");
+        await rig.Node.AskAsync("resume");
+        var problem = await rig.WaitForAsync("commit-lost");
+        await WaitForRiskAsync(rig, rig.Node, "lost");
+
+        await rig.RunAsync($"{problem.Command} --hub {hub.Url}");
+
+        await rig.WaitUntilClearedAsync(problem);
+        await WaitForRiskAsync(rig, rig.Node, "critical");
+        await rig.Node.AssertRestoresAsync(LabUnderTest.Model, commit.Folder);
+    }
+
+    private static async Task<HubRepository> EditWhilePausedAsync(RemedyRig rig, HubUnderTest hub)
+    {
+        await rig.Swarm.DonateAsync(0, "50MB");
+        var lab = new LabUnderTest(rig.Swarm, hub);
+        await lab.ReleaseAsync((LabUnderTest.Weights, 50_000));
+        await WaitForRiskAsync(rig, rig.Swarm[0], "safe");
+        await rig.Node.AskAsync("pause");
+        var commit = await lab.ReleaseAsync((LabUnderTest.Template, 100));
+        await WaitForRiskAsync(rig, rig.Node, "critical");
+        return commit;
+    }
+
+    private static Task WaitForRiskAsync(RemedyRig rig, DaemonProcess node, string risk) => rig.Swarm.UntilAsync(
+        async () => (await node.RunAsync("health", LabUnderTest.Model)).Json.TryGetProperty("models", out var models)
+            && models[0].GetProperty("risk").GetString() == risk,
+        $"the model to be {risk}");
+}
