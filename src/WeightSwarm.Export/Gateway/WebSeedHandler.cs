@@ -41,9 +41,12 @@ internal sealed class WebSeedHandler(
         // Some clients take a torrent with one file for a single-file torrent, whose URL ends with its name.
         var path = parts.Length == 1 && metainfo.Files is [var only] ? only.Path : string.Join('/', parts.Skip(1));
         var hasName = parts.FirstOrDefault() == metainfo.Name;
-        // A web seed supplies a torrent's bytes by its ID, and claims no commit.
         if (hasName && revision.Files.TryGetValue(path, out var file))
+        {
+            context.Response.Headers["X-Repo-Commit"] = commit;
+            // A web seed supplies a torrent's bytes by its ID, so the proof does not apply.
             await files.HandleAsync(context, file with { Expected = null }, isRaw: false);
+        }
         else if (hasName && parts is [_, ".pad", var name] && FindPadding(metainfo, name) is { } bytes)
             await SendPaddingAsync(context, bytes);
         else

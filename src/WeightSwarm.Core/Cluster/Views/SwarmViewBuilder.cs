@@ -254,7 +254,8 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             entry = entry with
             {
                 Aliases = entry.Aliases.LimitToScope(scope),
-                Attachments = entry.Attachments.RemoveAll(one => !one.Model.StartsWith(scope, StringComparison.Ordinal)),
+                Attachments = entry.Attachments
+                    .RemoveAll(one => !one.Model.StartsWith(scope, StringComparison.Ordinal)),
             };
         entry = entry.WithCommits(GetCommits(model).Decide().Overrule(entry.Commits));
         return new ModelWithdrawal(entry, signed.Author == _founder && !signed.IsInherited)

@@ -25,7 +25,7 @@ public sealed record CatalogueProposal(
     /// <summary>The commits that accepting would add, oldest first.</summary>
     public IEnumerable<CatalogueEntry> Commits => Entry.ListCommits().Skip(AddsOnlyCommits ? 1 : 0);
 
-    /// <summary>Returns what the proposal adds to the model's entry, if there is one; null if that is nothing.</summary>
+    /// <summary>Returns what the proposal adds to the model's entry, if any; null if that is nothing.</summary>
     public CatalogueProposal? Except(CatalogueEntry? catalogued)
     {
         if (catalogued is null) return this;

@@ -38,7 +38,7 @@ public sealed record CommitAttachment(
     /// <summary>The <see cref="ModelSafetyLabels"/> of the attached files.</summary>
     public ImmutableArray<string> Hazards { get; init => field = ModelSafetyLabels.SelectHazards(value); } = [];
 
-    /// <summary>Raised by each withdrawal and each relisting, so that the later decision wins without a clock.</summary>
+    /// <summary>Raised by each withdrawal and relisting, so that the later decision wins without a clock.</summary>
     public uint Round { get; init; }
 
     /// <summary>Whether this value is the commit's withdrawal.</summary>
