@@ -44,7 +44,7 @@ public static class CommitMessages
     {
         var commit = health.Commit;
         var recovery = $"{SuggestFetch(commit)}. " +
-            RiskyRemedy.Withdraw(ShellQuoting.Quote($"{commit.Model}@{commit.Revision}"));
+            RiskyRemedy.WithdrawCommit(ShellQuoting.Quote($"{commit.Model}@{commit.Revision}"));
         if (health.Risk == ModelLossRisk.Lost) return recovery;
 
         var awaited = health.Awaited.Select(reach.View.FindMember).OfType<NodeView>()

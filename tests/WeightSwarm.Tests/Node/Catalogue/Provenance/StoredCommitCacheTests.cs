@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Core.Replication.Planning;
-using WeightSwarm.Tests.Support;
+using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Catalogue.Provenance;
 
@@ -13,7 +13,7 @@ public sealed class StoredCommitCacheTests
     public void Commit_CountsOnlyWhileItsFileIsStoredAndUndamaged()
     {
         using var folder = new TempFolder();
-        var store = new ContentAddressedStore(folder.Path);
+        var store = new ContentAddressedStore(folder.Root);
         var cache = new StoredCommitCache(store);
         store.Changed += cache.OnChanged;
         ManifestFile weights = Describe("model.bin", "weights"u8), card = Describe("README.md", "card"u8);
