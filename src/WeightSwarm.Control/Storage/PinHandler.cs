@@ -130,7 +130,8 @@ public sealed class PinHandler(
     {
         var emptiest = ledger.GetStatus().Where(status => status.AcceptsSlices).MaxBy(status => status.VolumeFreeBytes);
         // The extra hundredth covers file system overhead.
-        var megabytes = ((emptiest?.Donation.QuotaBytes ?? 0) + moreBytes + moreBytes / 100) / Megabyte + 2;
+        var bytes = (emptiest?.Donation.QuotaBytes ?? 0) + moreBytes + moreBytes / 100;
+        var megabytes = (bytes + DonationStatus.GetMetadataRoom(bytes)) / Megabyte + 2;
         var path = emptiest is not null ? $" {ShellQuoting.Quote(emptiest.Donation.Path)}"
             : ledger.GetRecentStatus().Any() ? " PATH" : "";
         return FormattableString.Invariant($"weightswarm donate {megabytes}MB{path}");
