@@ -37,5 +37,5 @@ public sealed class CommitLimitTests
     }
 
     private static async Task<long> CountAsync(DaemonProcess node) =>
-        (await node.AskAsync("limits")).GetProperty("monthly").GetProperty("bytes").GetInt64();
+        (await node.AskAsync("status")).GetProperty("limits").GetProperty("monthly").GetProperty("bytes").GetInt64();
 }

@@ -67,7 +67,8 @@ public sealed class CommitRemovalTests
         await WaitForModelsAsync(friend, 1);
 
         Task WaitForModelsAsync(DaemonProcess node, int count) => swarm.UntilAsync(
-            async () => (await node.ListAsync("state")).Count(state => state == "active") == count,
+            async () => (await node.ListAsync("state"))
+                .Count(row => row.EndsWith(" active", StringComparison.Ordinal)) == count,
             $"{count} catalogued models");
     }
 }
