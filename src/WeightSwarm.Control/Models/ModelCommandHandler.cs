@@ -5,6 +5,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -67,6 +68,7 @@ public sealed class ModelCommandHandler(
         var old = model.Holders.Count(one => report.View.Nodes.GetValueOrDefault(one.Node)?.IsBeforeVersion05 == true);
         if (old > 0 && !model.Entry.Attachments.IsEmpty)
             reply.Notes.Add($"warning: only the first commit is kept on {Plural.Format(old, "node")} older than 0.5");
+        reply.Notes.AddRange(CommitMessages.Explain(report.Reach, model).Select(note => $"warning: {note}"));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         reply.Needed.AddRange(reports.FindDependencies(report, model).Map(model.Entry.WeightMetadata?.Related));
     }

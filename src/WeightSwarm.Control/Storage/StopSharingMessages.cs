@@ -20,6 +20,7 @@ public static class StopSharingMessages
         { OtherCopies: 0 } =>
             $"No other node has an online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
             "another copy appears, the network loses the model.",
+        { LastCommits.Count: > 0 } => $"Other nodes have the weights. {DescribeLastCommits(preview)}.",
         _ => "At last report, each part of the model was on at least " +
             $"{Plural.Format(preview.OtherCopies, "other node")}.",
     };
@@ -42,7 +43,15 @@ public static class StopSharingMessages
         if (reply.LastCopy && !isCopiedFirst)
             yield return "No other node has some of its parts, so without this copy it is reported as lost. " +
                 RiskyRemedy.Withdraw(reply.InfoHashV2);
+        else if (reply.LastCommits.Count > 0 && !waits) yield return DescribeLastCommits(reply);
     }
+
+    /// <summary>Whether the removal deletes weights or commits that no other online node is known to have.</summary>
+    public static bool MayLoseData(UnshareReply preview) =>
+        preview is { Deletes: true, InDonation: true } && (preview.OtherCopies == 0 || preview.LastCommits.Count > 0);
+
+    private static string DescribeLastCommits(UnshareReply reply) =>
+        $"No other online node is known to have {SentenceFormatter.JoinFirst(reply.LastCommits)}, which may be lost";
 
     private static string DescribeWait(UnshareReply reply)
     {

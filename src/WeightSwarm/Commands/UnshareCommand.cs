@@ -64,7 +64,8 @@ internal static class UnshareCommand
     {
         var now = await daemon.Client.UnshareAsync(
             new UnshareRequest { Model = shown.InfoHashV2, Now = true, Preview = true }, daemon.Unary());
-        if (now is { InDonation: true, OtherCopies: 0 } && shown.OtherCopies > 0)
+        var losesMoreCommits = now.LastCommits.Except(shown.LastCommits).Any();
+        if (shown.OtherCopies > 0 && now.InDonation && (now.OtherCopies == 0 || losesMoreCommits))
             throw new CliException(
                 ExitCode.Failure, ErrorCode.NotConfirmed,
                 $"{shown.Name} may now be the last copy, so it and the later models were kept; run the command again");
@@ -102,8 +103,9 @@ internal static class UnshareCommand
     {
         text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
         foreach (var effect in StopSharingMessages.DescribeEffects(reply)) text.Line(effect);
+        var knowsCopies = reply is { HasOtherCopies: true } and ({ OtherCopies: 0 } or { LastCommits.Count: 0 });
         if (reply is { Deletes: false, InDonation: true })
-            text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, reply.HasOtherCopies ? reply.OtherCopies : null));
+            text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, knowsCopies ? reply.OtherCopies : null));
         text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To remove " +
             $"that rule: weightswarm accept {reply.Rule}");
     }

@@ -68,7 +68,7 @@ internal sealed class PinAndRemoveActions(
         {
             if (accepted.Contains(id) || ids.Count == 1 && accepted is ["yes"]) return null;
             var preview = await PreviewAsync(id, now, cancellation);
-            return !RemoveModelPage.MayLoseModel(preview) ? null : new CommandException(
+            return !StopSharingMessages.MayLoseData(preview) ? null : new CommandException(
                 CommandExitCode.Failure, ErrorCode.NotConfirmed,
                 $"nothing was deleted of {preview.Name}, because this may be the last copy");
         }

@@ -10,10 +10,6 @@ internal sealed record RemovalPreview(UnshareReply Waiting, UnshareReply Now);
 /// <summary>Renders the page that asks how to remove models from this node, and the result page.</summary>
 internal static class RemoveModelPage
 {
-    /// <summary>Whether removing the model would delete data that no other online node is known to have.</summary>
-    public static bool MayLoseModel(UnshareReply preview) =>
-        preview is { Deletes: true, InDonation: true, OtherCopies: 0 };
-
     public static DashboardPage RenderChoice(List<RemovalPreview> previews)
     {
         var subject = previews is [var only] ? only.Now.Name : $"{previews.Count} models";
@@ -47,8 +43,9 @@ internal static class RemoveModelPage
     private static Html RenderDeletion(UnshareReply preview) => Html.Of($"""
         <div><h3><bdi>{preview.Name}</bdi></h3>{DashboardActionControls.Hidden("model", preview.InfoHashV2)}
         <p>{StopSharingMessages.DescribeDeletion(preview)}</p>
-        <p class="{(MayLoseModel(preview) ? "loss" : "safe")}">{StopSharingMessages.DescribeOtherCopies(preview)}</p>
-        {(!MayLoseModel(preview) ? Html.None : Html.Of($"""
+        <p class="{(StopSharingMessages.MayLoseData(preview) ? "loss" : "safe")}">{(
+            StopSharingMessages.DescribeOtherCopies(preview))}</p>
+        {(!StopSharingMessages.MayLoseData(preview) ? Html.None : Html.Of($"""
             <label class="choice"><input type="checkbox" name="accept-loss" value="{preview.InfoHashV2}" required>
             I accept that {preview.Name} may be lost permanently</label>
             """))}</div>
