@@ -51,7 +51,7 @@ internal sealed class RestoreHandler(
                     new RestoreEvent { Progress = new() { Phase = RestorePhase.HolderPaused.ToName() } }, cancellation),
                 cancellation);
         RestoreResult result;
-        if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, cancellation);
+        if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, warnings, cancellation);
         else
         {
             var job = new RestoreJob(entry, Path.GetFullPath(request.Folder), globs)
@@ -185,10 +185,11 @@ internal sealed class RestoreHandler(
     }
 
     private async Task<RestoreResult> DrillAsync(
-        CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report,
+        CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report, List<string> warnings,
         CancellationToken cancellation)
     {
         var record = await testRestores.RunAsync(entry, into, report, cancellation);
+        if (record.ProofProblem.Length > 0) warnings.Add(record.ProofProblem);
         return new() { Files = (uint)entry.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
     }
 

@@ -101,7 +101,8 @@ public sealed class TestRestoreService(
             var request = new RestoreJob(entry, folder, [], SwarmOnly: true);
             var outcome = await restorer.RestoreAsync(request, report, cancellation);
             await VerifyLocalFilesAsync(entry, cancellation);
-            return Record(entry, started, outcome.Bytes, ok: true, "ok");
+            var result = Record(entry, started, outcome.Bytes, ok: true, "ok");
+            return result with { ProofProblem = PlainText.Sanitise(outcome.Proof?.Problem ?? "") };
         }
         catch (CommandException e) when (e.Code != ErrorCode.Stopping)
         {

@@ -124,7 +124,7 @@ internal static class RestoreCommand
     {
         if (standalone is { HasSites: true }) result.Proof ??= new ProofInfo { Problem = "the site lists no proof" };
         GitCommitProofReport.AddWarning(result);
-        if (!request.Drill && !session.Json)
+        if (!session.Json)
             foreach (var warning in result.Model.Warnings) session.PrintHint($"Warning: {warning}.");
         if (request.Verify) return RestoreVerificationReport.Print(session, result);
         if (request.Drill) PrintDrill(session, result);

@@ -4,7 +4,11 @@ namespace WeightSwarm.Node.State.Store;
 /// The result of one test restore. The start is in Unix milliseconds and the duration in milliseconds. If every file
 /// was fetched and verified, the outcome is "ok". Otherwise it is the error code and the byte count is 0.
 /// </summary>
-public sealed record TestRestoreResult(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
+public sealed record TestRestoreResult(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome)
+{
+    /// <summary>Why the files do not count as their commit's, such as a Git LFS pointer. Not stored.</summary>
+    public string ProofProblem { get; init; } = "";
+}
 
 /// <summary>Stores the most recent test restores of each model. Thread-safe.</summary>
 public sealed class TestRestoreHistoryStore(Database database)

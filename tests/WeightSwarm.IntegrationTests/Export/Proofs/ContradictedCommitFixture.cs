@@ -123,7 +123,7 @@ public sealed class ContradictedCommitFixture : IAsyncLifetime
             ProofHash = store.Put(proof),
             Aliases = ModelAliases.Create([new GitRef(GitRef.Main, IsTag: false, nowMs)], []),
         };
-        await _services.GetRequiredService<CatalogueService>().AttachAsync(entry, commit, default);
+        await _services.GetRequiredService<CommitCurator>().AttachAsync(entry, commit, default);
         Commits[name] = new(entry.Describe(commit), path, text, proof);
     }
 }
