@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 public sealed class ModelProposalService(
     SigningKeySelector keys, CatalogueService catalogue, CommitCurator curator, SwarmHandle swarm,
     ModelContentProvider contents, CommitProofProvider proofs, AttachmentFetcher attachments,
-    ContentAddressedStore store, Clock clock)
+    ContentAddressedStore store, CommitReporter reporter, Clock clock)
 {
     /// <summary>
     /// Fetches the file lists of the first of a model's proposals, and returns the entry that accepting would sign.
@@ -56,6 +56,7 @@ public sealed class ModelProposalService(
         if (proposals[0].AddsOnlyCommits)
         {
             foreach (var commit in entry.Attachments) await curator.AttachAsync(entry, commit, cancellation);
+            await reporter.ReportAsync(cancellation);
             if (copies > 0)
                 await catalogue.UpdateAsync(key, entry.ModelId, now => now with { Copies = copies }, cancellation);
             return;
