@@ -20,8 +20,8 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     internal async Task<RemovalTarget> FindRemovableAsync(string name, CancellationToken cancellation) =>
         ForRemoval(name, FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue: false));
 
-    /// <summary>Interprets a name that has matched a model, for a command that deletes or unprotects it.</summary>
-    internal RemovalTarget ForRemoval(string name, CatalogueEntry model) =>
+    /// <summary>Interprets a name that has matched a model, for a command that deletes or withdraws it.</summary>
+    private RemovalTarget ForRemoval(string name, CatalogueEntry model) =>
         new(name, model, store.Entries.Snapshot.GetValueOrDefault(model.ModelId));
 
     /// <inheritdoc cref="RequireModels"/>

@@ -6,8 +6,8 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Control.Lookup;
 
 /// <summary>
-/// What a name means to a command that deletes a model or lowers its protection. Every such command gets its model from
-/// here, so that a reference to one commit never acts on the others.
+/// What a name means to a command that deletes or withdraws a model. Every such command gets its model from here,
+/// so that a reference to one commit never acts on the others.
 /// </summary>
 internal sealed class RemovalTarget
 {

@@ -1,8 +1,6 @@
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
@@ -16,7 +14,7 @@ namespace WeightSwarm.Control.Networks;
 /// <summary>Handles <c>network show</c>, <c>network set</c> and <c>invite</c>.</summary>
 public sealed class NetworkCommandHandler(
     SwarmHandle swarm, Clock clock, NodeKey key, NetworkMembershipService network, NetworkRuleEditor rules,
-    InviteBuilder invites, ModelLookup lookup) : IControlHandler, IStatusSource
+    InviteBuilder invites) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -58,15 +56,8 @@ public sealed class NetworkCommandHandler(
         SetModelCopiesRequest request, CancellationToken cancellation)
     {
         var copies = CheckCopies(request.Copies);
-        ModelView Find(SwarmCore core)
-        {
-            var (model, current) = (ModelLookup.Find(core.Snapshot, request.Model, prefersMain: false), core.View!);
-            var isLower = (copies > 0 ? copies : current.Policy.Copies) < model.GetCataloguedTarget(current.Policy);
-            var command = $"network set --copies {(copies > 0 ? $"{copies}" : "default")} --model";
-            if (isLower) lookup.ForRemoval(request.Model, model.Entry).RequireWholeModel(command);
-            return model;
-        }
-        var before = await rules.SetCopiesAsync(Find, copies, cancellation);
+        var before = await rules.SetCopiesAsync(
+            core => ModelLookup.Find(core.Snapshot, request.Model, prefersMain: false), copies, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var (after, policy) = (ModelLookup.Find(snapshot, before.Entry.ModelId.ToString()), snapshot.View!.Policy);
         var reply = new ModelCopiesReply

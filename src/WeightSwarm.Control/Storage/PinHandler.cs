@@ -38,15 +38,14 @@ public sealed class PinHandler(
     }
 
     /// <summary>Unpins models, which deletes nothing, and lists the pinned models.</summary>
-    /// <exception cref="CommandException">The model is unknown, or only one of its commits is named.</exception>
+    /// <exception cref="CommandException">The model is unknown.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var pinned = ListPinned(snapshot?.View).ToList();
-        CatalogueEntry Find(string name) => ModelReferenceResolver.Find(name, pinned) is [_, ..] found
-            ? ModelLookup.GetSingle(name, ModelLookup.SelectDefault(snapshot, name, found), pinned)
-            : ModelLookup.FindEntry(snapshot, store, name);
-        var entries = GetNames(request).Select(name => lookup.ForRemoval(name, Find(name)).RequireWholeModel("unpin"))
+        var entries = GetNames(request).Select(name => ModelReferenceResolver.Find(name, pinned) is [_, ..] found
+                ? ModelLookup.GetSingle(name, ModelLookup.SelectDefault(snapshot, name, found), pinned)
+                : ModelLookup.FindEntry(snapshot, store, name))
             .DistinctBy(entry => entry.ModelId).ToList();
         foreach (var entry in entries) Set(entry.ModelId, isPinned: false);
         return await ListAsync(entries, cancellation);

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Add;
 
@@ -21,7 +21,7 @@ public static class IgnoredOptionMessages
             notes.Add(
                 $"the target is still {copies} copies, not {requestedCopies}: 'add' does not change an existing " +
                 "entry. The founder or the entry's curator can run `weightswarm network set --model " +
-                $"{RiskyRemedy.NameWholeModel(existing)} --copies {requestedCopies}`");
+                $"{ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(existing))} --copies {requestedCopies}`");
         if (origin.Length > 0 && origin != existing.Origin)
             notes.Add(
                 $"the origin URL {origin} was not recorded: the model is already catalogued " +

@@ -81,11 +81,13 @@ internal sealed class FollowLoop(
     {
         if (_catchUpUntilMs == 0) return false;
         _catchUpUntilMs ??= Clock.Now.MonotonicMs + swarm.Timings.FollowMs;
-        var isRestored = node.Values.CaughtUpAfterRestore.Get() == 0;
+        // The records of other nodes may have expired in an old image, but their addresses have not.
+        var expectsPeers = node.Values.CaughtUpAfterRestore.Get() == 0
+            || (swarm.Current is { } current && node.KnowsOtherNodes(current.Self));
         // The core's time does not advance while it is idle.
         swarm.Post(new CoreInput.Tick());
         var mayBeBehind = await swarm.QueryAsync(
-            core => core is { IsSynchronised: false } && (isRestored || core.View?.Nodes.Count > 1), stopping);
+            core => core is { IsSynchronised: false } && (expectsPeers || core.View?.Nodes.Count > 1), stopping);
         if (!mayBeBehind || Clock.Now.MonotonicMs >= _catchUpUntilMs) _catchUpUntilMs = 0;
         return _catchUpUntilMs > 0;
     }

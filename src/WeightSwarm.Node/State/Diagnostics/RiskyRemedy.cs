@@ -55,10 +55,6 @@ public static class RiskyRemedy
     public static string FormatCommits(IReadOnlyCollection<string> commits) =>
         $"all {Plural.Format(commits.Count, "commit")}: {SentenceFormatter.JoinFirst(commits, MaxNamedCommits)}";
 
-    /// <summary>Returns a quoted argument that means all commits of a model: its id if it has several.</summary>
-    public static string NameWholeModel(CatalogueEntry model) => ListCommits([model.GetStored()]).Count > 0
-        ? Shorten($"{model.ModelId}") : ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(model));
-
     /// <summary>Suggests repeating a command for a whole model, given its id in hex.</summary>
     public static string ActOnAllCommits(string command, string modelId) =>
         $"If you mean all of them, and their weights, run `weightswarm {command} {Shorten(modelId)}`";

@@ -27,6 +27,10 @@ internal sealed class KnownPeerStore(Database database)
         "UPDATE peer SET last_success_ms = $ms WHERE node = $node", nodes,
         node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]));
 
+    /// <summary>Whether the address of any other node is stored.</summary>
+    public bool HasOthers(NodeId self) => database.Read(session =>
+        session.Scalar("SELECT 1 FROM peer WHERE node <> $self LIMIT 1", ("$self", self.Hash.ToArray()))) is not null;
+
     /// <summary>
     /// Returns at most <paramref name="limit"/> peers, most recent first. Prunes the table by count and never by age,
     /// because after years offline old addresses are the way to rejoin.

@@ -128,6 +128,9 @@ public sealed class NodeStore : IDisposable
     /// <summary>The hashes with which an interrupted <c>add</c> resumes.</summary>
     public ImportHashCache ImportHashes { get; }
     internal KnownPeerStore Peers { get; }
+
+    /// <inheritdoc cref="KnownPeerStore.HasOthers"/>
+    public bool KnowsOtherNodes(NodeId self) => Peers.HasOthers(self);
     internal PeerReputationStore Reputation { get; }
 
     /// <summary>The recipients, and what each has been told.</summary>

@@ -72,22 +72,13 @@ public sealed class CommitListingTests
         var (swarm, founder, friend) = (lab.Swarm, lab.Swarm[0], lab.Swarm[1]);
         await lab.ReleaseAsync((Weights, 50_000), (Template, 100));
         await swarm.WaitUntilHeldAsync(friend, Model);
-        await founder.StopAsync();
-        string[] machine = [founder.State, swarm.GetDonation(0)];
-        foreach (var folder in machine) (await RunResult.RunAsync("cp", ["-a", folder, $"{folder}.image"])).Succeeded();
-        await founder.RestartAsync();
-        await swarm.JoinAsync([friend]);
+        var putBack = await lab.TakeImageOfFounderAsync();
         await swarm.WaitUntilHeldAsync(founder, Model);
         await lab.WaitForMainAsync(friend, await lab.ReleaseAsync((Template, 100)));
         await lab.AssertRestoresAllAsync(friend);
-        await Task.WhenAll(friend.StopAsync(), founder.StopAsync());
+        await friend.StopAsync();
 
-        foreach (var folder in machine)
-        {
-            Directory.Delete(folder, recursive: true);
-            Directory.Move($"{folder}.image", folder);
-        }
-        await founder.RestartAsync();
+        await putBack();
         await swarm.WaitUntilHeldAsync(founder, Model);
         await lab.ReleaseAsync((Template, 100));
         await friend.RestartAsync();

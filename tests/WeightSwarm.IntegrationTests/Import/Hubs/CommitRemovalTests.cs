@@ -18,12 +18,11 @@ public sealed class CommitRemovalTests
         await lab.ReleaseAsync((Template, 30));
         var names = lab.Commits.Select(commit => $"{Model}@{commit.Commit[..12]}").ToList();
         await node.AskAsync("network", "set", "--model", names[1], "--copies", "3");
+        await node.AskAsync("network", "set", "--model", names[1], "--copies", "default");
+        await node.AskAsync("unpin", names[1]);
 
         string[][] refused =
-        [
-            ["unshare", names[1], "--now"], ["unshare", $"{Model}@main"], ["unpin", names[1]], ["withdraw", names[0]],
-            ["network", "set", "--model", names[1], "--copies", "default"],
-        ];
+            [["unshare", names[1], "--now"], ["unshare", $"{Model}@main"], ["withdraw", names[0]]];
         foreach (var command in refused) (await node.RunAsync(command)).Failed(2, "ambiguous", names[2]);
 
         Assert.Equal(names[1], (await node.AskAsync("withdraw", names[2])).GetProperty("current").GetString());
@@ -47,21 +46,17 @@ public sealed class CommitRemovalTests
         lab.Hub.Add(new HubRepository("lab/other", swarm.At("other")));
         await founder.AskAsync("follow", "lab", "--hub", lab.Hub.Url, "--yes");
         await WaitForModelsAsync(friend, 1);
-        await founder.StopAsync();
-        (await RunResult.RunAsync("cp", ["-a", founder.State, swarm.At("image")])).Succeeded();
-        await founder.RestartAsync();
+        var putBack = await lab.TakeImageOfFounderAsync();
         lab.Push((Weights, 50_000));
         await WaitForModelsAsync(friend, 2);
         await founder.AskAsync("withdraw", Model);
         await WaitForModelsAsync(friend, 1);
         await friend.StopAsync();
-        await founder.StopAsync();
 
-        Directory.Delete(founder.State, recursive: true);
-        Directory.Move(swarm.At("image"), founder.State);
-        await founder.RestartAsync();
+        await putBack();
         await WaitForModelsAsync(founder, 2);
         await friend.RestartAsync();
+        await swarm.JoinAsync([friend]);
 
         await WaitForModelsAsync(founder, 1);
         await WaitForModelsAsync(friend, 1);

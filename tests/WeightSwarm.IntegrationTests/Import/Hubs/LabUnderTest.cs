@@ -49,6 +49,26 @@ internal sealed class LabUnderTest(Swarm swarm, HubUnderTest hub) : IAsyncDispos
     public Task<RunResult> AddAsync(string name = Model, int node = 0, params string[] options) =>
         swarm[node].RunAsync(["add", name, "--hub", hub.Url, .. options]);
 
+    /// <summary>Copies the founder's state and disk, and returns the action that puts that image back.</summary>
+    public async Task<Func<Task>> TakeImageOfFounderAsync()
+    {
+        string[] folders = [swarm[0].State, swarm.GetDonation(0)];
+        await swarm[0].StopAsync();
+        foreach (var folder in folders) (await RunResult.RunAsync("cp", ["-a", folder, $"{folder}.image"])).Succeeded();
+        await swarm[0].RestartAsync();
+        await swarm.JoinAsync(swarm.Nodes.Skip(1));
+        return async () =>
+        {
+            await swarm[0].StopAsync();
+            foreach (var folder in folders)
+            {
+                Directory.Delete(folder, recursive: true);
+                Directory.Move($"{folder}.image", folder);
+            }
+            await swarm[0].RestartAsync();
+        };
+    }
+
     /// <summary>Waits until the name leads to a commit on a node.</summary>
     public Task WaitForMainAsync(DaemonProcess node, HubRepository commit) => swarm.UntilAsync(
         async () => await node.RunAsync("show", Model) is { ExitCode: 0 } shown
