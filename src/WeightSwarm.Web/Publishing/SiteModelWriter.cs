@@ -64,7 +64,7 @@ internal sealed class SiteModelWriter(
     public ListedModel SelectCommits(ListedModel model)
     {
         var entry = model.Entry;
-        if (entry.Attachments.IsEmpty) return model;
+        if (entry.Commits.All.IsEmpty) return model;
         var commits = entry.Attachments.Where(commit => store.Content.Attachments.IsComplete(entry, commit))
             .Select(commit => HasProof(commit) ? commit : commit with { ProofHash = null });
         entry = entry with { Attachments = [.. commits] };

@@ -12,7 +12,7 @@ internal sealed class RecordCensus(ulong salt)
 
     public NodeId Self { get; set; }
 
-    /// <summary>The number of slices in all catalogue entries, including withdrawals.</summary>
+    /// <summary>The number of slices in all catalogue entries and withdrawals. A commit record counts as one.</summary>
     public long Slices { get; private set; }
 
     /// <summary>Whether a node signs records of this kind for each model or slice.</summary>
@@ -38,6 +38,7 @@ internal sealed class RecordCensus(ulong salt)
             Slices += change * Math.Max(1, record.GetBody(V1.Entry.Parser).SliceLeaves.Count);
             if ((_entries.GetOrAddRef(model) += change) == 0) _entries.Remove(model);
         }
+        else if (record.Kind == RecordKind.Commit) Slices += change;
         else if (IsPerModel(record.Kind) && record.Author == Self)
         {
             var (live, removed) = CountOwn(record.Kind);
