@@ -12,8 +12,8 @@ public sealed class LatestReleaseTests
 {
     private const string Model = "org/model", Version05 = "f7dce066";
 
-    // An entry has room for about 70.
-    private const int ManyCommits = 90;
+    // An entry has room for about 100.
+    private const int ManyCommits = 120;
 
     [Theory]
     [InlineData("1a2fcbaf")]
