@@ -156,7 +156,7 @@ public sealed class CommitAttacher(
             return false;
         // An older founder would not see the proposal of a commit.
         return charter.FounderNode is { } founder
-            && snapshot.Nodes.GetValueOrDefault(founder)?.Version is not ['0', '.', < '6', '.', ..];
+            && snapshot.View?.Nodes.GetValueOrDefault(founder)?.IsBeforeVersion06 != true;
     }
 
     /// <summary>Tells the user what attaching a commit means.</summary>

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Diagnostics;
 
