@@ -38,6 +38,7 @@ public sealed class DamagedMetadataTests
         await node.StopAsync();
         Rot(onDisk.Select(InState));
         await node.RestartAsync();
+        await swarm.WaitUntilHeldAsync(node, Model);
         await lab.AssertRestoresAllAsync(node);
         Rot(onDisk);
         await node.AskAsync("verify");
@@ -49,6 +50,7 @@ public sealed class DamagedMetadataTests
         var template = Find($"attached-{Hash256.Compute(main.Read(Template))}.bin").Single();
         Rot([template, InState(template)]);
         await node.RestartAsync();
+        await swarm.WaitUntilHeldAsync(node, Model);
         var verified = await node.RunAsync("verify", Model);
         Assert.Equal(6, verified.ExitCode);
         Assert.Contains(Template, verified.Output, StringComparison.Ordinal);
