@@ -74,6 +74,8 @@ def accepted(cast):
              "parts": b"\xff\x03\x00\x80"}
     intent = {"ticket_ms": ISSUED, "reason": "trim", "unproven": True, "copies_left": 2}
     refusal = {"model": "org/model", "reason": "no licence"}
+    commit = {"commit": {"revision": "c" * 40, "manifest_hash": wire.sha256(b"commit"), "bytes": 1000, "files": 2,
+                         "added_ms": ISSUED, "model": "org/model", "round": 2}, "signed_ms": ISSUED}
     catalogue = [
         vector(cast, "charter", cast.founder, 1, b"", "Charter", charter, ttl=400 * DAY),
         vector(cast, "entry", cast.curator, 2, model, "Entry", cast.entry, ttl=400 * DAY),
@@ -89,6 +91,8 @@ def accepted(cast):
         vector(cast, "member list", cast.founder, 14, bytes([cast.node.id[0] % 8]), "MemberList",
                {"approved": [cast.node.id], "blocked": [cast.node.id]}, ttl=72 * HOUR),
         vector(cast, "disk check", cast.node, 16, bytes([0]), "DiskCheck", {"models": bytes(range(8))}, ttl=24 * HOUR),
+        vector(cast, "commit", cast.curator, 17, model + wire.sha256(wire.message("CommitStatement", commit)),
+               "CommitStatement", commit, ttl=400 * DAY),
     ]
     return catalogue, [
         vector(cast, "node", cast.node, 3, b"", "Node", node, ttl=72 * HOUR),

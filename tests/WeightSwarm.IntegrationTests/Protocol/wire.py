@@ -110,6 +110,8 @@ MESSAGES = {name: [field.split() for field in fields.split(",")] for name, field
     "Sightings": "1 sightings *Sighting,2 called_ago_s v",
     "Sighting": "1 node b,2 prefix b,3 ago_s v",
     "DiskCheck": "1 models b",
+    "CommitStatement": "1 commit Attachment,2 signed_ms v",
+    "Attachment": "1 revision s,2 manifest_hash b,4 bytes v,5 files v,6 added_ms v,9 model s,13 round v",
     "MemberList": "1 approved *b,2 blocked *b",
     "Manifest": "1 files *ManifestFile",
     "ManifestFile": "1 path s,2 bytes v,3 sha256 b,4 pieces_root b",

@@ -61,11 +61,12 @@ public sealed class HeldCommitsCodecTests
             var report = HeldCommitsCodec.Write(Create(written, perMs), complete);
 
             Assert.True(report.Length < 10 << 10, $"seed {seed}: {report.Length} bytes");
-            foreach (var (number, presence) in seen.Zip(HeldCommitsCodec.Read(Create(seen, perMs), report)))
+            var entry = Create(seen, perMs);
+            foreach (var (commit, presence) in entry.Attachments.Zip(HeldCommitsCodec.Read(entry, report)))
             {
-                var isComplete = complete.Contains(CommitFixture.Hash(number));
+                var isComplete = complete.Contains(commit.ManifestHash);
                 var wrong = isComplete ? CommitPresence.Absent : CommitPresence.Complete;
-                Assert.True(presence != wrong, $"seed {seed}: commit {number} is {presence}");
+                Assert.True(presence != wrong, $"seed {seed}: commit {commit.Revision} is {presence}");
             }
         }
     }
