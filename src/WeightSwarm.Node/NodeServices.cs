@@ -167,6 +167,7 @@ public static class NodeServices
             .AddHosted<PendingRuleLoop>(StartupOrder.Upkeep)
             .AddHosted<ImportedKeyLoop>(StartupOrder.Upkeep)
             .AddHosted<DroppedCommitRecovery>(StartupOrder.Upkeep)
+            .AddHosted<MissedWithdrawalLoop>(StartupOrder.Upkeep)
             .AddHosted<CommitRecordLoop>(StartupOrder.Upkeep)
             .AddHosted<CatalogueRecordRenewer>(StartupOrder.Upkeep);
         if (!options.IsLoopbackOnly) services.AddHosted<UploadPacingLoop>(StartupOrder.Upkeep);

@@ -36,7 +36,16 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     /// <summary>Writes an entry for a follow rule. It loses to a withdrawal that this node has not seen.</summary>
     public async Task WriteUnattendedAsync(
         CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) =>
-        await WriteAsync(await ForAmendmentAsync(key, cancellation), entry, cancellation);
+        await WriteAsync(await ForRuleAsync(key, entry, cancellation), entry, cancellation);
+
+    // The withdrawal may be that of another revision, which only MissedWithdrawalLoop can apply to this one.
+    private async Task<CatalogueSigningKey> ForRuleAsync(
+        CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
+    {
+        if (!await swarm.QueryNetworkAsync(core => core.IsSynchronised, cancellation))
+            store.Values.AddedWhileBehind(entry.ModelId).Save(clock.Now.UnixMs);
+        return await ForAmendmentAsync(key, cancellation);
+    }
 
     /// <summary>Catalogues a model, or adds its commits to the entry that it has, if this node may.</summary>
     internal async Task WriteIfAllowedAsync(CatalogueEntry entry, CancellationToken cancellation)

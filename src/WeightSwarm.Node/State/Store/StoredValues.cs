@@ -146,6 +146,9 @@ public sealed class StoredValues(Database database)
     /// <summary>When this node's owner last withdrew a model, in Unix milliseconds; null if never.</summary>
     internal StoredValue<long?> WithdrawnHere(Hash256 model) => Number($"withdrawn_here_ms:{model}");
 
+    /// <summary>When a rule added a model while this node may have missed withdrawals, in Unix ms.</summary>
+    internal StoredValue<long?> AddedWhileBehind(Hash256 model) => Number($"added_while_behind_ms:{model}");
+
     /// <summary>Since when this database has recorded <see cref="WithdrawnHere"/>, in Unix milliseconds.</summary>
     internal StoredValue<long?> WithdrawalsRecordedSince => Number("withdrawals_recorded_since_ms");
 

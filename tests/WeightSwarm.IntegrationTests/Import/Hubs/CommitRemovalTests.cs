@@ -37,8 +37,10 @@ public sealed class CommitRemovalTests
         }
     }
 
-    [Fact]
-    public async Task Rule_FromAnOldImage_LosesToTheWithdrawalThatItMissed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rule_FromAnOldImage_LosesToTheWithdrawalThatItMissed(bool hasNewerCommit)
     {
         await using var lab = await LabUnderTest.StartAsync(nodes: 2);
         var (swarm, founder, friend) = (lab.Swarm, lab.Swarm[0], lab.Swarm[1]);
@@ -52,6 +54,7 @@ public sealed class CommitRemovalTests
         await founder.AskAsync("withdraw", Model);
         await WaitForModelsAsync(friend, 1);
         await friend.StopAsync();
+        if (hasNewerCommit) lab.Push((Template, 10));
 
         await putBack();
         await WaitForModelsAsync(founder, 2);
