@@ -10,11 +10,25 @@ namespace WeightSwarm.Core.Swarm;
 /// The records that one key signs to change a model's listing. Every commit gets a record of its own, so that replacing
 /// the entry loses none. The entry repeats the key's newest commits, for daemons before 0.6.
 /// </summary>
-/// <param name="Commits">The commit records.</param>
+/// <param name="Model">The model's id.</param>
+/// <param name="Copied">The commits that so far are only in the key's entry.</param>
+/// <param name="Added">The new statements about commits.</param>
 /// <param name="Entry">The key's new entry; null if it needs none.</param>
 /// <param name="Current">The key's entry until now; null if it has none.</param>
-public sealed record ListingDraft(IReadOnlyList<UnsignedRecord> Commits, V1.Entry? Entry, Record? Current)
+public sealed record ListingDraft(
+    Hash256 Model, IReadOnlyList<CommitAttachment> Copied, IReadOnlyList<CommitAttachment> Added, V1.Entry? Entry,
+    Record? Current)
 {
+    /// <summary>
+    /// Returns the commit records. The Unix time must come from the clock, because an idle core's is behind, and
+    /// <c>curator remove --since</c> relies on it.
+    /// </summary>
+    public IReadOnlyList<UnsignedRecord> ListCommitRecords(long nowMs) =>
+    [
+        .. Copied.Select(commit => CommitCodec.Write(Model, commit, signedMs: null)),
+        .. Added.Select(commit => CommitCodec.Write(Model, commit, nowMs)),
+    ];
+
     /// <summary>
     /// Drafts a new entry. Its commits are added to the model's, and those that it lacks stay. The key does not sign
     /// what others have listed, so that their removal can still undo it.
@@ -66,11 +80,6 @@ public sealed record ListingDraft(IReadOnlyList<UnsignedRecord> Commits, V1.Entr
         var recorded = CommitList.Create(own[true]);
         var copied = own[false].Where(recorded.IsChangedBy).ToList();
         var added = statements.Where(recorded.Merge(copied).IsChangedBy).ToList();
-        List<UnsignedRecord> commits =
-        [
-            .. copied.Select(commit => CommitCodec.Write(model, commit, signedMs: null)),
-            .. added.Select(commit => CommitCodec.Write(model, commit, core.Now.UnixMs)),
-        ];
 
         signed = signed.Add(author, added, core.Now.UnixMs);
         var decided = signed.Decide();
@@ -78,10 +87,10 @@ public sealed record ListingDraft(IReadOnlyList<UnsignedRecord> Commits, V1.Entr
         var repeated = CommitList.Create(
             signed.ListBy(author).All.Where(one => one.IsWithdrawn || !decided.Find(one)!.IsWithdrawn));
         var current = core.FindRecord(RecordKey.Create(author, RecordKind.Entry, model.ToArray()));
-        if (body is not null) return new(commits, CatalogueEntryCodec.FitCommits(body, repeated), current);
+        if (body is not null) return new(model, copied, added, CatalogueEntryCodec.FitCommits(body, repeated), current);
         var counts = core.GetEntries(model)
             .Any(e => e.Author == author && e.Entry.Active && core.Curation.IsWithinBudget(e));
-        return new(commits, counts ? Refresh(current!, repeated) : null, current);
+        return new(model, copied, added, counts ? Refresh(current!, repeated) : null, current);
     }
 
     private static V1.Entry? Refresh(Record current, CommitList commits)

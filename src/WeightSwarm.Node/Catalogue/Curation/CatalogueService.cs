@@ -104,14 +104,14 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         {
             var (drafts, view) = await swarm.QueryNetworkAsync(core => (draft(core), core.View), cancellation);
             List<Record> records = [];
-            foreach (var (commits, body, current) in drafts)
+            foreach (var one in drafts)
             {
                 // The commits come first, because the entry may be all that has kept some of them so far.
-                records.AddRange(key.Author.CreateAll(commits, clock.Now));
-                if (body is null) continue;
+                records.AddRange(key.Author.CreateAll(one.ListCommitRecords(clock.Now.UnixMs), clock.Now));
+                if (one.Entry is not { } body) continue;
                 records.Add(key.Author.CreatePermanent(
-                    RecordKind.Entry, body.InfoHashV2.Span, body, current, clock.Now, GetEarliestDateMs(body, view),
-                    key.Step));
+                    RecordKind.Entry, body.InfoHashV2.Span, body, one.Current, clock.Now,
+                    GetEarliestDateMs(body, view), key.Step));
             }
             return records;
         }, cancellation);

@@ -51,7 +51,7 @@ public sealed class ListingDraftTests
         var repeated = GetNumbers(_node.Core.GetEntries(_entry.ModelId).Single().Entry);
         Assert.InRange(repeated.Count, 70, 999);
         Assert.Equal([1, .. Enumerable.Range(1002 - repeated.Count, repeated.Count - 1)], repeated);
-        Assert.True(ListingDraft.ForCommits(_node.Core, Founder.Id, _entry.ModelId) is { Commits: [], Entry: null });
+        Assert.True(ListingDraft.ForCommits(_node.Core, Founder.Id, _entry.ModelId) is { Copied: [], Entry: null });
         Assert.Equal(1000, CrossNetworkCatalogueCopier.Draft(_node.Core).Count(one => one.Kind == RecordKind.Commit));
     }
 
@@ -146,7 +146,8 @@ public sealed class ListingDraftTests
 
     private static void Sign(CatalogueRig node, SimKey key, ListingDraft draft)
     {
-        foreach (var one in draft.Commits) node.Publish(key, one.Kind, one.Subject.ToArray(), one.Body, one.TtlMs);
+        foreach (var one in draft.ListCommitRecords(node.Bench.Now.UnixMs))
+            node.Publish(key, one.Kind, one.Subject.ToArray(), one.Body, one.TtlMs);
         if (draft.Entry is { } body)
             node.Publish(key, RecordKind.Entry, _entry.ModelId.ToArray(), body, GossipRecordSet.CatalogueTtlMs);
     }
