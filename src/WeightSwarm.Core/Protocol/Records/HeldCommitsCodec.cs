@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>What a holding says about one attached commit.</summary>
+/// <summary>The state of one attached commit, according to a holding.</summary>
 internal enum CommitPresence { Unknown, Absent, Complete }
 
 /// <summary>

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>What the content store has of an entry's attached commits.</summary>
+/// <summary>The state of an entry's attached commits in the content store.</summary>
 /// <param name="Entry">The entry that was examined.</param>
 /// <param name="Complete">The manifest hashes of the commits that can be restored.</param>
 /// <param name="LacksAny">Whether a commit is incomplete or lacks its proof.</param>

@@ -29,7 +29,7 @@ public static class RecoveryMetadataFiles
         SignedCatalogueEntry? signedEntry)
     {
         var entry = RecordBodyCodec.MapEntry(content.Entry).ToByteArray();
-        // Lists of commits are merged, so without a checksum a flipped bit would become a commit for good.
+        // Lists of commits are merged, so without a checksum a flipped bit would add a permanent commit.
         if (!content.Entry.Commits.All.IsEmpty) yield return (Commits, [.. Hash256.Compute(entry).ToArray(), .. entry]);
         yield return (Entry, entry);
         if (torrent is not null) yield return (Torrent, torrent);

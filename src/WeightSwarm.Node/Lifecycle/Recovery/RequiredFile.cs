@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>What a <see cref="RequiredFile"/> holds.</summary>
+/// <summary>The kind of a <see cref="RequiredFile"/>.</summary>
 public enum RequiredFileKind
 {
     /// <summary>The hashes of the model's pieces.</summary>
