@@ -104,7 +104,7 @@ internal sealed class CliSession(
     public bool Confirm(string question, bool byDefault = false)
     {
         var answer = ReadAnswer($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ")?.ToLowerInvariant();
-        return answer is "y" or "yes" || byDefault && answer is "";
+        return answer is "y" or "yes" || (byDefault && answer is "");
     }
 
     /// <summary>Prints a prompt on stderr and returns the trimmed answer; null at the end of input.</summary>

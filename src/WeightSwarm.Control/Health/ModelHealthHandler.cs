@@ -111,7 +111,7 @@ public sealed class ModelHealthHandler(
                 info.StalledBy = DiagnosticKinds.SharedSubnet.Name;
             info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             // One copy may be under way although no node can take the one after it.
-            var mayGrow = failure is null || failure is { LacksPath: false } && !model.Claims.IsEmpty;
+            var mayGrow = failure is null || (failure is { LacksPath: false } && !model.Claims.IsEmpty);
             if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
                 && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);

@@ -161,7 +161,7 @@ public sealed class ReplicationPlanHandler(
     {
         // A node that already holds the slice has nothing to do.
         var hasNothingToDo = step?.Action == ReplicationPlanAction.Keep
-            || step?.Action == ReplicationPlanAction.Blocked && isHeld;
+            || (step?.Action == ReplicationPlanAction.Blocked && isHeld);
         return step is null || hasNothingToDo ? ("", DescribeNeed(count)) : (step.Action.ToName(), step.Reason);
     }
 
@@ -202,7 +202,7 @@ public sealed class ReplicationPlanHandler(
             }
             var isUnrestorable = copies.Count > 0 && copies.TrueForAll(copy => unreachable.ContainsKey(copy.NodeId));
             if (isUnrestorable) slice.Next += "; no copy can be reached, so this node cannot restore this part";
-            if (isUnrestorable && lacksPath || failure is { LacksPath: true })
+            if ((isUnrestorable && lacksPath) || failure is { LacksPath: true })
                 slice.Next += $". {UnreachableHolderDiagnostics.GetRemedy(reach, ports.Text)}";
         }
     }

@@ -44,8 +44,8 @@ public sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, Sw
         await recorder.RefreshAsync(cancellation);
         var events = store.History.List();
         if (request.Model.Length > 0) events = await SelectModelAsync(events, request.Model, cancellation);
-        events.RemoveAll(item => request.Kind.Length > 0 && item.Kind != request.Kind
-            || item.AtMs < request.SinceMs || request.UntilMs > 0 && item.AtMs >= request.UntilMs);
+        events.RemoveAll(item => (request.Kind.Length > 0 && item.Kind != request.Kind)
+            || item.AtMs < request.SinceMs || (request.UntilMs > 0 && item.AtMs >= request.UntilMs));
 
         var max = request.MaxPerKind == 0 ? int.MaxValue : int.CreateSaturating(request.MaxPerKind);
         var shown = events.GroupBy(item => (item.Kind, item.Stranger)).SelectMany(kind => kind.TakeLast(max));
@@ -66,7 +66,7 @@ public sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, Sw
         var ids = ModelLookup.FindAll(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue: false)
             .Select(entry => entry.ModelId.ToString()).ToHashSet();
         var found = events.FindAll(item => ids.Contains(item.InfoHashV2) || item.Model.Equals(name, AnyCase)
-            || name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase));
+            || (name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase)));
         if (found.Count + ids.Count > 0) return found;
         found = events.FindAll(item => item.Model.Length > 0
             && (name.Contains('@', AnyCase) ? $"{item.Model}@{item.Revision}" : item.Model).Contains(name, AnyCase));

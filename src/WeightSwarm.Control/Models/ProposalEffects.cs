@@ -53,7 +53,7 @@ internal static class ProposalEffects
         foreach (var name in refs.Union([GitRef.Main, entry.Revision]))
         {
             var (old, next) = (CataloguedModelRevision.Find(before, name), CataloguedModelRevision.Find(after, name));
-            if (old?.Commit == next?.Commit || old is null && name != GitRef.Main) continue;
+            if (old?.Commit == next?.Commit || (old is null && name != GitRef.Main)) continue;
             yield return (ids.Contains(next?.Commit ?? "") ? "becomes" : "changes") + $" {name} of {entry.Model}"
                 + (old is null ? "" : $", which is now {ModelReferenceResolver.FormatShortName(old.Best)}");
         }

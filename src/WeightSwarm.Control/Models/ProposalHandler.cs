@@ -59,7 +59,7 @@ public sealed class ProposalHandler(
     {
         var found = await reviews.FindAsync(request.Model, cancellation);
         var entry = found[0].Entry;
-        if (reviews.HasChanged(entry) || seenDigest is not null && seenDigest != ProposalReviews.GetDigest(entry))
+        if (reviews.HasChanged(entry) || (seenDigest is not null && seenDigest != ProposalReviews.GetDigest(entry)))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.ProposalChanged,
                 $"the proposal for {entry.Model} is not the one that you last saw: review it with " +

@@ -39,7 +39,7 @@ internal sealed class LeaveNetworkHandler(
             LastCopies = { lastCopies.Select(ModelReferenceResolver.FormatShortName).Order(StringComparer.Ordinal) },
             Warnings = { GetNetworkWarnings(snapshot), GetLocalWarnings() },
             Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
-            CaughtUp = snapshot.HasReconciled || network.IsFounder && !KnowsOthers(snapshot),
+            CaughtUp = snapshot.HasReconciled || (network.IsFounder && !KnowsOthers(snapshot)),
             Inherited = { DescribeInherited(snapshot, withdrawals) },
             Private = snapshot.Charter?.Policy.IsPrivate ?? false,
             Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),

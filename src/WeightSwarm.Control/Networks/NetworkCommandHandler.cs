@@ -138,7 +138,7 @@ public sealed class NetworkCommandHandler(
         {
             NetworkId = id.ToString(),
             Founder = network.IsFounder,
-            Curator = network.IsFounder || charter is not null && IsCurator(charter),
+            Curator = network.IsFounder || (charter is not null && IsCurator(charter)),
             CharterKnown = charter is not null,
         };
         if (charter is null) return info;

@@ -31,7 +31,7 @@ public static class CallingUnixUserResolver
         if (socket is null || Read(socket, PeerCredentials, 3) is not [_, var user, var group]) return false;
         if (user == 0 || user == FileOwner.CurrentUserId || groups.Contains(group)) return true;
         return Read(socket, PeerGroups, MaxGroups).Any(groups.Contains)
-            || UnixUser.Find(user) is { Name.Length: > 0 } account && account.Groups.Any(groups.Contains);
+            || (UnixUser.Find(user) is { Name.Length: > 0 } account && account.Groups.Any(groups.Contains));
     }
 
     private static uint[] Read(Socket socket, int option, int maxCount)

@@ -19,7 +19,7 @@ internal sealed class ThrottledProgressStream<T>(IServerStreamWriter<T> writer, 
     {
         lock (_lock)
         {
-            if (!_writing.IsCompletedSuccessfully || _last != 0 && time.GetElapsedTime(_last) < _minInterval) return;
+            if (!_writing.IsCompletedSuccessfully || (_last != 0 && time.GetElapsedTime(_last) < _minInterval)) return;
             _last = time.GetTimestamp();
             _writing = writer.WriteAsync(progress);
         }

@@ -64,7 +64,7 @@ public sealed class DonatedSpaceHandler(
         }
         // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
         var isKnown = result.Outcome is DonateOutcome.Unavailable or DonateOutcome.Overlaps
-            or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
+            or DonateOutcome.SmallerThanContents || (result.Outcome == DonateOutcome.NotFound && !request.TakeOver);
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
             throw CommandException.NotWritable(notWritable);
         throw ToError(result);

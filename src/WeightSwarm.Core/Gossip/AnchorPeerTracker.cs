@@ -32,5 +32,5 @@ internal sealed class AnchorPeerTracker(
     }
 
     private bool IsAnchor(int place, GossipSession? session) => session is null ||
-        _anchors[place].Node == session.Peer && _anchors[place].EndPoint.Equals(session.Remote);
+        (_anchors[place].Node == session.Peer && _anchors[place].EndPoint.Equals(session.Remote));
 }

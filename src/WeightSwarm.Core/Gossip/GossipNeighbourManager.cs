@@ -53,7 +53,7 @@ internal sealed class GossipNeighbourManager(
     {
         var due = long.MaxValue;
         var lacksOwn = NeedsTrustedOutbound;
-        if (!WantsAnyNeighbours && !lacksOwn || sessions.Links >= WantedNeighbours && !lacksOwn) return due;
+        if ((!WantsAnyNeighbours && !lacksOwn) || (sessions.Links >= WantedNeighbours && !lacksOwn)) return due;
         foreach (var session in sessions.All)
             if (session.IsEstablished && !session.WeWantLink && WantsLinkTo(session))
                 due = Math.Min(due, PeriodicSchedule.GetNextDueMs(session.LinkRequestedMs, Timings.ReconcileMs));
@@ -138,7 +138,7 @@ internal sealed class GossipNeighbourManager(
         !session.IsRelayed && admission.MayLink(session.Peer, now);
 
     private bool WantsLinkTo(GossipSession session) =>
-        !session.IsRelayed && (WantsAnyNeighbours || admission.IsTrustedOutbound(session) && NeedsTrustedOutbound);
+        !session.IsRelayed && (WantsAnyNeighbours || (admission.IsTrustedOutbound(session) && NeedsTrustedOutbound));
 
     private int GetMaxGranted(bool urgent) =>
         records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;

@@ -21,9 +21,9 @@ internal sealed class GossipSessionSchedule(
     public Instant GetHorizon(Instant now)
     {
         foreach (var session in sessions.All)
-            if (session.IsEstablished && pinger.GetPingDueMs(session) <= now.MonotonicMs ||
-                (session.Active || session.ReconcileState.RepeatScheduled) &&
-                PeriodicSchedule.IsDue(session.ReconcileState.LastMs, records.Timings.ReconcileMs, now))
+            if ((session.IsEstablished && pinger.GetPingDueMs(session) <= now.MonotonicMs) ||
+                ((session.Active || session.ReconcileState.RepeatScheduled) &&
+                PeriodicSchedule.IsDue(session.ReconcileState.LastMs, records.Timings.ReconcileMs, now)))
                 return now.Plus(records.Timings.ProbeMs / 2);
         return now;
     }

@@ -30,8 +30,8 @@ internal sealed class DiskCheckPublisher(SwarmComponents parts)
     /// <summary>Notices a list from an earlier run, and entries that arrive after their data was found.</summary>
     public void OnRecord(Record record)
     {
-        if (record.Kind == RecordKind.DiskCheck && record.Author == parts.Self
-            || record.Kind == RecordKind.Entry && !_models.IsEmpty) Invalidate();
+        if ((record.Kind == RecordKind.DiskCheck && record.Author == parts.Self)
+            || (record.Kind == RecordKind.Entry && !_models.IsEmpty)) Invalidate();
     }
 
     public void Update(Instant now)
@@ -68,7 +68,7 @@ internal sealed class DiskCheckPublisher(SwarmComponents parts)
         var timings = parts.Records.Timings;
         var listed = old.SelectMany(record => DiskCheckCodec.Read(record)).ToList();
         var mayShrink = now.MonotonicMs - _publishedMs >= GapsPerPage * old.Count * timings.HoldingGapMs;
-        return wanted.Except(listed).Any() || mayShrink && wanted.Length < listed.Count
+        return wanted.Except(listed).Any() || (mayShrink && wanted.Length < listed.Count)
             || old.Exists(record => now.UnixMs - record.IssuedMs >= timings.LeaseRenewMs / 4);
     }
 

@@ -138,8 +138,8 @@ internal sealed class LocationTracker(SwarmComponents parts)
             _own.RemoveWhere((_, old) => !Members.Contains(old.Node) || !Members.Admission.IsAdmitted(old.Node));
         // A peer may have returned to the same subnet after a witness saw it elsewhere.
         if (!sighting.Prefix.Equals(_own.GetValueOrDefault(sighting.Key)?.Prefix)
-            || sighting.IsPublic && Members.Locations.GetValueOrDefault(sighting.Node) is { } known
-                && !known.Subnets.Contains(sighting.Subnet))
+            || (sighting.IsPublic && Members.Locations.GetValueOrDefault(sighting.Node) is { } known
+                && !known.Subnets.Contains(sighting.Subnet)))
             _located = null;
         _own[sighting.Key] = sighting;
         var published = _reports.GetValueOrDefault(parts.Self).Report?.Sightings ?? [];

@@ -53,7 +53,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         var isAnnounced = self.AnnouncedAddresses.Contains(own.Ip);
         var isPrivate = !IpAddressPrefix.IsPublic(own.Ip) && !IPAddress.IsLoopback(own.Ip);
         var isWildcard = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any);
-        var seen = isWildcard || isPrivate && IsPublic(path.ObservedAddress) ? path.ObservedAddress : own.Ip;
+        var seen = isWildcard || (isPrivate && IsPublic(path.ObservedAddress)) ? path.ObservedAddress : own.Ip;
         if (seen is null) return null;
         if (!isAnnounced && !IPAddress.IsLoopback(seen) && !IpAddressPrefix.IsPublic(seen))
         {
@@ -85,7 +85,7 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
     /// </summary>
     private bool HasPeersBeyond(IPAddress address) =>
         IsPublic(reachability.IPv4.ObservedAddress) || IsPublic(reachability.IPv6.ObservedAddress) ||
-        reachability.ProxyAddress is { } proxy && !proxy.Equals(address);
+        (reachability.ProxyAddress is { } proxy && !proxy.Equals(address));
 
     private bool IsUsedByAnotherMember(IPAddress address)
     {

@@ -106,7 +106,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         var clock = parts.Health.ExplainClockSuspect(now);
         // A monitor that is down, or behind NAT like this node, says nothing about this node's connection.
         var monitors = parts.Detector.GetMonitors(parts.Self).Where(node => parts.Gossip.HasSessionWith(node)
-            || parts.View.GetAbsentSinceMs(node) is null && (IsDialable(node) || IsDialable(parts.Self))).ToList();
+            || (parts.View.GetAbsentSinceMs(node) is null && (IsDialable(node) || IsDialable(parts.Self)))).ToList();
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
         return new ReleaseConditions(
@@ -134,7 +134,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private long GetRequestedPassMs(Instant now)
     {
         var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch
-            || _wasDegraded && !parts.Health.IsDegraded(now);
+            || (_wasDegraded && !parts.Health.IsDegraded(now));
         var wantedMs = mayStartFetch || _hasNewDemand ? long.MinValue : _newModelDueMs;
         return wantedMs is { } fromMs && parts.FetchGate.IsOpen(now)
             ? Math.Max(fromMs, _earliestPassMs) : long.MaxValue;

@@ -30,7 +30,7 @@ internal sealed class StartupFetchGate(
     /// connection: those from before a sleep or a jump of the wall clock may be dead.
     /// </summary>
     public bool IsOpen(Instant now) =>
-        health.HasRecovered && (!health.IsQuiet(now) || IsReconciled && !IsSearchPending);
+        health.HasRecovered && (!health.IsQuiet(now) || (IsReconciled && !IsSearchPending));
 
     /// <summary>
     /// Whether this node has just started and has peers, but has not yet synchronised with one. While true, call

@@ -63,7 +63,7 @@ public sealed class HuggingFaceApiEndpoint(
     {
         var method = context.Request.Method;
         var isRead = HttpMethods.IsGet(method) || HttpMethods.IsHead(method)
-            || HttpMethods.IsPost(method) && ProxiedHuggingFaceRoutes.IsPathsInfo(parts);
+            || (HttpMethods.IsPost(method) && ProxiedHuggingFaceRoutes.IsPathsInfo(parts));
         if (!isRead) throw CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
         await fallback.PrepareAsync(context);
         if (ollama is not null && OllamaRegistryHandler.IsRoute(parts)) await ollama.HandleAsync(context, parts);
@@ -138,7 +138,7 @@ public sealed class HuggingFaceApiEndpoint(
     {
         var isListing = target is { Operation: "tree", Path: "" };
         var isNeeded = target.Operation == "paths-info" ? (await ReadPathsAsync(context)).Paths.All(revision.MayOmit)
-            : isListing || !target.IsApi && revision.MayOmit(target.Path);
+            : isListing || (!target.IsApi && revision.MayOmit(target.Path));
         return isNeeded && await fallback.TryForwardAsync(
             context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Revision.Model, "main"))
             {
@@ -158,7 +158,7 @@ public sealed class HuggingFaceApiEndpoint(
     private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
     {
         var recursive = IsSet(context, "recursive");
-        var preventCaching = (revision.IsPartial || revision.MayLackQuantisations && fallback.IsEnabled)
+        var preventCaching = (revision.IsPartial || (revision.MayLackQuantisations && fallback.IsEnabled))
             && recursive && folder.Length == 0
             && context.Request.Headers.UserAgent.ToString().Split("hf_hub/") is [_, var version, ..]
             // These versions may take the invalid Xet hash that prevents caching for a real one.

@@ -131,7 +131,7 @@ public sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOption
     {
         var current = settings.Latest;
         if (FindHub(context, request.Parts) is not { } hub
-            || _skip is { } skip && skip.Settings == current && clock.Now.MonotonicMs < skip.UntilMs)
+            || (_skip is { } skip && skip.Settings == current && clock.Now.MonotonicMs < skip.UntilMs))
             return false;
         using var timeout = new CancellationTokenSource(_optionalTimeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.RequestAborted);
@@ -187,12 +187,12 @@ public sealed class HuggingFaceFallbackProxy(LiveSettings settings, DaemonOption
 
     private static bool IsUsable(HttpResponseMessage response, bool mayBeAbsent) =>
         (int)response.StatusCode is < 400 or 416
-        || mayBeAbsent && response.StatusCode == HttpStatusCode.NotFound
-            && HuggingFaceResponseRelay.GetHeader(response, "X-Error-Code") == "EntryNotFound";
+        || (mayBeAbsent && response.StatusCode == HttpStatusCode.NotFound
+            && HuggingFaceResponseRelay.GetHeader(response, "X-Error-Code") == "EntryNotFound");
 
     private static bool IsHubFailure(Exception e, HttpContext context) =>
         e is HttpRequestException or IOException or UriFormatException
-        || e is OperationCanceledException && !context.RequestAborted.IsCancellationRequested;
+        || (e is OperationCanceledException && !context.RequestAborted.IsCancellationRequested);
 
     // Mirrors often lack the route, so only an explicit refusal counts.
     private async Task<bool> IsDeniedAsync(

@@ -65,7 +65,7 @@ public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, C
             return bytes.ToArray();
         }
         catch (Exception e) when (e is ModelEndpointException or IOException or UnauthorizedAccessException
-            || e is OperationCanceledException && !context.RequestAborted.IsCancellationRequested)
+            || (e is OperationCanceledException && !context.RequestAborted.IsCancellationRequested))
         {
             return [];
         }

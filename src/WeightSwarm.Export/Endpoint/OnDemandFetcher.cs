@@ -72,7 +72,7 @@ public sealed class OnDemandFetcher(
     internal bool IsUnobtainable(ServedModelFile file, int piece) =>
         table.Find(file.Content.Entry.ModelId) is { } replica
         && (replica != table.FindShared(file.Content.Entry)
-            || replica.InPlace && replica[replica.Entry.GetSliceIndex(piece)] != SliceState.Held);
+            || (replica.InPlace && replica[replica.Entry.GetSliceIndex(piece)] != SliceState.Held));
 
     /// <summary>Waits until a piece has arrived, or for the timeout.</summary>
     internal async Task WaitForPieceAsync(

@@ -135,7 +135,7 @@ public sealed class GatewayPieceBuffer(
     {
         // Counting the reserved bytes as written overstates the free space by at most a third of it.
         var capacity = Math.Min(MaxBytes, (freeBytes + _bytes) / FreeSpaceDivisor) / divisor;
-        while (_pieces.Count >= MaxPieces / divisor || bytes > 0 && _bytes + bytes > capacity)
+        while (_pieces.Count >= MaxPieces / divisor || (bytes > 0 && _bytes + bytes > capacity))
         {
             if (_unused.First is not { } oldest) return false;
             Drop(oldest.Value);

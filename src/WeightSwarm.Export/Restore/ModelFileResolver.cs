@@ -64,7 +64,7 @@ public abstract class ModelFileResolver
         if (found.IsEmpty && tag.Length > 0) found = Find(reference.Format());
         if (found.IsEmpty) return null;
         // Ollama stores several tags with the same content as one model.
-        if (isOllamaTag || tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0))
+        if (isOllamaTag || (tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0)))
             tag = "";
 
         var (isBare, isMain) = (reference.Revision.Length == 0, GitRef.Shorten(reference.Revision) == GitRef.Main);

@@ -52,8 +52,8 @@ public static class FileTypeSniffer
         if (head.Length > 8 && (head[4..].StartsWith("ftyp"u8) || head[4..].StartsWith("TFL3"u8))) return true;
         var name = ModelPath.GetFileName(path);
         // A SentencePiece vocabulary is a protobuf that starts with a piece. TensorBoard logs have no signature.
-        return head[0] == 0x0A && (name.EndsWith(".model", StringComparison.OrdinalIgnoreCase)
-                || name.EndsWith(".spm", StringComparison.OrdinalIgnoreCase))
+        return (head[0] == 0x0A && (name.EndsWith(".model", StringComparison.OrdinalIgnoreCase)
+                || name.EndsWith(".spm", StringComparison.OrdinalIgnoreCase)))
             || name.Contains("tfevents", StringComparison.Ordinal);
     }
 

@@ -19,7 +19,7 @@ public sealed class KerasUnsafeLayerScanner(string file, long searchedBytes) : S
     {
         HasLambda |= window.IndexOf("\"Lambda\""u8) >= 0;
         HasTorchModule |= window.IndexOf("TorchModuleWrapper\""u8) >= 0;
-        if (HasLambda && HasTorchModule || Position >= searchedBytes) Complete();
+        if ((HasLambda && HasTorchModule) || Position >= searchedBytes) Complete();
         return Math.Max(window.Length - Overlap, 0);
     }
 

@@ -109,11 +109,11 @@ internal sealed partial class ModelCompleteness
             .SelectMany(list => list.Listed).Where(path => !_paths.Contains(path) && IsRequired(path));
 
         bool IsRequired(string path) => sets.Contains(WeightFileSelector.GetSetKey(path))
-            || !path.Split('/').Any(name => name[0] == '.') && (ModelFileClassifier.IsWeightsName(path)
-                ? formats.Count == 0 || formats.Contains(GetFormat(path)) && !stems.Contains(GetStem(path))
-                    && ModelFileNames.GetExtension(path) != ".gguf" && !WeightFileSelector.IsSideFile(path)
+            || (!path.Split('/').Any(name => name[0] == '.') && (ModelFileClassifier.IsWeightsName(path)
+                ? formats.Count == 0 || (formats.Contains(GetFormat(path)) && !stems.Contains(GetStem(path))
+                    && ModelFileNames.GetExtension(path) != ".gguf" && !WeightFileSelector.IsSideFile(path))
                 : ModelFileClassifier.IsConfigOrScriptName(path) && !WeightFileSelector.IsAlternativeFormatFolder(path)
-                    && ModelFileClassifier.Classify(path, []) != ModelFileKind.ShardIndex);
+                    && ModelFileClassifier.Classify(path, []) != ModelFileKind.ShardIndex));
 
         static string GetStem(string path) => ModelPath.GetFolder(path) + ModelPath.GetFileName(path).Split('.')[0];
 
@@ -136,7 +136,8 @@ internal sealed partial class ModelCompleteness
     {
         var empty = pipeline.Components.RemoveAll(folder => ListBelow(_weights, folder + "/").Any());
         // A single-file checkpoint contains the components.
-        if (empty.IsEmpty || empty.Length == pipeline.Components.Length && HasOwnWeights(pipeline.Folder)) yield break;
+        if (empty.IsEmpty || (empty.Length == pipeline.Components.Length && HasOwnWeights(pipeline.Folder)))
+            yield break;
         foreach (var folder in empty.Where(folder => !ListBelow(missing, folder + "/").Any()))
             if (!ListBelow(_paths, folder + "/").Any()) yield return folder;
             else if (_paths.Contains(folder + "/config.json") && !WeightFileSelector.IsSideFile(folder)

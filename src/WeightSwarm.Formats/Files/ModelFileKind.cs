@@ -75,7 +75,7 @@ public static class ModelFileClassifier
     /// configuration, code, a tokenizer or ExLlama's calibration data.
     /// </summary>
     public static bool MayBeWeights(string path) =>
-        !(IsConfigOrScriptName(path) && (GetExtension(path) != ".model" || WeightFileSelector.IsSideFile(path))
+        !((IsConfigOrScriptName(path) && (GetExtension(path) != ".model" || WeightFileSelector.IsSideFile(path)))
             || GetExtension(path) is ".md" or ".txt" or ".pdf" or ".html" or ".png" or ".jpg" or ".jpeg" or ".gif"
                 or ".svg" or ".webp" or ".mp4" or ".jinja" or ".ipynb" or ".sh" or ".log" or ".csv" or ".parquet"
             || ModelPath.GetFileName(path).ToLowerInvariant() is ['.', ..] or "license" or "licence" or "notice"
@@ -92,9 +92,9 @@ public static class ModelFileClassifier
         if (head.IsEmpty || !PlainTextDetector.IsTextInAnyEncoding(head)) return false;
         var name = ModelPath.GetFileName(path).ToLowerInvariant();
         return GetExtension(name) is ".ckpt" or ".pth" or ".h5" or ".pdparams" or ".msgpack" or ".tflite"
-            || GetExtension(name) == ".bin" && (name.StartsWith("model", StringComparison.Ordinal)
+            || (GetExtension(name) == ".bin" && (name.StartsWith("model", StringComparison.Ordinal)
                 || name.Contains("pytorch_model", StringComparison.Ordinal)
-                || name.StartsWith("adapter_model", StringComparison.Ordinal));
+                || name.StartsWith("adapter_model", StringComparison.Ordinal)));
     }
 
     /// <summary>

@@ -112,7 +112,7 @@ internal sealed record PartialDownloadFile(string? TargetPath)
         foreach (var folder in _folders)
         {
             var at = path.IndexOf(folder + "/", StringComparison.Ordinal);
-            if (at == 0 || at > 0 && path[at - 1] == '/')
+            if (at == 0 || (at > 0 && path[at - 1] == '/'))
                 return new PartialDownloadFile(path[..at] + path[(at + folder.Length + 1)..]);
         }
         return null;
@@ -148,6 +148,6 @@ internal static class HuggingFacePartialDownload
     private static int FindCacheFolder(string path)
     {
         var at = path.IndexOf(Folder, StringComparison.Ordinal);
-        return at == 0 || at > 0 && path[at - 1] == '/' ? at : -1;
+        return at == 0 || (at > 0 && path[at - 1] == '/') ? at : -1;
     }
 }

@@ -11,7 +11,7 @@ internal static class PickleGlobalsAllowList
 
     public static bool IsAllowed(string module, string name) =>
         _allowed.Contains($"{module} {name}") || IsSetting(module, name)
-        || module == "torch" && IsDtype(name) || module switch
+        || (module == "torch" && IsDtype(name)) || module switch
         {
             "torch" or "torch.cuda" => IsStorage(name) || IsTensor(name),
             "torch.sparse" or "torch.cuda.sparse" => IsTensor(name),
@@ -36,13 +36,13 @@ internal static class PickleGlobalsAllowList
     /// or is a date or path type that such classes use.
     /// </summary>
     private static bool IsSetting(string module, string name) =>
-        module == "datetime" && name is "timedelta" or "datetime"
-        || module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath"
+        (module == "datetime" && name is "timedelta" or "datetime")
+        || (module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath")
         // Many projects define their own class with this name.
-        || name.EndsWith("TrainingArguments", StringComparison.Ordinal) && name.All(char.IsAsciiLetterOrDigit)
-        || _trainers.Contains(module.Split('.')[0], StringComparer.Ordinal)
+        || (name.EndsWith("TrainingArguments", StringComparison.Ordinal) && name.All(char.IsAsciiLetterOrDigit))
+        || (_trainers.Contains(module.Split('.')[0], StringComparer.Ordinal)
             && name.Length > 0 && char.IsAsciiLetterUpper(name[0]) && !name.Contains('.', StringComparison.Ordinal)
-            && _settingsSuffixes.Any(suffix => name.EndsWith(suffix, StringComparison.Ordinal));
+            && _settingsSuffixes.Any(suffix => name.EndsWith(suffix, StringComparison.Ordinal)));
 
     private static IEnumerable<string> GetAllowedNames()
     {

@@ -183,7 +183,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     {
         var first = rest.IndexOf((byte)'\n');
         var second = first < 0 || lines == 1 ? -1 : rest[(first + 1)..].IndexOf((byte)'\n');
-        if (first < 0 || lines == 2 && second < 0) return 0;
+        if (first < 0 || (lines == 2 && second < 0)) return 0;
         var line = rest[..first];
         if (lines == 2)
         {

@@ -56,7 +56,7 @@ public static class PlaceholderFileDetector
         if (PlainTextDetector.StartsWith(text, "<!doctype html") || PlainTextDetector.StartsWith(text, "<html")
             || PlainTextDetector.StartsWith(text, "<head")) return "a web page";
         if (fileBytes > MaxResponseBytes) return null;
-        if (PlainTextDetector.StartsWith(text, "<?xml") && PlainTextDetector.Contains(text, "<error")
+        if ((PlainTextDetector.StartsWith(text, "<?xml") && PlainTextDetector.Contains(text, "<error"))
             || PlainTextDetector.StartsWith(text, "<error")) return "an XML error response";
         if (isBinary && text[0] == '{' && IsErrorInJson(text)) return "a JSON error response";
         if (fileBytes > 1024 || text.Contains((byte)'\n')) return null;

@@ -12,7 +12,7 @@ internal static class PlainTextDetector
     public static bool IsUtf8Text(ReadOnlySpan<byte> text)
     {
         foreach (var octet in text)
-            if (octet is < 0x20 and not ((byte)'\t' or (byte)'\n' or (byte)'\r' or (byte)'\f') or 0x7F)
+            if (octet is (< 0x20 and not ((byte)'\t' or (byte)'\n' or (byte)'\r' or (byte)'\f')) or 0x7F)
                 return false;
         if (Utf8.IsValid(text)) return true;
         for (var cut = 1; cut <= 3 && cut < text.Length; cut++)

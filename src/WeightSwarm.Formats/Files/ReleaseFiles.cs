@@ -10,8 +10,8 @@ public static class ReleaseFiles
 
     /// <summary>Whether a file holds weights, rather than a tokenizer or a small piece of training state.</summary>
     public static bool IsWeights(string path, long bytes) => ModelFileClassifier.MayBeWeights(path)
-        && (bytes >= MinUnknownWeightBytes || ModelFileClassifier.IsWeightsName(path)
-            && (!WeightFileSelector.IsSideFile(path) || HasWord(path, "adapter", "lora", "mmproj")));
+        && (bytes >= MinUnknownWeightBytes || (ModelFileClassifier.IsWeightsName(path)
+            && (!WeightFileSelector.IsSideFile(path) || HasWord(path, "adapter", "lora", "mmproj"))));
 
     private static bool HasWord(string path, params string[] words) =>
         words.Any(word => ModelPath.GetFileName(path).Contains(word, StringComparison.OrdinalIgnoreCase));

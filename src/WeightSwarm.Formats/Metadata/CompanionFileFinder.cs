@@ -43,9 +43,9 @@ public static partial class CompanionFileFinder
         if (named.Count == 0) return [];
         var set = ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(selected, [])) ? GetSet(selected) : null;
         var isGraph = selected.EndsWith(".onnx", StringComparison.OrdinalIgnoreCase);
-        var siblings = paths.Where(path => set is not null && GetSet(path) == set
-            || isGraph && path.StartsWith(selected, StringComparison.Ordinal)
-                && path[selected.Length..] is ['.' or '_', 'd', 'a', 't', 'a', ..]);
+        var siblings = paths.Where(path => (set is not null && GetSet(path) == set)
+            || (isGraph && path.StartsWith(selected, StringComparison.Ordinal)
+                && path[selected.Length..] is ['.' or '_', 'd', 'a', 't', 'a', ..]));
         return [.. named.Union(siblings).Union(paths.Where(IsDocument))];
 
         // Outside Meta's layout, a number between dots is more often a version or a training step.

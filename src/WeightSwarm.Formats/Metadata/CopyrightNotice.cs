@@ -38,7 +38,7 @@ internal static partial class CopyrightNotice
         var clauses = ClauseEndRegex().Split(AddressRegex().Replace(text, " ")).Select(ListOwnWords)
             .Where(words => words.Count > 0).ToList();
         return clauses is [] or [[_]]
-            || clauses is [{ Count: <= MaxOwnWords } name] && name.TrueForAll(word => word.Any(char.IsUpper));
+            || (clauses is [{ Count: <= MaxOwnWords } name] && name.TrueForAll(word => word.Any(char.IsUpper)));
     }
 
     private static bool IsNotice(string line) => StartRegex().IsMatch(line) && IsName(line);

@@ -56,7 +56,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
     private bool HasFullWeights => paths.Any(path => ModelFileClassifier.IsWeightsName(path)
             && _fullWeightsPrefixes.Any(
                 start => ModelPath.GetFileName(path).StartsWith(start, StringComparison.Ordinal)))
-        || GgufPath is { } header && !header.Contains("lora", StringComparison.OrdinalIgnoreCase);
+        || (GgufPath is { } header && !header.Contains("lora", StringComparison.OrdinalIgnoreCase));
 
     private bool HasTokenizer => paths.Select(ModelPath.GetFileName).Any(file =>
         file.Contains("token", StringComparison.OrdinalIgnoreCase) || file.StartsWith("vocab", StringComparison.Ordinal)
@@ -98,7 +98,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
     public RelatedModels Build(ModelCard? card)
     {
         var bases = card?.BaseModels ?? [];
-        var isAdapter = _isAddOn || card is not null && IsAdapter(card);
+        var isAdapter = _isAddOn || (card is not null && IsAdapter(card));
         foreach (var model in bases)
             // Config files take precedence over the card, because loaders use them.
             if (isAdapter && !_builder.HasPart(BaseModel)) _builder.AddRequired(model, BaseModel);

@@ -78,20 +78,20 @@ internal static class SkippedFileNames
     /// <summary>Whether versions before 0.3 may have skipped a file or folder with this name.</summary>
     public static bool WasSkipped(string name) => IsHidden(name) || GetSkipReason(name, 0) is not null
         || EndsWithAny(name, [".pem"])
-        || HasPrefix(name, "id_") && (!name.Contains('.') || EndsWithAny(name, [".pub", ".bak", ".old"]));
+        || (HasPrefix(name, "id_") && (!name.Contains('.') || EndsWithAny(name, [".pub", ".bak", ".old"])));
 
     private static bool IsSecret(string name, long? bytes) =>
         _secrets.Contains(name) || _secretPrefixes.Any(prefix => HasPrefix(name, prefix))
-        || bytes is not null && EndsWithAny(name, _keyStoreSuffixes)
-        || bytes <= MaxKeyBytes && EndsWithAny(name, [".key"])
+        || (bytes is not null && EndsWithAny(name, _keyStoreSuffixes))
+        || (bytes <= MaxKeyBytes && EndsWithAny(name, [".key"]))
         // Settings such as .netrc, .npmrc and .bashrc often hold a token.
-        || name is ['.', not '_', ..] && name.Split('.', '_', '-') is var words
-            && (words.Any(_secretWords.Contains) || EndsWithAny(words[1], ["rc"]));
+        || (name is ['.', not '_', ..] && name.Split('.', '_', '-') is var words
+            && (words.Any(_secretWords.Contains) || EndsWithAny(words[1], ["rc"])));
 
     private static bool IsJunk(string name) => (IsHidden(name) || !name.StartsWith('.'))
         && (_junk.Contains(name) || _junkPrefixes.Any(prefix => HasPrefix(name, prefix))
             || EndsWithAny(name, _junkSuffixes) || name is ['#', _, .., '#']
-            || IsHidden(name) && PartialDownloadFile.Parse(name, _ => true) is not null);
+            || (IsHidden(name) && PartialDownloadFile.Parse(name, _ => true) is not null));
 
     private static bool HasPrefix(string name, string prefix) =>
         name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase);

@@ -36,8 +36,8 @@ public sealed class FilePublishPermissionCheck(StateFolder state, NodeStore stor
                     CommandExitCode.VerificationFailed, ErrorCode.Changed,
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
-            if (secrets.Contains((now.Device, now.Inode)) || Paths.IsWithin(real, stateFolder)
-                && !donations.Exists(donation => Paths.IsWithin(real, ModelLocation.Resolve(donation))))
+            if (secrets.Contains((now.Device, now.Inode)) || (Paths.IsWithin(real, stateFolder)
+                && !donations.Exists(donation => Paths.IsWithin(real, ModelLocation.Resolve(donation)))))
                 throw CreateRejection(
                     ErrorCode.DaemonFile, file, real,
                     "belongs to the daemon's state or configuration, which hold its secrets",

@@ -82,7 +82,7 @@ public static class HuggingFaceCache
     /// <param name="target">The real path at the end of all links.</param>
     internal static bool IsOwnBlob(string folder, string blob, string target)
     {
-        return IsOwn(target) || IsOwn(blob) && (IsMoved() || IsShared());
+        return IsOwn(target) || (IsOwn(blob) && (IsMoved() || IsShared()));
 
         bool IsOwn(string path)
         {
@@ -90,8 +90,8 @@ public static class HuggingFaceCache
             var repository = ModelLocation.Resolve(Path.Combine(path, "../.."));
             // Older clients filled a --local-dir with links into the cache.
             return folder.StartsWith($"{repository}/{Snapshots}/", StringComparison.Ordinal)
-                || name.Split("--") is ["models", var owner, var model]
-                    && $"{folder}/".Replace("--", "/").Contains($"/{owner}/{model}/", StringComparison.Ordinal);
+                || (name.Split("--") is ["models", var owner, var model]
+                    && $"{folder}/".Replace("--", "/").Contains($"/{owner}/{model}/", StringComparison.Ordinal));
         }
         // A blob on another disk keeps its hash as its name, and is verified against that.
         bool IsMoved() => Path.GetFileName(blob) is var name && name == Path.GetFileName(target)
@@ -222,7 +222,7 @@ public static class HuggingFaceCache
         ListFolders(Path.Combine(repository, Snapshots)).FindAll(folder =>
             (Path.GetFileName(folder), ModelLocation.Resolve(folder)) is var (name, real)
             && (real == Path.Combine(ModelLocation.Resolve(repository), Snapshots, name)
-                || ModelName.IsCommit(name) && Path.GetFileName(real) == name && FindRepository(real) is null));
+                || (ModelName.IsCommit(name) && Path.GetFileName(real) == name && FindRepository(real) is null)));
 
     // An error can be ignored, because the folder scan hits the same one and reports it.
     private static List<string> ListFolders(string path) =>

@@ -40,6 +40,6 @@ public sealed class ModelLinkPolicy(string root, ModelFileFilter filter)
 
     // A link must not publish a skipped file, such as .env or .git/config, under another name.
     private bool IsSelected(string path, string target) => path.Split('/') is [".git", "annex" or "lfs", "objects", ..]
-        || path.Split('/')[0] != ".."
-            && filter.GetSkipReason(path, File.Exists(target) ? new FileInfo(target).Length : null) is null;
+        || (path.Split('/')[0] != ".."
+            && filter.GetSkipReason(path, File.Exists(target) ? new FileInfo(target).Length : null) is null);
 }

@@ -22,8 +22,8 @@ internal static partial class ModelScopeHubCache
             return Validate($"{snapshot.Groups[1].Value}/{snapshot.Groups[2].Value}");
         // Downloads to a folder of the user's choice also have .msc, but their path says nothing about the name.
         var isCache = DefaultCacheRegex().IsMatch(folder)
-            || Path.GetFileName(folder).Contains(Dot, StringComparison.Ordinal)
-                && File.Exists(Path.Combine(folder, ".msc"));
+            || (Path.GetFileName(folder).Contains(Dot, StringComparison.Ordinal)
+                && File.Exists(Path.Combine(folder, ".msc")));
         return isCache ? Validate(GetLastTwoSegments(folder).Replace(Dot, ".", StringComparison.Ordinal)) : null;
     }
 

@@ -117,7 +117,7 @@ public sealed class LocalModelCatalogueMatcher(
         foreach (var entry in candidates)
         {
             if (await CompareAsync(entry, model, cancellation) is not { } coverage
-                || !coverage.Covers(model) && !await IsAttachedAsync(entry, model, cancellation)) continue;
+                || (!coverage.Covers(model) && !await IsAttachedAsync(entry, model, cancellation))) continue;
             if (best is null || (coverage.IsComplete, coverage.Bytes).CompareTo((best.IsComplete, best.Bytes)) > 0)
                 best = coverage;
         }
@@ -184,7 +184,7 @@ public sealed class LocalModelCatalogueMatcher(
                 AreServed(model.Files) ? SharingStatus.Proposed : SharingStatus.Missing, null, 0, 0, false, false);
         var (copies, target) = (listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0);
         var isShared = listed.Held == listed.Entry.Slices
-            || part is not null && AreServed([model.Files.MaxBy(file => file.Bytes)!]);
+            || (part is not null && AreServed([model.Files.MaxBy(file => file.Bytes)!]));
         var status = isShared ? SharingStatus.Shared : listed.Health is null ? SharingStatus.Unknown
             : copies == 0 ? SharingStatus.Missing : copies < target ? SharingStatus.Few : SharingStatus.Safe;
         return new DiscoveredModelStatus(

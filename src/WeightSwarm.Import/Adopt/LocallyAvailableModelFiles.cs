@@ -26,7 +26,7 @@ internal sealed record LocallyAvailableModelFiles(
         if (isOtherCommit && model.IsCompleteCommit && !IsComplete) return false;
         // A fine-tune has the same paths and sizes as its base model, as do many later revisions.
         var needsHashes = isOtherCommit
-            || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
+            || (model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase));
         // Ollama adds its own template and parameters to the GGUF files of a Hugging Face model.
         var skipsOllamasFiles = model.OllamaName.Length > 0 && Entry.Source.Length == 0;
         var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);

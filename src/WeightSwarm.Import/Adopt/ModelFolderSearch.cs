@@ -69,8 +69,8 @@ internal static class ModelFolderSearch
     {
         if (names.Contains("model_index.json") || ModelScopeHubCache.FindName(folder) is not null) return true;
         var isNamed = LmStudioFolders.FindName(store.LmStudioRoot, folder) is not null
-            || Path.GetFileName(folder).Split("--") is [{ Length: > 0 }, { Length: > 0 }]
-                && !names.Contains("snapshots");
+            || (Path.GetFileName(folder).Split("--") is [{ Length: > 0 }, { Length: > 0 }]
+                && !names.Contains("snapshots"));
         if (weights.Count > 0)
             return isNamed || names.Intersect(_modelMarkers, StringComparer.OrdinalIgnoreCase).Any()
                 // A folder of shards is one model; any other loose weight file is a separate model.
@@ -86,9 +86,9 @@ internal static class ModelFolderSearch
         var isMarked = isNamed || isSnapshot || ModelCardReader.Read(folder) is { Licences.IsEmpty: false };
         if (!isMarked && !isDownload && !names.Contains(".git")) return false;
         var below = FolderLister.ListTree(folder).FindAll(path =>
-            (IsWeightFile(path) || (isMarked || isDownload) && HasWeightFormat(path))
+            (IsWeightFile(path) || ((isMarked || isDownload) && HasWeightFormat(path)))
             && ModelFileFilter.Default.GetSkipReason(path) is null);
-        if (below.Count == 0 || !isDownload && !names.Contains(".git")) return below.Count > 0;
+        if (below.Count == 0 || (!isDownload && !names.Contains(".git"))) return below.Count > 0;
         var released = ReleasedFiles.Read(folder);
         return below.Select(path => released.Find(path)?.Commit).Distinct().ToList() is [not null];
     }
@@ -115,8 +115,8 @@ internal static class ModelFolderSearch
     {
         var extension = Path.GetExtension(path).ToLowerInvariant();
         return _weightExtensions.Contains(extension)
-            || extension is ".bin" or ".h5" or ".msgpack" or ".npz"
-                && Path.GetFileName(path).Contains("model", StringComparison.Ordinal)
+            || (extension is ".bin" or ".h5" or ".msgpack" or ".npz"
+                && Path.GetFileName(path).Contains("model", StringComparison.Ordinal))
             // A part of a split file.
             || ModelFileClassifier.Classify(path, []) is ModelFileKind.Gguf or ModelFileKind.Safetensors;
     }

@@ -67,7 +67,7 @@ public sealed class ModelVisibilityChecker(
 
     private static bool Resembles(CatalogueEntry entry, DiscoveredModel model) =>
         entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase)
-            || entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
+            || (entry.Bytes == model.Bytes && entry.Files == model.Files.Length);
 
     private static bool IsFromHub(DiscoveredModel model) =>
         model.OllamaName.Length == 0 || GitCloneReader.IsPublicHost(model.OllamaName.Split('/')[0]);

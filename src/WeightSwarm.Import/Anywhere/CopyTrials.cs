@@ -95,7 +95,7 @@ public sealed class CopyTrials<T>(ICopyDownload<T> download, TimeSpan trialTime,
         {
             var received = download.ReceivedBytes;
             // Before the first byte, the holder may be dragging out the metadata, which another one has too.
-            var hasAlternative = hasOtherTorrent || received == 0 && left.Count > 1 && minRate != _minRates[^1];
+            var hasAlternative = hasOtherTorrent || (received == 0 && left.Count > 1 && minRate != _minRates[^1]);
             if (hasAlternative && received - before < minRate * trialTime.TotalSeconds) await stop.CancelAsync();
             before = received;
         }

@@ -150,7 +150,7 @@ public sealed partial class DownloadJobManager(
                 if (plan.Job.Trigger < job.Stored.Trigger)
                     store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
                 if (job.Stored is FoundCommitJob
-                    || job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
+                    || (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false }))
                 {
                     // The command may name other seeders, so the attempt restarts with them.
                     Prepare(job, plan, space.Choose(plan, job.Stored.Donation));

@@ -154,8 +154,8 @@ public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger
                 [.. needed.Select(d => ledger.TryReserve(d.Key, d.Value)).OfType<SpaceReservation>()];
         var isReserved = attempt.Reservations.Length == needed.Count;
         // The next model is probably as large as this one.
-        var isShort = !isReserved || job.Stored.IsFollowed
-            && (_intake.IsHandingOver || ledger.GetStatus().Sum(d => d.AvailableBytes) < job.Stored.Bytes);
+        var isShort = !isReserved || (job.Stored.IsFollowed
+            && (_intake.IsHandingOver || ledger.GetStatus().Sum(d => d.AvailableBytes) < job.Stored.Bytes));
         if (isShort && (job.Stored.IsFollowed || _intake.IsFollowing))
             _intake.HandOverUntilMs = clock.Now.MonotonicMs + swarm.Timings.IntentTtlMs;
         if (isReserved) return true;
@@ -184,7 +184,7 @@ public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger
             ". ", (obstacle?.Remedies ?? []).Prepend("Donate more with `weightswarm donate SIZE PATH`"));
         job.IsWaitingForSpace = true;
         job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
-        job.Stall = waited < timeout || isBusy && !isBlocked ? null : new Diagnostic(
+        job.Stall = waited < timeout || (isBusy && !isBlocked) ? null : new Diagnostic(
             DiagnosticKinds.ModelNotAdded, job.Stored.Model, $"{job.Stored.Model} is waiting: {reason}", remedy);
     }
 

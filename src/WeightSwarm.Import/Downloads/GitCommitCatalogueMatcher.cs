@@ -92,7 +92,7 @@ public sealed class GitCommitCatalogueMatcher(
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
         if (plan is { IsPreserved: true, Known: { Attachment: null } known }
             && (known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed
-                || known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit))
+                || (known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit)))
         {
             var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
             plan = plan with { Known = await RecordAsync(known, extent, cancellation) };

@@ -68,7 +68,7 @@ internal sealed class HuggingFaceDownloader(
         {
             attempt.Folder.WriteProof(await FetchProofAsync(_quickCommits, attempt, access, model, cancellation));
         }
-        catch (Exception e) when (e is GitException or IOException and not VolumeNotRespondingException)
+        catch (Exception e) when (e is GitException or (IOException and not VolumeNotRespondingException))
         {
             // Unless retrying cannot help, it is tried again after the download, which reports the reason.
             if (e is GitException { IsFinal: true } final) attempt.Job.FinalProofError = final;

@@ -147,7 +147,8 @@ public sealed record ModelDownloadFolder(string Path)
             return DiskFiles.FileExists(ListPath)
                 ? JsonSerializer.Deserialize(DiskFiles.ReadAllBytes(ListPath), typeInfo) : null;
         }
-        catch (Exception e) when (e is JsonException || Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding)
+        catch (Exception e) when (e is JsonException
+            || (Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding))
         {
             return null;
         }

@@ -104,8 +104,8 @@ public sealed class FollowDownloads(
         {
             HubDownloadJob { IsFollowed: true } hub when hub.Outcome is JobOutcome.Running or JobOutcome.Failed =>
                 store.All.Any(follower => follower.Plan?.Supersedes(hub) == true)
-                || hub.Outcome == JobOutcome.Failed && context.Models[hub.Model].Any(model =>
-                    model.AddedMs > hub.StartedMs && model.Entry.Completeness == ModelFileSetCompleteness.Commit),
+                || (hub.Outcome == JobOutcome.Failed && context.Models[hub.Model].Any(model =>
+                    model.AddedMs > hub.StartedMs && model.Entry.Completeness == ModelFileSetCompleteness.Commit)),
             var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),
         }),
     ];

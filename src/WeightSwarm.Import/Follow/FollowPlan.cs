@@ -101,7 +101,7 @@ public sealed class FollowPlan
     /// <summary>Lists the repositories to inspect or to download, the most urgent first.</summary>
     internal IEnumerable<FollowDecision> ListNext(bool isNew, bool mayDownload)
     {
-        if (IsSuspended || _rule.IsMirror && _site is null) return [];
+        if (IsSuspended || (_rule.IsMirror && _site is null)) return [];
         // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
         IEnumerable<FollowDecision> List(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
             .OrderBy(one => _site is null ? 0 : one.Repository.Failures);
@@ -114,8 +114,8 @@ public sealed class FollowPlan
     /// <summary>Whether the owner's own options or decline rules leave a repository out.</summary>
     internal bool IsLeftOutByOwner(FollowedRepository repository) =>
         (FindExclusion(repository) ?? FindFilter(repository)) is not null
-        || !_rule.Licences.Contains(FollowRule.DefaultLicences) && repository.Licence.Length > 0
-            && !_rule.Accepts(repository.Licence) && repository.Head?.InheritsLicence != true;
+        || (!_rule.Licences.Contains(FollowRule.DefaultLicences) && repository.Licence.Length > 0
+            && !_rule.Accepts(repository.Licence) && repository.Head?.InheritsLicence != true);
 
     private FollowDecision Decide(FollowedRepository repository)
     {
@@ -168,7 +168,7 @@ public sealed class FollowPlan
         if (repository.Listed.IsOnSite) return revisions.Count > 0;
         var entries = revisions.SelectMany(model => model.Entry.ListCommits()).ToList();
         var head = entries.Find(entry => entry.Completeness == ModelFileSetCompleteness.Commit
-            && (entry.Revision == commit && (repository.IsGone || IsNamed(entry.Model))
+            && ((entry.Revision == commit && (repository.IsGone || IsNamed(entry.Model)))
                 || entry.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))));
         if (head is null) return false;
         var main = ModelReferenceResolver.FindByRef(entries.FindAll(entry => entry.Model == head.Model), GitRef.Main);

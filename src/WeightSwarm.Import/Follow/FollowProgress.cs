@@ -21,7 +21,7 @@ internal static class FollowProgress
     public static void Plan(Follower follower, FollowContext context)
     {
         follower.Update(state =>
-            state.Network == context.Network || state.Lineage is not null && state.Lineage == context.Lineage
+            state.Network == context.Network || (state.Lineage is not null && state.Lineage == context.Lineage)
                 ? (state with { Network = context.Network, Lineage = context.Lineage })
                     .Change(one => Reconcile(FollowBudget.Recharge(one, state.Unrecorded, context), context))
                 : state);
@@ -60,8 +60,8 @@ internal static class FollowProgress
         var revisions = context.GetRevisions(repository);
         if (MayHaveOtherLicence(repository, revisions)) repository = repository with { Head = null, Verdict = null };
         // The verdict came from a comparison with the catalogued revisions.
-        var isStale = repository.Verdict?.Code == FollowCode.Ready && revisions.Count != repository.Revisions
-            || repository.Verdict?.Code == FollowCode.Unchanged && revisions.Count < repository.Revisions;
+        var isStale = (repository.Verdict?.Code == FollowCode.Ready && revisions.Count != repository.Revisions)
+            || (repository.Verdict?.Code == FollowCode.Unchanged && revisions.Count < repository.Revisions);
         var all = context.GetJobs(repository).Select(one => one.Stored).ToList();
         var job = all.Find(one => one is { IsFollowed: true, Outcome: JobOutcome.Running })
             ?? all.FindLast(one => one.Revision == repository.JobRevision);
@@ -71,7 +71,7 @@ internal static class FollowProgress
             IsNew = repository.IsNew || context.Lost.Contains(repository.Key),
             NewOwner = CheckOwner(repository, revisions, context),
             WasCatalogued = repository.WasCatalogued || revisions.Count > 0,
-            WasWithdrawn = context.IsWithdrawn(repository) || repository.WasWithdrawn && revisions.Count == 0,
+            WasWithdrawn = context.IsWithdrawn(repository) || (repository.WasWithdrawn && revisions.Count == 0),
             JobRevision = job is { Outcome: JobOutcome.Running } ? job.Revision : null,
             Verdict = isStale ? null : repository.Verdict,
         };
@@ -79,7 +79,8 @@ internal static class FollowProgress
         if (job is null && repository.JobRevision is not null && !IsCatalogued(repository, revisions))
             return updated with { Verdict = _cancelled };
         var isSite = repository.Listed.IsOnSite;
-        var isOfHead = isSite || job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
+        var isOfHead = isSite
+            || (job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit);
         if (job is not { IsFinished: true } || !isOfHead) return updated;
         if (job.Outcome == JobOutcome.Failed) return Fail(updated, job.GetError(), context.NowMs, context.CheckMs);
         // On a site the verdict expires, because the model may have to be repaired.
@@ -95,7 +96,7 @@ internal static class FollowProgress
     private static bool MayHaveOtherLicence(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
         repository is { Head: { } head, JobRevision: null, Verdict.Code: FollowCode.Ready or FollowCode.Licence }
         && (revisions.Count != repository.Revisions
-            || head.InheritsLicence is null && head.Licence != repository.Listed.Licence
+            || (head.InheritsLicence is null && head.Licence != repository.Listed.Licence)
             || head is { InheritsLicence: null, Licence: "" });
 
     private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>

@@ -77,7 +77,7 @@ internal sealed class ListingMerger
         var merged = known with
         {
             Listed = listed.HasId ? listed : listed with { Id = before.Id },
-            IsNew = known.IsNew || before.IsGated && !listed.IsGated,
+            IsNew = known.IsNew || (before.IsGated && !listed.IsGated),
             IsGone = false,
             GoneMs = 0,
         };

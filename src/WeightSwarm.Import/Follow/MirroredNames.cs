@@ -17,7 +17,7 @@ internal static class MirroredNames
         // A proof shows that files belong to a commit, but not that none is missing.
         var isSubset = named.Any(other => other.Revision == entry.Revision && other.Bytes > entry.Bytes);
         if (named.Any(other => other.Repository != entry.Repository) || isSubset
-            || isSameRevision && entry.ProofHash is null)
+            || (isSameRevision && entry.ProofHash is null))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.Rejected,
                 $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");

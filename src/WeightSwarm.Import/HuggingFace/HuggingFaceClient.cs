@@ -267,7 +267,7 @@ public sealed class HuggingFaceClient(
         if (error.RetryAfterMs > 0)
             return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
                 "again later";
-        if (url.IsLoopback || !error.IsConnectFailure && error.Kind != OriginErrorKind.Stalled)
+        if (url.IsLoopback || (!error.IsConnectFailure && error.Kind != OriginErrorKind.Stalled))
             return $"{error.Detail}; try again later";
         return http.Router.SelectProxy(url) is { } proxy
             ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"

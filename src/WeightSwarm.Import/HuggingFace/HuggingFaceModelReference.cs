@@ -115,7 +115,7 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
     /// <summary>Whether a model server is on this machine, judging by its URL alone, without a DNS lookup.</summary>
     internal static bool IsLoopback(HuggingFaceServerUrl hub) => hub.Root.DnsSafeHost is var host
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
-            || IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+            || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address)));
 
     /// <summary>Returns the server in HF_ENDPOINT; null if the value is empty, invalid or this daemon.</summary>
     internal static HuggingFaceServerUrl? FindMirror(string endpoint, int ownPort) =>

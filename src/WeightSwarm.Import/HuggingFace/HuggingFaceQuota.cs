@@ -50,7 +50,7 @@ internal sealed class HuggingFaceQuota(Clock clock)
         {
             var waitMs = _resetMs - clock.Now.MonotonicMs;
             var isSpent = _remaining * 100 <= _limit * (isBackfill ? 30 : 5)
-                || isBackfill && _files > _limit * FilesPerRequest;
+                || (isBackfill && _files > _limit * FilesPerRequest);
             if (isSpent && waitMs > 0) return TimeSpan.FromMilliseconds(waitMs);
             _remaining--;
             return TimeSpan.Zero;

@@ -11,9 +11,9 @@ public static class HuggingFaceReferenceDetector
     /// <summary>Whether a text is [datasets/][ORG/]NAME[@REVISION][:QUANTISATION] or a page URL.</summary>
     public static bool IsModelReference(string text) =>
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
-            || text is not ([] or ['/' or '.' or '~', ..])
+            || (text is not ([] or ['/' or '.' or '~', ..])
                 && DatasetName.GetId(ModelReference.Parse(text.TrimEnd(':')).SplitTag().Reference.Name) is var name
-                && ModelName.Parse(IsSingleWord(name, text) ? $"x/{name}" : name, out _) is not null;
+                && ModelName.Parse(IsSingleWord(name, text) ? $"x/{name}" : name, out _) is not null);
 
     // Early models have no organisation. A trailing slash or the extension of a weight file marks a path.
     private static bool IsSingleWord(string name, string text) =>

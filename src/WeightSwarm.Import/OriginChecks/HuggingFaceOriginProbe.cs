@@ -93,8 +93,8 @@ internal sealed class HuggingFaceOriginProbe(OriginRegistry origins, Clock clock
 
     // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
     private static bool WasPublic(ModelView model) =>
-        model.Entry.Origin.Length > 0
-        && model.Entry.Completeness is ModelFileSetCompleteness.Commit or ModelFileSetCompleteness.Selection
+        (model.Entry.Origin.Length > 0
+        && model.Entry.Completeness is ModelFileSetCompleteness.Commit or ModelFileSetCompleteness.Selection)
         || model.Origin.Watchers.Any(watcher => watcher.Finding switch
         {
             { State: OriginStatus.There, Detail: var detail } => detail != OriginCheckResult.AlwaysGated,

@@ -70,7 +70,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
 
     private static Omission? Examine(ContentAddressedStore content, CatalogueEntry entry, string? folder)
     {
-        if (entry.ProofHash is null && folder is null || content.Read(entry.ManifestHash).Bytes is not { } bytes
+        if ((entry.ProofHash is null && folder is null) || content.Read(entry.ManifestHash).Bytes is not { } bytes
             || Manifest.Parse(bytes).Manifest is not { } manifest) return null;
         var paths = manifest.Files.Select(file => file.Path).ToList();
         if (entry.ProofHash is { } hash && folder is null && content.Read(hash).Bytes is { } objects
@@ -82,7 +82,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
             return Create(
                 // A selection concerns only the subfolders that it has files from.
                 others.Where(path => isWhole
-                    || ModelFileFilter.WasSkippedByName(path) && (entry.Revision == chain.Id || path.Contains('/'))),
+                    || (ModelFileFilter.WasSkippedByName(path) && (entry.Revision == chain.Id || path.Contains('/')))),
                 ShellQuoting.Quote($"{entry.Model}@{chain.Id}"));
         }
         // A single file may have been added from a folder of unrelated ones.

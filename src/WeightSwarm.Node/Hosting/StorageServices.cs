@@ -122,6 +122,6 @@ internal static class StorageServices
             (services.GetRequiredService<SwarmHandle>(), services.GetRequiredService<WorkPauseGate>());
         var table = services.GetRequiredService<ReplicaTable>();
         return _ => Task.FromResult(
-            gate.IsPaused || swarm.Charter is null && table.Models.IsEmpty ? null : swarm.Timings);
+            gate.IsPaused || (swarm.Charter is null && table.Models.IsEmpty) ? null : swarm.Timings);
     }
 }

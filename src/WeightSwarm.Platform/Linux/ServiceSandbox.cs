@@ -103,7 +103,7 @@ public sealed class ServiceSandbox
         var own = Path.Combine(path, Subfolder);
         if (!Directory.Exists(own) || !IsWritable(own)) return path;
         // On a volume without file owners, the service can write to the user's folders too.
-        return !IsWritable(path) || IsService && FileOwner.GetUserId(path) != FileOwner.CurrentUserId ? own : path;
+        return !IsWritable(path) || (IsService && FileOwner.GetUserId(path) != FileOwner.CurrentUserId) ? own : path;
     }
 
     private bool IsHidden(string path) => _homes.Any(home => Paths.IsWithin(path, home)

@@ -49,8 +49,8 @@ public sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
         if (acl.Count == 0) acl.Add((PosixAcl.OwningGroup, mask, 0));
         var matches = acl.FindAll(entry => entry.Tag == PosixAcl.NamedUser && entry.Id == Id);
         if (matches.Count == 0)
-            matches = acl.FindAll(entry => entry.Tag == PosixAcl.OwningGroup && Groups.Contains(stat.Group)
-                || entry.Tag == PosixAcl.NamedGroup && Groups.Contains(entry.Id));
+            matches = acl.FindAll(entry => (entry.Tag == PosixAcl.OwningGroup && Groups.Contains(stat.Group))
+                || (entry.Tag == PosixAcl.NamedGroup && Groups.Contains(entry.Id)));
         return matches.Count > 0 ? matches.Exists(entry => (entry.Rights & mask) == rights)
             : (stat.Mode & rights) == rights;
     }

@@ -12,7 +12,7 @@ public sealed record HostAndPort(string Host, int Port)
     public static HostAndPort? Parse(string text)
     {
         var colon = text.LastIndexOf(':');
-        if (colon <= 0 || text[..colon].Contains(':') && !text.StartsWith('[')) return null;
+        if (colon <= 0 || (text[..colon].Contains(':') && !text.StartsWith('['))) return null;
         return ushort.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) &&
             port > 0 && ParseHost(text[..colon]) is { } host ? new HostAndPort(host, port) : null;
     }

@@ -52,7 +52,7 @@ public sealed record OutboundAddressPolicy(bool Public, bool Private, bool Loopb
     {
         var loopbackOnly = IPAddress.IsLoopback(listen);
         return new OutboundAddressPolicy(
-            !loopbackOnly, allowLocal && !loopbackOnly, drill && loopbackOnly || allowLocal);
+            !loopbackOnly, allowLocal && !loopbackOnly, (drill && loopbackOnly) || allowLocal);
     }
 
     /// <summary>Whether an address may be contacted. An IPv4-mapped address counts as IPv4.</summary>

@@ -84,7 +84,7 @@ internal sealed class LoadedTorrent(
     {
         lock (_lock)
         {
-            if (_checking || _error.Length > 0 && Usage.HasFetched)
+            if (_checking || (_error.Length > 0 && Usage.HasFetched))
                 return null;
             _isFrozen = true;
             return RunLengthPieceMap.Encode(_reported);

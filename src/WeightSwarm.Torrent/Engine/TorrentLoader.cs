@@ -30,7 +30,7 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
 
     /// <summary>Loads a torrent for a peer unless a limit has been reached. Returns whether it is loaded.</summary>
     public bool TryLoad(RegisteredTorrent torrent, IPAddress requester) =>
-        torrent.Loaded is not null || HasMemoryFor(requester) && torrent.TryLoad(requester);
+        torrent.Loaded is not null || (HasMemoryFor(requester) && torrent.TryLoad(requester));
 
     /// <summary>
     /// Tries to load a torrent into memory when a peer asks for it in a BitTorrent handshake. Runs on

@@ -78,7 +78,7 @@ internal sealed class DashboardAuthenticator(StateFolder state, HttpServerPorts 
 
     /// <summary>Whether a request comes from a signed-in user, local or remote.</summary>
     public bool IsOwner(HttpRequest request) => DashboardSessions.IsSignedIn(request.HttpContext)
-        || request.Cookies.TryGetValue(CookieName, out var pass) && IsValid(PassPurpose, pass, PassMs);
+        || (request.Cookies.TryGetValue(CookieName, out var pass) && IsValid(PassPurpose, pass, PassMs));
 
     private bool IsFirstUse(string key)
     {

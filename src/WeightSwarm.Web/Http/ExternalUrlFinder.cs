@@ -45,7 +45,7 @@ internal sealed class ExternalUrlFinder(
     private string? FindHost(IPAddress bound, UserLocation user)
     {
         var client = Parse(user.SshClient);
-        if (IPAddress.IsLoopback(bound) || client is not null && !lan.Contains(client)) return null;
+        if (IPAddress.IsLoopback(bound) || (client is not null && !lan.Contains(client))) return null;
         var onlyIPv4 = bound.Equals(IPAddress.Any);
         if (!onlyIPv4 && !bound.Equals(IPAddress.IPv6Any)) return $"{bound}";
         // A container's own address is unreachable from other machines, and it cannot see its host's.

@@ -63,5 +63,5 @@ internal sealed class LoopbackHttpServer(
 
     // By default nginx adds no header and rewrites Host, but uses HTTP/1.0, as otherwise only simple probes do.
     private static bool IsProxied(HttpRequest request) => _proxyHeaders.Any(request.Headers.ContainsKey)
-        || HttpProtocol.IsHttp10(request.Protocol) && request.Path.Value is not ("/healthz" or "/readyz");
+        || (HttpProtocol.IsHttp10(request.Protocol) && request.Path.Value is not ("/healthz" or "/readyz"));
 }

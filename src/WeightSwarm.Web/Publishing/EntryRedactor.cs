@@ -24,7 +24,7 @@ internal sealed class EntryRedactor(IReadOnlySet<string> memberHosts)
         if (segments.Length > 3 || segments.Contains("") || entry.Source.Contains('@')
             || segments[^1].Split(':') is not [{ Length: > 0 } name, _]
             || !entry.Model.Contains(name, StringComparison.OrdinalIgnoreCase)) return "";
-        var hasHost = segments.Length == 3 || segments.Length == 2 && segments[0].AsSpan().ContainsAny('.', ':');
+        var hasHost = segments.Length == 3 || (segments.Length == 2 && segments[0].AsSpan().ContainsAny('.', ':'));
         return hasHost && !IsPublicUrl($"https://{segments[0]}") ? string.Join('/', segments[1..]) : entry.Source;
     }
 
@@ -34,7 +34,8 @@ internal sealed class EntryRedactor(IReadOnlySet<string> memberHosts)
         if (OriginUrl.Parse(text, out _)?.Host.TrimEnd('.') is not { } host) return false;
         // A loopback address identifies nobody.
         return IPAddress.TryParse(host, out var address)
-            ? IPAddress.IsLoopback(address) || IpAddressPrefix.IsPublic(address) && !memberHosts.Contains($"{address}")
+            ? IPAddress.IsLoopback(address)
+                || (IpAddressPrefix.IsPublic(address) && !memberHosts.Contains($"{address}"))
             : PublicCommits.IsPublicHost(host) && !memberHosts.Contains(host);
     }
 }

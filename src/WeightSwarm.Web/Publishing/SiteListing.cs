@@ -61,7 +61,7 @@ internal static class SiteListing
         var healths = ModelHealthReport.Compute(reach).Models
             .Where(health => health.Risk != ModelLossRisk.Checking)
             .Where(health => health.Risk != ModelLossRisk.Lost
-                || !isStarting && view.Find(health.Entry.ModelId)!.AddedMs < recentMs)
+                || (!isStarting && view.Find(health.Entry.ModelId)!.AddedMs < recentMs))
             .ToDictionary(health => health.Entry.ModelId);
         // Subscribers download whatever enters the feed, so neither a night nor a late commit may add to it.
         var atRisk = ModelHealthReport.Compute(reach.WithReturned(node => !alerts.IsOverdue(node))).Models

@@ -71,9 +71,9 @@ internal sealed class SiteRequestValidator(StateFolder state)
             throw CommandException.NotWritable($"cannot write to '{existing}' ({error}); choose another folder");
 
         // Users of the control socket administer the service's own folders, but do not get its rights elsewhere.
-        return caller.Id == daemon || daemon != 0 && FileOwner.GetUserId(existing) == daemon
-            || caller.HasPermission(existing, WriteAndSearch)
-                && SymlinkPathResolver.ListParents(existing).All(caller.CanSearch)
+        return caller.Id == daemon || (daemon != 0 && FileOwner.GetUserId(existing) == daemon)
+            || (caller.HasPermission(existing, WriteAndSearch)
+                && SymlinkPathResolver.ListParents(existing).All(caller.CanSearch))
             ? real : throw Refuse("is not writable by your user");
 
         bool IsOtherUsersLink(string at) => FileMetadata.Read(at) is { Kind: FileKind.Link }

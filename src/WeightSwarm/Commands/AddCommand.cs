@@ -147,7 +147,7 @@ internal static class AddCommand
             throw CliException.Usage(
                 "--budget, --max-size, --min-likes and --gated apply only to 'ORG/GLOB' or a collection's URL");
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
-        if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
+        if ((options.Hub.Length > 0 && !options.WithNeeded) || options.Files.Length > 0)
             throw CliException.Usage(
                 $"--hub and --files apply only to Hugging Face models, but '{options.Request.Path}' is a path");
         Task<ExitCode> RunOnceAsync() =>
@@ -188,7 +188,7 @@ internal static class AddCommand
         if (options.WithNeeded) shown.Models.AddRange(needed);
         if (options.DryRun) return AddModelPreviewReport.Print(session, shown);
         if (shouldConfirm && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
-        var withNeeded = options.WithNeeded || shouldConfirm && MissingModelDependencies.AskToAdd(session, needed);
+        var withNeeded = options.WithNeeded || (shouldConfirm && MissingModelDependencies.AskToAdd(session, needed));
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
         foreach (var model in preview.Models)
@@ -230,7 +230,7 @@ internal static class AddCommand
     /// </summary>
     public static async Task<IReadOnlyList<PreviewInfo>> FindNeededAsync(
         DaemonConnection daemon, CliSession session, Options options, PreviewReply preview) =>
-        options.WithNeeded || ShouldConfirm(options, session) && !options.DryRun
+        options.WithNeeded || (ShouldConfirm(options, session) && !options.DryRun)
             ? await MissingModelDependencies.FindAsync(
                 daemon, session, preview,
                 model => HuggingFaceAddRunner.CreateDependencyRequest(options, model, session))

@@ -139,7 +139,7 @@ internal static class AdoptLocalModelsCommand
             throw CliException.Usage(
                 "specify the models to share, or use --yes to share all that need more copies; 'weightswarm adopt " +
                 "--scan' lists them");
-        rows = rows.RemoveAll(row => !row.CanBeShared || !isNamed && !row.NeedsCopy);
+        rows = rows.RemoveAll(row => !row.CanBeShared || (!isNamed && !row.NeedsCopy));
         // The user confirms a guessed name by typing it, or by answering the prompt.
         var guessed = rows.RemoveAll(row => shouldAsk || !row.IsNameUnconfirmed
             || options.Models.Any(text => text.Contains('/') && !Path.Exists(text) && row.Model.Matches(text)));
@@ -150,7 +150,7 @@ internal static class AdoptLocalModelsCommand
         rows = rows.RemoveRange(guessed);
         // In a script, the daemon's errors report what prevents sharing a named model.
         if (isNamed && !shouldAsk) return (rows, guessed.IsEmpty ? ExitCode.Ok : ExitCode.Usage);
-        var unknown = rows.Where(row => row.HasNoName || row.HasNoLicence && options.Licence.Length == 0).ToList();
+        var unknown = rows.Where(row => row.HasNoName || (row.HasNoLicence && options.Licence.Length == 0)).ToList();
         foreach (var row in unknown)
             skipped.Add(row, row.HasNoName ? "has no known name" : "has no known licence", row.UnknownNotice);
         rows = rows.RemoveRange(unknown);

@@ -35,7 +35,7 @@ internal static class ConfigSetCommand
             var (setting, isAdd) = (FindSingle(parsed.GetRequiredValue(name)), parsed.GetValue(add));
             List<string> given = [.. (parsed.GetValue(values) ?? []).Select(
                 value => value == "-" ? session.Terminal.In.ReadLine()?.Trim() ?? "" : value)];
-            if (!setting.IsList && (isAdd || isUnset && given.Count > 0))
+            if (!setting.IsList && (isAdd || (isUnset && given.Count > 0)))
                 throw CliException.Usage($"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
             return RunAsync(setting, parsed.GetValue(file), session, old =>
                 isUnset ? old.Where(value => given.Count > 0 && !given.Contains(value))

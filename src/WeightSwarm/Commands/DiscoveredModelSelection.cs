@@ -25,7 +25,7 @@ internal sealed class DiscoveredModelSelection
         ImmutableArray<DiscoveredModel> found, string[] arguments, bool isScan)
     {
         var selection = new DiscoveredModelSelection { Models = found };
-        if (arguments.Length == 0 || isScan && arguments.All(Path.Exists)) return selection;
+        if (arguments.Length == 0 || (isScan && arguments.All(Path.Exists))) return selection;
         selection.Models = [.. arguments.SelectMany(argument => selection.Match(found, argument)).Distinct()];
         return selection;
     }

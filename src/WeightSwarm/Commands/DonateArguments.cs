@@ -27,5 +27,5 @@ internal sealed record DonateArguments(ulong Bytes, uint Share, string Path)
 
     /// <summary>Whether a word is "%" or a size unit. Single letters are not: "g" may be a folder name.</summary>
     private static bool IsUnit(string word) => word == "%" ||
-        word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
+        (word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _));
 }

@@ -38,7 +38,7 @@ internal static class ModelsToSharePrompt
     {
         answer = answer.ToLowerInvariant();
         if (answer is "" or "n" or "no" or "none") return [];
-        if (answer is "all" || answer is "y" or "yes" && rows.Length == 1) return rows;
+        if (answer is "all" || (answer is "y" or "yes" && rows.Length == 1)) return rows;
         var chosen = new SortedSet<int>();
         foreach (var part in answer.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries))
         {

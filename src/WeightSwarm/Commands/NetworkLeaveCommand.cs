@@ -31,7 +31,7 @@ internal static class NetworkLeaveCommand
         preview.Warnings.AddRange(getWarnings(preview));
         var lines = Describe(preview, session.IsWide || session.Json ? int.MaxValue : MaxListed).ToList();
         foreach (var line in lines) session.PrintHint(line);
-        if (yes || session.CanAsk && session.Confirm("Leave it?")) return preview;
+        if (yes || (session.CanAsk && session.Confirm("Leave it?"))) return preview;
         throw new CliException(
             ExitCode.Failure, ErrorCode.NotConfirmed,
             "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))

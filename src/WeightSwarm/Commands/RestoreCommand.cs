@@ -63,7 +63,7 @@ internal static class RestoreCommand
             using var daemon = await session.ConnectAsync();
             var models = (await daemon.Client.ListAsync(new(), daemon.Unary())).Models
                 .Where(model => model.GetState() == ModelState.Active
-                    || model.GetState() == ModelState.Local && model.SlicesHeld == model.Slices);
+                    || (model.GetState() == ModelState.Local && model.SlicesHeld == model.Slices));
             return await RunHereAsync(models, job => StreamAsync(daemon, job, session));
         }
         if (request.Drill || !MagnetLink.IsMagnetLink(request.Model)) return await RunAsync(request, session);
@@ -81,7 +81,8 @@ internal static class RestoreCommand
         {
             // A magnet link needs no daemon, but one that cannot be asked may be in a private network.
             if (e.Code == ErrorCode.DaemonNotPermitted
-                || e.Code == ErrorCode.DaemonUnreachable && File.Exists(Path.Combine(session.DaemonFolder, "node.key")))
+                || (e.Code == ErrorCode.DaemonUnreachable
+                    && File.Exists(Path.Combine(session.DaemonFolder, "node.key"))))
             {
                 options = options with { IsPrivate = true };
                 session.PrintHint(
@@ -91,7 +92,8 @@ internal static class RestoreCommand
         }
         catch (RpcException e)
             when (DaemonErrorMapper.From(e).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter
-                || !options.IsPrivate && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo)
+                || (!options.IsPrivate
+                    && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo))
         {
             // The daemon's network lacks the model, or has lost it.
         }
@@ -186,7 +188,7 @@ internal static class RestoreCommand
         var writer = RestoreTargetPermissions.Choose(request.Folder, request.Verify, session);
         // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
         if (writer.IsDenied && !request.Verify
-            && (writer.HasUserLink || daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly))
+            && (writer.HasUserLink || (daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly)))
             throw writer.CreateDeniedError();
         var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
         try
@@ -385,7 +387,7 @@ internal static class RestoreCommand
                 return $"--anywhere cannot be used with {also.Name}";
             var usesSeeders = IsGiven(From)
                 ? result.GetResult(From)!.Tokens.Any(token => PublishedSitesHandler.IsUrl(token.Value))
-                : IsGiven(Anywhere) || !IsGiven(Archive) && arguments.Any(MagnetLink.IsMagnetLink);
+                : IsGiven(Anywhere) || (!IsGiven(Archive) && arguments.Any(MagnetLink.IsMagnetLink));
             if (!usesSeeders && new Option[] { Peers, DhtNodes, Timeout }.FirstOrDefault(IsGiven) is { } unused)
                 return $"{unused.Name} requires --from URL or a magnet link, or --anywhere";
             if (IsGiven(All) && (!IsGiven(Archive) || arguments.Length != 1))

@@ -65,7 +65,7 @@ internal sealed record RestoreTargetPermissions(UnixUser? User, string Folder, b
         return SymlinkPathResolver.ListParents(real).Prepend(real).All(path => FileOwner.GetUserId(path) == 0
             && File.GetUnixFileMode(path) is var mode
             && ((mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) == 0
-                || path != real && mode.HasFlag(UnixFileMode.StickyBit)));
+                || (path != real && mode.HasFlag(UnixFileMode.StickyBit))));
     }
 
     private static (uint Owner, bool IsLink)? Inspect(string path)

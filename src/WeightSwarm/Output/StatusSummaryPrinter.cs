@@ -70,7 +70,7 @@ internal static class StatusSummaryPrinter
         notes.RemoveAll(note => note.Name == DiagnosticKinds.Checking.Name);
         // A founder who waits for the first member looks here to learn why nobody arrives.
         var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
-            || t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0);
+            || (t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0));
         foreach (var note in inFull) text.Field("Note", $"{note.Text}. {note.Remedy}");
         notes.RemoveAll(inFull.Contains);
         var briefs = string.Join("; ", notes.Select(t => t.Brief).Distinct());

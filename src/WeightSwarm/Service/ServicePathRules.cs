@@ -25,7 +25,8 @@ internal static class ServicePathRules
 
     /// <summary>Whether a path is one of the system's own folders, or inside one.</summary>
     public static bool IsSystem(string path) => _shared.Contains(path)
-        || !Paths.IsWithin(path, "/run/media") && !IsHome(path) && _system.Any(folder => Paths.IsWithin(path, folder));
+        || (!Paths.IsWithin(path, "/run/media")
+            && !IsHome(path) && _system.Any(folder => Paths.IsWithin(path, folder)));
 
     /// <summary>Returns why the service must not write to a path, with a remedy; null if it may.</summary>
     public static string? GetWriteRejection(string path)

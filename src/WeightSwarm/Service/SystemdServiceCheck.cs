@@ -90,7 +90,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
         var failure = DaemonFailureRecord.Read(folder);
         // systemd also reports "activating" while it waits to retry a failed start.
         var hasFailed =
-            state == "failed" || state == "activating" && (failure is not null || await IsWaitingToRestartAsync());
+            state == "failed" || (state == "activating" && (failure is not null || await IsWaitingToRestartAsync()));
         if (!hasFailed && state is ("active" or "activating"))
             return new Diagnostic(
                 DiagnosticKinds.DaemonUnresponsive, folder,

@@ -89,7 +89,7 @@ internal sealed class DaemonPolicy : RepairPolicy
         var isNew = need > 0 && (state.Need == 0 || tally.Urgency != state.Urgency);
         var isUnclaimed = need > 0 && tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0 };
         model.HasWorsened |= isNew || need > state.Need;
-        if (model.HasWorsened || model.Deficits == 0 && state.Need > 0) ReviewAt(slice.Model.Number, World.NowMs);
+        if (model.HasWorsened || (model.Deficits == 0 && state.Need > 0)) ReviewAt(slice.Model.Number, World.NowMs);
         state = new SliceState(need, tally.Urgency, isNew ? World.NowMs : state.SinceMs,
             isUnclaimed ? state.UnclaimedSinceMs ?? World.NowMs : null);
     }
@@ -202,7 +202,7 @@ internal sealed class DaemonPolicy : RepairPolicy
             var (node, held) = (_byId[table.Ids[index]], order.Progress.GetValueOrDefault(index).Slices);
             if (held == model.Slices) continue;
             front.Add(node.Number);
-            if (held == 0 && node.Fetching.Count == 0 && --idle == 0 || front.Count == MaxFront) break;
+            if ((held == 0 && node.Fetching.Count == 0 && --idle == 0) || front.Count == MaxFront) break;
         }
         return front;
     }

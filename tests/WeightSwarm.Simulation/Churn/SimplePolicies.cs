@@ -19,7 +19,7 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
     public override void OnSliceChanged(int slice)
     {
         var state = World.Slices[slice];
-        if (state.IsLost || CountCopies(state) >= Target && state.Present <= Target) return;
+        if (state.IsLost || (CountCopies(state) >= Target && state.Present <= Target)) return;
         if (_scheduled.Add(slice)) World.Schedule(World.NowMs, ChurnEventKind.Evaluate, slice);
     }
 

@@ -41,7 +41,8 @@ internal sealed class IdleSourceOracle(SimWorld world, SimNode node)
     {
         if (node.Transfers.Origins.Contains(model)) yield return Origin;
         foreach (var holder in view.Find(model)?.Holders ?? [])
-            if ((holder.Verified.Contains(slice) && !holder.Unavailable.Contains(slice) || holder.Trash.Contains(slice))
+            if (((holder.Verified.Contains(slice) && !holder.Unavailable.Contains(slice))
+                || holder.Trash.Contains(slice))
                 && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null }
                 && !view.FailedAudits.ContainsKey(new(holder.Node, model, slice))
                 && world.FindNode(holder.Node) is { } source)

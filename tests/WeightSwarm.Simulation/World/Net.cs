@@ -88,8 +88,8 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
 
     /// <summary>Whether either node can dial the other, or both can dial a relay.</summary>
     public bool CanConnect(int a, int b) => Topology.CanDial(a, b) || Topology.CanDial(b, a)
-        || HasRelays && Array.Exists(world.Nodes, relay => relay is { Awake: true, IsPaused: false }
-            && Topology.CanDial(a, relay.Number) && Topology.CanDial(b, relay.Number));
+        || (HasRelays && Array.Exists(world.Nodes, relay => relay is { Awake: true, IsPaused: false }
+            && Topology.CanDial(a, relay.Number) && Topology.CanDial(b, relay.Number)));
 
     public void Dial(int from, IPEndPoint address, NodeId? peer)
     {

@@ -165,10 +165,10 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequenceN
 
     /// <summary>Whether a slice can be served: it is present and verified, or in the trash.</summary>
     public bool CanServe((Hash256 Model, int Slice) key) => IsAvailable(key) && (Trash.Contains(key) ||
-        Intact.Contains(key) && !Suspect.Contains(key) && !Unknown.Contains(key));
+        (Intact.Contains(key) && !Suspect.Contains(key) && !Unknown.Contains(key)));
 
     /// <summary>Whether a slice's volume is available. In-place files are not on the donation's volume.</summary>
-    public bool IsAvailable((Hash256 Model, int Slice) key) => Mounted || Intact.Contains(key) && Intact[key] == 0;
+    public bool IsAvailable((Hash256 Model, int Slice) key) => Mounted || (Intact.Contains(key) && Intact[key] == 0);
 
     /// <summary>Slices recorded as verified and not suspect, whether or not they are present.</summary>
     public IEnumerable<(Hash256 Model, int Slice)> Recorded =>

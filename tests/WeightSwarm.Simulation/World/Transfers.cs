@@ -75,7 +75,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         world.Metrics.OnFetchStarted();
         world.FetchStarted?.Invoke(node, model, slice);
         var bytes = world.GetEntry(model).GetSliceBytes(slice);
-        if (_fetches.TryGetValue(key, out var known) && known.IsRepair || node.Reverifier.TryEnqueue(key)) return;
+        if ((_fetches.TryGetValue(key, out var known) && known.IsRepair) || node.Reverifier.TryEnqueue(key)) return;
         if (known is not null || node.Disk.Has(model, slice))
             throw new ScenarioFailedException(
                 $"node {node.Number} fetches slice {slice}, which it already has or is fetching");
@@ -182,7 +182,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         var pieces = GetPieces(key, fetch);
         var percent = pieces.Count(here => here) * 100 / pieces.Length;
         // A slow source may need minutes for one percent. The daemon's byte counter then shows that data is arriving.
-        if (percent > fetch.Percent || fetch.Source is not null && world.NowMs - fetch.ReportedMs >= ReportMs)
+        if (percent > fetch.Percent || (fetch.Source is not null && world.NowMs - fetch.ReportedMs >= ReportMs))
         {
             (fetch.Percent, fetch.ReportedMs) = (percent, world.NowMs);
             node.Handle(

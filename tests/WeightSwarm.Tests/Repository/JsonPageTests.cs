@@ -90,7 +90,7 @@ public class JsonPageTests
             _ => null,
         };
         Assert.True(type is not null, $"{key.Owner.Name}.{field.Name} has no JSON form: hide it or change its type");
-        var mayBeNull = options.NullUnless.Length > 0 || field.IsNullIfEmpty() && !options.OmitEmpty;
+        var mayBeNull = options.NullUnless.Length > 0 || (field.IsNullIfEmpty() && !options.OmitEmpty);
         return $"{field.GetKey()}{(key.MayBeOmitted ? "*" : "")}: {type}{(field.IsRepeated() ? "[]" : "")}"
             + (mayBeNull ? "?" : "");
     }

@@ -27,7 +27,7 @@ internal sealed class MarkdownPage(string path)
     public IEnumerable<string> ShellLines =>
         from block in _document.Descendants<FencedCodeBlock>()
         from line in block.Lines.ToString().Split('\n')
-        where block.Info == "sh" || block.Info == "console" && line.StartsWith('$')
+        where block.Info == "sh" || (block.Info == "console" && line.StartsWith('$'))
         select line;
 
     /// <summary>The targets of local links and images, as paths in the repository with any #anchor.</summary>

@@ -106,8 +106,8 @@ internal sealed class SimulatedTorrent
 
     private bool AreAllOnDisk(bool[] pieces) => Enumerable.Range(0, Metainfo.Pieces).Where(piece => pieces[piece])
         .All(piece => Metainfo.GetRanges(piece).All(part => part.File.Pad
-            || new FileInfo(GetPath(part.File, piece)) is { Exists: true } file
-            && file.Length >= part.Offset + part.Length));
+            || (new FileInfo(GetPath(part.File, piece)) is { Exists: true } file
+            && file.Length >= part.Offset + part.Length)));
 
     private void HashAll()
     {

@@ -145,7 +145,7 @@ internal sealed class FailureDetector(
         {
             // If most of the network is really gone, all survivors would wait for one another to say so.
             var isDown = monitored.State.IsSuspect
-                || _hasPeers && now.MonotonicMs - monitored.HeardMs > GetDoubtMs(timings);
+                || (_hasPeers && now.MonotonicMs - monitored.HeardMs > GetDoubtMs(timings));
             if (isDown || members.IsOnProbation(monitored.State.Node, now)) continue;
             all++;
             if (now.MonotonicMs < _idleUntilMs || !IsSilent(monitored, timings, now)) reached++;
@@ -226,7 +226,7 @@ internal sealed class FailureDetector(
     public void SyncMembership()
     {
         SyncAssignments();
-        if (_liveness == liveness.Version || _liveness >= 0 && !IsSmall) return;
+        if (_liveness == liveness.Version || (_liveness >= 0 && !IsSmall)) return;
         var subjects = !IsSmall ? _assignments.Subjects
             : [.. members.Nodes.Keys.Where(node => _assignments.Contains(node) || NeedsStandIn(node))];
         foreach (var subject in _monitored.Keys.Except(subjects).ToList())

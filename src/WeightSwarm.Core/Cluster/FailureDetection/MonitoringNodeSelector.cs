@@ -39,7 +39,7 @@ internal static class MonitoringNodeSelector
         for (var at = 0; at < members.Length; at++)
         {
             var score = Score(subject, members[at]);
-            if (count == PerNode && score > best[^1].Score || members[at].Node == subject) continue;
+            if ((count == PerNode && score > best[^1].Score) || members[at].Node == subject) continue;
             var place = count;
             while (place > 0 && IsBefore(score, members[at], best[place - 1], members)) place--;
             if (place == PerNode) continue;
@@ -59,7 +59,7 @@ internal static class MonitoringNodeSelector
         foreach (var member in members)
         {
             var score = Score(subject, member);
-            if (score > mine || score == mine && member.Node.CompareTo(one.Node) >= 0) continue;
+            if (score > mine || (score == mine && member.Node.CompareTo(one.Node) >= 0)) continue;
             if (member.Node != subject && ++ahead == PerNode) break;
         }
         return ahead;

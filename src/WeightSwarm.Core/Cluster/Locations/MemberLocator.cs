@@ -130,7 +130,7 @@ internal sealed class MemberLocator(
             return Combine(LocationEvidence.Witnessed, votes.ConvertAll(vote => vote.Sighting), declared);
 
         var canBeProbed = declared.Exists(end => end.Port > 0) && absentSinceMs(node) is null;
-        return isBelieved || !isHiding && !canBeProbed
+        return isBelieved || (!isHiding && !canBeProbed)
             ? Combine(LocationEvidence.Declared, [], declared) with { IsMissed = isHiding }
             : new MemberLocation(LocationEvidence.None, []);
     }

@@ -41,6 +41,6 @@ public readonly record struct IpAddressPrefix(bool IsV6, ulong Prefix) : ICompar
 
     /// <summary>Matches RFC 1918, link-local and carrier-grade NAT (RFC 6598) addresses.</summary>
     private static bool IsPrivate(byte[] ip) =>
-        ip[0] is 0 or 10 || ip[0] == 172 && ip[1] >> 4 == 1 || ip[0] == 192 && ip[1] == 168 ||
-        ip[0] == 169 && ip[1] == 254 || ip[0] == 100 && ip[1] >> 6 == 1;
+        ip[0] is 0 or 10 || (ip[0] == 172 && ip[1] >> 4 == 1) || (ip[0] == 192 && ip[1] == 168) ||
+        (ip[0] == 169 && ip[1] == 254) || (ip[0] == 100 && ip[1] >> 6 == 1);
 }

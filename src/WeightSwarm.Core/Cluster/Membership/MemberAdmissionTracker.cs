@@ -76,7 +76,7 @@ internal sealed class MemberAdmissionTracker(NodeId self, Func<NodeId, IEnumerab
     {
         _joinedMs ??= now.MonotonicMs;
         // The rule "node" needs no tracking, and such a network may have ten thousand nodes.
-        if (node == self || _policy is not null && !IsOpen) return;
+        if (node == self || (_policy is not null && !IsOpen)) return;
         if (_known.TryGetValue(node, out var known)) _known[node] = known with { LastMs = now.MonotonicMs };
         else Track(node, now);
         _members[node] = addresses;

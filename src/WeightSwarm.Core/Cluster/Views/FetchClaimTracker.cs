@@ -79,7 +79,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         GossipedModelRecords model, ReplicaKey key, Func<FetchClaimProgress, FetchClaimProgress> change)
     {
         var at = (key.Slice, key.Holder);
-        if (!model.Attempts.TryGetValue(at, out var before) || change(before) is var after && after == before)
+        if (!model.Attempts.TryGetValue(at, out var before) || (change(before) is var after && after == before))
             return false;
         model.Attempts[at] = after;
         if (!model.Claims.TryGetValue(at, out var claim)) return false;

@@ -77,7 +77,7 @@ internal static class CatalogueFuzzySearch
             .Any(revision => revision.StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
     private static bool HasSource(CatalogueEntry entry, string name) =>
-        name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name))
+        (name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name)))
         || entry.Aliases.Torrents.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Whether a URL refers to exactly this model name, not just one that starts with it.</summary>

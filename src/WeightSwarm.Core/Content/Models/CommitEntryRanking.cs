@@ -13,7 +13,8 @@ public static class CommitEntryRanking
         var completed = entries.Where(entry => entry.KeepsHiddenFiles && !ModelName.IsCommit(GetKey(entry).Revision))
             .ToLookup(entry => (entry.Model, entry.Revision));
         return entries.RemoveAll(entry => byCommit[GetKey(entry)].Any(other => Supersedes(other, entry))
-            || !entry.KeepsHiddenFiles && completed[(entry.Model, entry.Revision)].Any(one => one.Files > entry.Files));
+            || (!entry.KeepsHiddenFiles
+                && completed[(entry.Model, entry.Revision)].Any(one => one.Files > entry.Files)));
     }
 
     /// <summary>

@@ -51,8 +51,8 @@ public sealed record MagnetLink(
     // btih is 20 bytes in hexadecimal or base32. btmh is a multihash: SHA-256 (0x12), 32 bytes (0x20).
     private static bool IsHash(string urn) => urn.Split(':') is ["urn", var kind, var hash] && (kind switch
     {
-        "btih" => hash.Length == 40 && hash.All(char.IsAsciiHexDigit)
-            || hash.Length == 32 && hash.All(char.IsAsciiLetterOrDigit),
+        "btih" => (hash.Length == 40 && hash.All(char.IsAsciiHexDigit))
+            || (hash.Length == 32 && hash.All(char.IsAsciiLetterOrDigit)),
         "btmh" => hash.Length == 68 && hash.StartsWith("1220", StringComparison.Ordinal)
             && hash.All(char.IsAsciiHexDigit),
         _ => false,

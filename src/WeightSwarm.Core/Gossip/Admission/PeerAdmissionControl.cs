@@ -69,7 +69,7 @@ internal sealed class PeerAdmissionControl(
 
     /// <summary>Whether an address, or the peer at it if known, must not be dialled.</summary>
     public bool IsBlocked(NodeId? peer, IPAddress address, Instant now) =>
-        peer is { } known && IsBanned(known, now) || _bans.IsBanned(address, now.MonotonicMs);
+        (peer is { } known && IsBanned(known, now)) || _bans.IsBanned(address, now.MonotonicMs);
 
     public bool IsBanned(NodeId peer, Instant now) => _bans.Find(peer, now.MonotonicMs) is not null;
 

@@ -48,7 +48,7 @@ internal sealed class LocalBucketSubscriptions(NodeId self, BucketRules rules, l
 
     /// <summary>Whether a bucket's records have had time to arrive, so that its replica counts are reliable.</summary>
     public bool IsWatched(int bucket) =>
-        !IsActive || _buckets.TryGetValue(bucket, out var subscription) && subscription.Watched;
+        !IsActive || (_buckets.TryGetValue(bucket, out var subscription) && subscription.Watched);
 
     /// <summary>The buckets whose replica counts are reliable on this node; null for the whole catalogue.</summary>
     public IReadOnlySet<int>? Watched =>
@@ -60,7 +60,7 @@ internal sealed class LocalBucketSubscriptions(NodeId self, BucketRules rules, l
     /// sharded.
     /// </summary>
     public bool ShouldShard(int members, int sharded) =>
-        !IsSharded && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * sharded > members);
+        !IsSharded && (members > rules.Above || (!_hasLeft && members >= rules.Below && 2 * sharded > members));
 
     /// <summary>Whether the network has shrunk enough for this node to follow the whole catalogue again.</summary>
     public bool ShouldUnshard(int members) => IsSharded && members < rules.Below;

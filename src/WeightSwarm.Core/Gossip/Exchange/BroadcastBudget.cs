@@ -12,8 +12,8 @@ internal sealed class BroadcastBudget
     private TokenBucket _records, _bytes, _ids;
 
     public bool TryPush(Record record, GossipRateLimits limits, long nowMs) => !IsAboutModel(record)
-        || _records.TryTake(GetShare(limits.Records), 1, nowMs)
-        && _bytes.TryTake(GetShare(limits.RecordBytes), record.Bytes.Length, nowMs);
+        || (_records.TryTake(GetShare(limits.Records), 1, nowMs)
+        && _bytes.TryTake(GetShare(limits.RecordBytes), record.Bytes.Length, nowMs));
 
     public bool TryAnnounce(Record record, TokenBucketRate limit, long nowMs) =>
         !IsAboutModel(record) || _ids.TryTake(GetShare(limit), 1, nowMs);

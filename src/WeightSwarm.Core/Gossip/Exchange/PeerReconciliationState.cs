@@ -32,7 +32,7 @@ internal sealed class PeerReconciliationState
     public bool HasDroppedRecords { get; set; }
 
     public bool IsOpen => Reconciler is { IsOpen: true } ||
-        ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true });
+        (ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true }));
 
     public BucketReconciliationState GetBucket(int bucket) => (ByBucket ??= []).GetOrAdd(bucket);
 

@@ -40,7 +40,7 @@ internal sealed record ReconcileStep(
 {
     /// <summary>Whether no ranges are left to compare. Missing records may still be on their way.</summary>
     internal bool IsLast => Outcome == ReconcileOutcome.Done ||
-        Reply is { Answer: true } answer && answer.Ranges.All(range => range.Fingerprint.IsEmpty);
+        (Reply is { Answer: true } answer && answer.Ranges.All(range => range.Fingerprint.IsEmpty));
 
     internal static ReconcileStep Empty(ReconcileOutcome outcome) => new(outcome, null, [], [], 0, null);
 

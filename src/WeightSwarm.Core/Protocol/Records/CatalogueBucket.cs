@@ -53,7 +53,7 @@ internal static class CatalogueBucket
     {
         if (buckets.Count > MaxPerNode) return false;
         for (var i = 0; i < buckets.Count; i++)
-            if (buckets[i] >= 1 << MaxBits || i > 0 && buckets[i] <= buckets[i - 1])
+            if (buckets[i] >= 1 << MaxBits || (i > 0 && buckets[i] <= buckets[i - 1]))
                 return false;
         return true;
     }

@@ -243,7 +243,7 @@ public sealed class GossipRecordSet
     };
 
     private bool MayCurate(Record record, string model) => record.Author.Hash == Network.Hash ||
-        Charter is { } charter && charter.IsCurator(record.Author, model, record.IssuedMs);
+        (Charter is { } charter && charter.IsCurator(record.Author, model, record.IssuedMs));
 
     private void Put(Record record, Instant now)
     {

@@ -48,7 +48,7 @@ internal static class LeaseRenewalCodec
     internal static bool IsValid(Record record) => IsPage(record.Subject) && GetListedIds(record).Length <= MaxListed;
 
     private static bool IsPage(ReadOnlySpan<byte> subject) => subject.IsEmpty ||
-        subject.Length == 4 && BinaryPrimitives.ReadUInt32BigEndian(subject) is > 0 and < MaxPages;
+        (subject.Length == 4 && BinaryPrimitives.ReadUInt32BigEndian(subject) is > 0 and < MaxPages);
 
     private static ulong[] Read(Record record) => [.. V1.Renewal.Parser.ParseFrom(record.Body).Records.Order()];
 

@@ -15,5 +15,5 @@ internal sealed class SubscribedRecordFilter(NodeId self, int bits, IEnumerable<
     public bool Has(int bucket) => _buckets.Contains(bucket);
 
     public bool Has(Record record) => record.Author == self ||
-        CatalogueBucket.Compute(record, bits) is var bucket && (bucket == CatalogueBucket.None || Has(bucket));
+        (CatalogueBucket.Compute(record, bits) is var bucket && (bucket == CatalogueBucket.None || Has(bucket)));
 }

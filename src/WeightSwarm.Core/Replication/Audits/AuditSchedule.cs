@@ -72,7 +72,7 @@ internal sealed class AuditSchedule(SwarmView view, Instant now)
         for (var node = 0; node < _nodes.Count; node++)
         {
             var score = RendezvousHashing.Draw(order, _nodes.Digests[node]);
-            if (score > own || score == own && node >= self || !MayAudit(node, holder)) continue;
+            if (score > own || (score == own && node >= self) || !MayAudit(node, holder)) continue;
             // Sixteen nodes rank higher. Most nodes reach this early exit quickly.
             if (count == MaxConsidered - 1) return -1;
             count = Insert(node, order, ahead, count);

@@ -158,8 +158,8 @@ internal sealed class RoutineAuditPlanner(
             var rank = schedule.GetAuditorRank(self, copy, epoch);
             if (rank < 0) continue;
             // In a window all ranks run at once, so an overdue replica is left to its first auditor that is online.
-            if (rank <= plan.MaxRank || (plan.StepMs > 0 || AreOffline(view, schedule.GetAuditors(copy, epoch), rank))
-                && freshness.IsOverdue(copy))
+            if (rank <= plan.MaxRank || ((plan.StepMs > 0 || AreOffline(view, schedule.GetAuditors(copy, epoch), rank))
+                && freshness.IsOverdue(copy)))
                 turns.Add(new RoutineAudit(copy, rank, history.PassedMs));
         }
         turns.Sort((a, b) => (a.PassedMs, a.Copy.Slice).CompareTo((b.PassedMs, b.Copy.Slice)));

@@ -146,7 +146,7 @@ internal sealed class CacheEvictionManager(
 
     private void StartRound(SwarmView view, Instant now)
     {
-        if (IsRoundRunning || _waiting.Count == 0 && (_demands.IsEmpty || Cache.Stored.IsEmpty)) return;
+        if (IsRoundRunning || (_waiting.Count == 0 && (_demands.IsEmpty || Cache.Stored.IsEmpty))) return;
         var spare = ListSpare(view, now);
         List<CachedSlice> chosen = [];
         foreach (var demand in _demands) chosen.AddRange(ChooseForDemand(demand, spare, now));

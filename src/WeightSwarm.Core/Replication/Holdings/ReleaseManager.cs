@@ -142,7 +142,7 @@ internal sealed class ReleaseManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0) pacer.Clear();
-        if (_releases.Count == 0 || !planned && Pending == 0) return;
+        if (_releases.Count == 0 || (!planned && Pending == 0)) return;
         var finder = _selector.CreateFinder(view, now);
         if (Pending > MaxPending) StartDueChallenges(finder, conditions, now);
         var next = _collecting.Concat(_announced.Take(conditions == _conditions ? MaxPending : int.MaxValue))

@@ -25,7 +25,7 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
     /// <summary>Whether the holders can cope with one more announced release.</summary>
     public bool MayAnnounce(ReleaseInput input, TimingProfile timings, long nowMs) =>
         _intents.Has(GetRate(timings), 1, nowMs) && ListLoads(input).All(load => load.ProofBytes < MaxOpenProofBytes
-            && (scalesLimits(load.Node) || load.Proofs.Count == 0 && load.HasFixedToken(nowMs)));
+            && (scalesLimits(load.Node) || (load.Proofs.Count == 0 && load.HasFixedToken(nowMs))));
 
     public void OnAnnounced(ReleaseInput input, TimingProfile timings, long nowMs)
     {

@@ -58,7 +58,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         public bool IsPublishedEmpty { get; set; }
 
         /// <summary>Whether a change may skip the gap between holdings, because peers know of no slice yet.</summary>
-        public bool IsFirstReport => PublishedMs == long.MinValue || IsPublishedEmpty && !Slices.IsEmpty;
+        public bool IsFirstReport => PublishedMs == long.MinValue || (IsPublishedEmpty && !Slices.IsEmpty);
     }
 
     public ReplicationPlan Plan { get; private set; } = ReplicationPlan.Empty;
@@ -122,7 +122,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
     {
-        HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || Space.IsPaused && !space.IsPaused;
+        HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || (Space.IsPaused && !space.IsPaused);
         Space = space;
     }
 

@@ -72,8 +72,8 @@ internal sealed record SpaceRebalancePlan(
             {
                 var input = finder.Read(entry.ModelId, slice)!;
                 var others = ReleaseProcedure.CountAvailable(input);
-                if (others >= floor || view.Policy.RescuesSingleCopies && RescueFloor
-                    <= ReleaseProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor }))
+                if (others >= floor || (view.Policy.RescuesSingleCopies && RescueFloor
+                    <= ReleaseProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor })))
                     spare.Add(
                         (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
                             heldBytes, isShared));

@@ -109,7 +109,7 @@ public sealed class OriginCheckScheduler
         OriginCheckTask task, OriginStatus state, string detail, TimingProfile timings, Instant now)
     {
         // An unreachable origin does not override an earlier finding such as a deletion.
-        if (state == OriginStatus.Unknown || state == OriginStatus.Unreachable && task.Own?.State > state)
+        if (state == OriginStatus.Unknown || (state == OriginStatus.Unreachable && task.Own?.State > state))
         {
             if (_watches.TryGetValue(task.Model.Entry.ModelId, out var watch))
                 watch.NotBeforeMs = now.MonotonicMs + GetRetryDelayMs(timings);

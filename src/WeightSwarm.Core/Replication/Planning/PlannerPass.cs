@@ -128,8 +128,8 @@ internal sealed class PlannerPass
             && !_own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId))
             .Select(deficit => deficit.Urgency).DefaultIfEmpty(RepairUrgency.None).Min();
         foreach (var (index, pace, fetch) in _silent)
-            if (lacksSpace == RepairUrgency.LastCopy || pace == FetchPace.Stalled
-                && (lacksSpace != RepairUrgency.None || fetch.BlocksBetterFetch))
+            if (lacksSpace == RepairUrgency.LastCopy || (pace == FetchPace.Stalled
+                && (lacksSpace != RepairUrgency.None || fetch.BlocksBetterFetch)))
                 _fetches[index] = _fetches[index] with
                 {
                     Action = ReplicationPlanAction.Cancel,

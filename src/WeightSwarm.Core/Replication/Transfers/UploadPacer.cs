@@ -70,7 +70,7 @@ public sealed class UploadPacer
         var isDraining = _rate is not null && nowMs % DrainPeriodMs < DrainMs;
         if (sample.HasBacklog) _sentAtMs = nowMs;
         if (isDraining) _last = sample;
-        else if (busyUs >= Second || bytes >= MinSampleBytes && busyUs > TargetUs)
+        else if (busyUs >= Second || (bytes >= MinSampleBytes && busyUs > TargetUs))
         {
             _last = sample;
             var delivered = Math.Max(0, bytes) * Second / busyUs;

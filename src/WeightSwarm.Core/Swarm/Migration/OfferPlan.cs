@@ -66,7 +66,7 @@ public sealed class OfferPlan
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
             // Becoming a curator does not automatically accept the node's own open proposals.
-            else if (isFounder || proposal is null && entry.Bytes <= budget && MayCurate(core, entry))
+            else if (isFounder || (proposal is null && entry.Bytes <= budget && MayCurate(core, entry)))
             {
                 plan._catalogue.Add(entry);
                 budget -= entry.Bytes;
@@ -119,7 +119,7 @@ public sealed class OfferPlan
 
     private static bool IsOutdated(Record proposal, PendingOffer submission, long nowMs) =>
         proposal.IssuedMs + proposal.TtlMs - nowMs < GossipRecordSet.ProposalTtlMs / 2
-        || proposal.IssuedMs < submission.OverridesMs && submission.OverridesMs <= nowMs
+        || (proposal.IssuedMs < submission.OverridesMs && submission.OverridesMs <= nowMs)
         || !RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry)
             .Equals(RecordBodyCodec.MapBoundedEntry(submission.Entry));
 

@@ -30,7 +30,7 @@ internal sealed partial class CatalogueRecordRenewer(
             rules.OnCaughtUp();
             await RenewAsync(curator: null);
             // An older daemon signed the rules, or the key has moved to this node.
-            if (charter.FounderNode is not { } node || node != snapshot.Self && !snapshot.Nodes.ContainsKey(node))
+            if (charter.FounderNode is not { } node || (node != snapshot.Self && !snapshot.Nodes.ContainsKey(node)))
             {
                 using var founder = keys.LoadFounder();
                 await rules.BecomeFounderNodeAsync(founder, charter, stopping);

@@ -59,10 +59,10 @@ public sealed class ModelDeclineRuleService(
     public int DeclineHash(ModelDeclineRule rule, DeclinedHash hash)
     {
         var (hex, isFile) = (hash.InfoHash + hash.FileHash, hash.FileHash.Length > 0);
-        if (!rule.IsEmpty || isFile && hash.InfoHash.Length > 0)
+        if (!rule.IsEmpty || (isFile && hash.InfoHash.Length > 0))
             throw CommandException.Usage(
                 ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
-        if (!hex.All(char.IsAsciiHexDigitLower) || hex.Length != 64 && (isFile || hex.Length != 40))
+        if (!hex.All(char.IsAsciiHexDigitLower) || (hex.Length != 64 && (isFile || hex.Length != 40)))
             throw CommandException.Usage(ErrorCode.BadHash, isFile
                 ? $"--file-hash '{hex}' is not a SHA-256 of 64 hex digits; `sha256sum FILE` prints one"
                 : $"--info-hash '{hex}' does not have 40 or 64 hex digits; `weightswarm show MODEL` prints it as ID");

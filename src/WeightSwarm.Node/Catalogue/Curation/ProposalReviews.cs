@@ -47,9 +47,9 @@ public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningK
         swarm.Current is not null && Match(model, await swarm.ListProposalsAsync(cancellation)).Exists(proposal =>
         {
             using var key = keys.FindForModel(proposal.Entry.Model);
-            return key is not null && proposal.RejectionReason is null
-                || model.Length >= ModelReferenceResolver.MinPrefixLength
-                    && $"{proposal.Entry.ModelId}".StartsWith(model, StringComparison.OrdinalIgnoreCase);
+            return (key is not null && proposal.RejectionReason is null)
+                || (model.Length >= ModelReferenceResolver.MinPrefixLength
+                    && $"{proposal.Entry.ModelId}".StartsWith(model, StringComparison.OrdinalIgnoreCase));
         });
 
     /// <summary>Whether the owner last reviewed, or else listed, something different under this id or name.</summary>

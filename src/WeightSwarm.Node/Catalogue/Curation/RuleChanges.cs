@@ -30,7 +30,7 @@ internal static class RuleChanges
         if (charter.FindCurator(GetCurator(change)) is not { } old || change.SinceMs > 0) return false;
         if (change.Removes) return !change.IsExpiry || old.ExpiresMs == change.ExpiresMs;
         return !old.Scope.StartsWith(change.Scope, StringComparison.Ordinal)
-            || change.BudgetBytes > 0 && (old.BudgetBytes == 0 || change.BudgetBytes < old.BudgetBytes);
+            || (change.BudgetBytes > 0 && (old.BudgetBytes == 0 || change.BudgetBytes < old.BudgetBytes));
     }
 
     public static MemberList ApplyToMembers(MemberList list, RuleChange change)

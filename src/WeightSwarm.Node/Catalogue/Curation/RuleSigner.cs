@@ -124,7 +124,7 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
             await Task.Delay(TimeSpan.FromMilliseconds(CatchUpPollMs), clock.Time, cancellation);
         }
 
-        bool IsBehind(SwarmCore core) => core.Peers.Any() && core.Network != Created && !core.IsSynchronised
+        bool IsBehind(SwarmCore core) => (core.Peers.Any() && core.Network != Created && !core.IsSynchronised)
             || core.Peers.Any(peer => curators.Contains(peer.Peer) && !core.HasRecordsOf(peer.Peer));
     }
 
@@ -135,7 +135,7 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
         if (core.Charter is not { } charter || core.Network.Hash != founder.Hash) throw SwarmHandle.NoNetwork();
         var changes = stored
             .Where(change => change.Curator is { IsDeferred: true }
-                || GetSeq(change) <= change.UntilSeq && !IsOverruled(core, founder, change))
+                || (GetSeq(change) <= change.UntilSeq && !IsOverruled(core, founder, change)))
             .Select(change => change.Clone()).ToList();
         foreach (var change in added)
         {
@@ -194,7 +194,7 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
             result = default;
             var id = RuleChanges.GetCurator(change.Curator);
             var isNew = change.Step == 0;
-            if (before.FindCurator(id) is not { } old || old == after.FindCurator(id) && !isNew) continue;
+            if (before.FindCurator(id) is not { } old || (old == after.FindCurator(id) && !isNew)) continue;
             var final = RuleChanges.ApplyInFull(after, change.Curator);
             result = await _takeover.RunAsync(founder, old, final, change.Curator.SinceMs, cancellation);
             // Approvals have no dates, so none of a stolen key's are kept.

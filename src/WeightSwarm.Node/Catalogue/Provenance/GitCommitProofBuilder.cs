@@ -31,7 +31,7 @@ public sealed class GitCommitProofBuilder(ContentAddressedStore store)
             return await Task.Run(
                 () => VerifyAndStore(proof, revision, manifest, getPath, isHashed, cancellation), cancellation);
         }
-        catch (Exception e) when (e is GitException || Disk.IsError(e) && e is not VolumeNotRespondingException)
+        catch (Exception e) when (e is GitException || (Disk.IsError(e) && e is not VolumeNotRespondingException))
         {
             return None(e.Message);
         }

@@ -30,7 +30,7 @@ public sealed class JoinConnectivityProbe(
             var (reached, isDialling) = await swarm.QueryAsync(
                 core => core is null ? (false, false) : (core.Peers.Any(), addresses.Exists(core.IsDialling)),
                 cancellation);
-            if (reached || !isResolving && !isDialling || clock.Time.GetElapsedTime(started) >= _timeout)
+            if (reached || (!isResolving && !isDialling) || clock.Time.GetElapsedTime(started) >= _timeout)
                 return new JoinOutcome
                 {
                     Reached = reached,

@@ -69,7 +69,7 @@ public static class OfferSelector
         IReadOnlyList<OfferCandidate> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
             && (model.Restriction == OfferRestriction.None
-                || model.Restriction == OfferRestriction.Private && selection.IncludePrivate))
+                || (model.Restriction == OfferRestriction.Private && selection.IncludePrivate)))
         .Select(model => model.Entry);
 
     /// <summary>Creates the error for a name that matches several models.</summary>

@@ -51,7 +51,7 @@ internal sealed class FounderDiagnostics(NetworkMembershipService network, NodeS
         if (snapshot.SignedCharter is not { } rules || rules.IssuedMs > sinceMs) return false;
         if (node is not null && WasSeen(node.Value, snapshot, sinceMs)) return false;
         // A newcomer has not watched for long enough, but can tell when the renewal of the rules is that overdue.
-        return node is not null && store.Membership.Get()?.JoinedMs <= sinceMs
+        return (node is not null && store.Membership.Get()?.JoinedMs <= sinceMs)
             || ExpiringCatalogueRecordSelector.IsDue(rules, sinceMs, clockSkewMs: _absentMs);
     }
 

@@ -95,7 +95,7 @@ public sealed class NetworkDiagnostics(
         // The sightings of a node that has just connected take a while to arrive.
         var isSettled = reach.Connectivity.HasPeers && reach.AwakeMs > view.Policy.Timings.OnlineMs;
         if (view.StandingElsewhere == MemberStanding.OverLimit
-            || view.StandingElsewhere == MemberStanding.Unconfirmed && isSettled)
+            || (view.StandingElsewhere == MemberStanding.Unconfirmed && isSettled))
             return CreateNotCounted(view.Self, view.StandingElsewhere, "other nodes may not count its copies");
         var waiting = reach.Others.Concat(view.OverLimit.Values)
             .Where(node => node.Standing

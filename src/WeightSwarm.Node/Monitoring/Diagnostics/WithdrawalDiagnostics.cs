@@ -49,7 +49,7 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
             .Where(one => !IsOwn(one)).OrderByDescending(one => one.WithdrawnMs)];
 
         // The signature alone does not tell, because another node may have the same key.
-        bool IsOwn(ModelWithdrawal one) => (one.Author == snapshot.Self || isFounder && one.ByFounder)
+        bool IsOwn(ModelWithdrawal one) => (one.Author == snapshot.Self || (isFounder && one.ByFounder))
             && one.WithdrawnMs <= (store.Values.WithdrawnHere(one.Entry.ModelId).Get() ?? recordedMs);
     }
 

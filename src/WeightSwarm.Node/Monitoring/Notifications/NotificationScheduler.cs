@@ -59,8 +59,8 @@ internal static class NotificationScheduler
     private static bool ShouldRaise(
         Alert alert, ProblemNotification? before, NotificationTimings timings, long nowMs) =>
         before is null || before.ResolvedMs > 0
-            || alert.Diagnostic.Kind.Severity == Severity.Danger
-                && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs;
+            || (alert.Diagnostic.Kind.Severity == Severity.Danger
+                && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs);
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
     private static long GetQuietPeriodMs(int timesSent, NotificationTimings timings) =>

@@ -210,7 +210,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         if (!_isChecked) return false;
         var nowMs = clock.Now.MonotonicMs;
         _originAtMs = IdleMs >= OriginAfterIdleMs ? nowMs : _originAtMs ?? nowMs + PeerHeadStartMs;
-        return use == OriginUse.Now || use == OriginUse.AfterHeadStart && nowMs >= _originAtMs;
+        return use == OriginUse.Now || (use == OriginUse.AfterHeadStart && nowMs >= _originAtMs);
     }
 
     private async Task SaveAndRescheduleAsync(string key, CancellationToken cancellation)

@@ -116,7 +116,7 @@ public sealed class AdvertisedEndpoints(
 
     private static bool LeadsOutside(LocalNetworkInterface source, IPAddress address) =>
         source.HasGateway || IpAddressPrefix.IsPublic(address) ||
-        !source.IsLoopback && !_containerPrefixes.Any(p => source.Name.StartsWith(p, StringComparison.Ordinal));
+        (!source.IsLoopback && !_containerPrefixes.Any(p => source.Name.StartsWith(p, StringComparison.Ordinal)));
 
     private IEnumerable<IPAddress> GetInterfaceAddresses() => options.ListensOnAllAddresses
         ? RankAddresses(LocalNetworkInterface.ReadAll(), ReadIPv6Addresses()) : options.ListenAddresses;

@@ -23,7 +23,7 @@ internal sealed class DhtLookupSchedule
     /// </summary>
     public bool IsDue(long nowMs, bool alone, int port)
     {
-        if (alone && !_wasAlone || port != _port) (_waitMs, _dueMs) = (FirstWaitMs, nowMs);
+        if ((alone && !_wasAlone) || port != _port) (_waitMs, _dueMs) = (FirstWaitMs, nowMs);
         (_wasAlone, _port) = (alone, port);
         return nowMs >= _dueMs;
     }

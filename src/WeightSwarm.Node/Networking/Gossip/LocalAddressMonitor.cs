@@ -44,7 +44,7 @@ internal sealed partial class LocalAddressMonitor(
     {
         var hasChanged = options.IsBound ? UpdateInterface() : UpdateAddresses();
         // A missing interface is polled often, so that the node resumes within seconds of its return.
-        if (hasChanged || options.IsBound && _bound is null) Clock.ReportActivity();
+        if (hasChanged || (options.IsBound && _bound is null)) Clock.ReportActivity();
         if (!hasChanged) return;
         await host.Engine.ListenAgainAsync(stopping);
         description.Refresh();

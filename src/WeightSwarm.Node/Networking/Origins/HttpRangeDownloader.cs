@@ -135,7 +135,7 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
         if (files.FindTarget(file, clock.Now.MonotonicMs) is { } cached)
         {
             var response = await GetAsync(files, cached, range, cancellation);
-            if (response.IsSuccessStatusCode || cached == url && HttpRedirectPolicy.GetLocation(response) is null)
+            if (response.IsSuccessStatusCode || (cached == url && HttpRedirectPolicy.GetLocation(response) is null))
                 return await ValidateAsync(files, file, range, response, cancellation);
             // The cached target has expired or moved; ask the origin again.
             response.Dispose();

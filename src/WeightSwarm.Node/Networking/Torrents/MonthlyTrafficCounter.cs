@@ -132,9 +132,9 @@ public sealed class MonthlyTrafficCounter
             var usage = GetUsage();
             var unsaved = Math.Abs(usage.Bytes - _saved.Current.Bytes);
             var isSignificantForCap = usage.CapBytes > 0
-                && (unsaved > usage.CapBytes / 100 || usage.IsCapReached && _saved.Current.Bytes < usage.CapBytes);
+                && (unsaved > usage.CapBytes / 100 || (usage.IsCapReached && _saved.Current.Bytes < usage.CapBytes));
             if (isSignificantForCap
-                || unsaved >= MinUnsavedBytes && _clock.Now.MonotonicMs - _savedMs >= MinSaveIntervalMs)
+                || (unsaved >= MinUnsavedBytes && _clock.Now.MonotonicMs - _savedMs >= MinSaveIntervalMs))
                 Save();
         }
     }

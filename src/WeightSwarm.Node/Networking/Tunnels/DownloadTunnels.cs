@@ -62,7 +62,7 @@ internal sealed class DownloadTunnels(TunnelDialer dialer, Hash256 model)
 
         var direct = FindConnected(holders, peers);
         Close(open => open.Tunnel.HasEnded || open.Trial is { HasEnded: true }
-            || open.Routing == TunnelRouting.DirectFirst && direct.Contains(open.Holder));
+            || (open.Routing == TunnelRouting.DirectFirst && direct.Contains(open.Holder)));
 
         var opened = OpenForStall(overdue.ExceptBy(direct.Union(GetTunnelled()), holder => holder.Id));
         if (opened.Count == 0 && isMeasured

@@ -43,8 +43,8 @@ public sealed class NatConnectBackRequester(PeerConnector peers, GossipStreamTab
     /// </summary>
     private static int GetPortForPeer(GossipStream stream, ITorrentEngine engine)
     {
-        var isBeyondRouter = stream.IsRelayed || stream.Remote.AddressFamily == AddressFamily.InterNetwork &&
-            IpAddressPrefix.IsPublic(stream.Remote.Address);
+        var isBeyondRouter = stream.IsRelayed || (stream.Remote.AddressFamily == AddressFamily.InterNetwork &&
+            IpAddressPrefix.IsPublic(stream.Remote.Address));
         return (isBeyondRouter ? engine.GetExternalPort(engine.ListenPort) : null) ?? engine.ListenPort;
     }
 

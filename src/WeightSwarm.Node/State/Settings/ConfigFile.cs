@@ -109,7 +109,7 @@ internal sealed class ConfigFile
             // causes an error on the next line.
             var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
             var isNew = _badLines.Add(line + 1);
-            if (!isNew || _badLines.Contains(line) && TomlErrorExplainer.IsOpenSection(lines[line - 1])) continue;
+            if (!isNew || (_badLines.Contains(line) && TomlErrorExplainer.IsOpenSection(lines[line - 1]))) continue;
             var shown = UrlPasswordRedactor.Mask(lines[line]);
             AddFault(line + 1, shown.Trim(), TomlErrorExplainer.Explain(shown, message.Message));
         }

@@ -130,7 +130,7 @@ public sealed class ConfigFileEdit : IDisposable
                 // The ACL includes the mode, and must not open the file to others even briefly.
                 var closed = acl.ConvertAll(entry => entry.Tag == PosixAcl.Other ? entry with { Rights = 0 } : entry);
                 if (LinuxFileSyscalls.ChangeOwner(file, user, group) != 0
-                    || acl.Count > 0 && !PosixAcl.TryWriteEntries(LinuxFileSyscalls.GetProcPath(file), closed))
+                    || (acl.Count > 0 && !PosixAcl.TryWriteEntries(LinuxFileSyscalls.GetProcPath(file), closed)))
                     throw CommandException.NotWritable($"the owner of {_path} cannot be kept: use sudo");
                 SecretFiles.TrySetMode(LinuxFileSyscalls.GetProcPath(file), changeMode(mode));
             });

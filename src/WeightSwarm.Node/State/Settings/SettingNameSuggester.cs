@@ -23,7 +23,7 @@ public static class SettingNameSuggester
     /// </summary>
     private static int ComputeDistance(Setting setting, string wanted, string key)
     {
-        var isPart = key.Length > 1 && setting.Key.Contains(key, StringComparison.Ordinal)
+        var isPart = (key.Length > 1 && setting.Key.Contains(key, StringComparison.Ordinal))
             || key.Contains(setting.Key, StringComparison.Ordinal);
         var distance = Math.Min(EditDistance.Compute(setting.Name, wanted), EditDistance.Compute(setting.Key, key));
         return isPart ? Math.Min(1, distance) : distance;

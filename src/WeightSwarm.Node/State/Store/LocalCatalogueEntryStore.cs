@@ -84,8 +84,8 @@ public sealed class LocalCatalogueEntryStore(Database database)
 
     /// <summary>Compares two entries by value; record equality would compare their arrays by reference.</summary>
     internal static bool AreEqual(CatalogueEntry? left, CatalogueEntry? right) => ReferenceEquals(left, right)
-        || left is not null && right is not null
-        && RecordBodyCodec.MapEntry(left).Equals(RecordBodyCodec.MapEntry(right));
+        || (left is not null && right is not null
+        && RecordBodyCodec.MapEntry(left).Equals(RecordBodyCodec.MapEntry(right)));
 
     private ImmutableDictionary<Hash256, CatalogueEntry> Load()
     {

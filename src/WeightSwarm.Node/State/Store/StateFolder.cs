@@ -201,7 +201,7 @@ public sealed class StateFolder : IDisposable
     {
         // Outside a container, another user's folder is probably another daemon's, which a chown would stop.
         var isOurs = ContainerEnvironment.IsCurrent
-            || Directory.Exists(folder) && FileOwner.GetUserId(folder) == FileOwner.CurrentUserId;
+            || (Directory.Exists(folder) && FileOwner.GetUserId(folder) == FileOwner.CurrentUserId);
         var remedy = error.HResult == Errno.ReadOnly ? FileSystemIdentifier.FormatRemountHint(folder)
             : error is not UnauthorizedAccessException ? null
             : isOurs ? FileAccessCheck.SuggestFix(folder, path)

@@ -363,7 +363,7 @@ public sealed class DonationLedger
             var device = _space.Find(donation)?.Device;
             var drain = new DiskEvacuationState(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
             var failed = _donations
-                .Where(d => d.Id == donation || device is not null && _space[d.Id].Device == device)
+                .Where(d => d.Id == donation || (device is not null && _space[d.Id].Device == device))
                 .Where(d => d.Drain is null).Select(d => d with { Drain = drain }).ToImmutableArray();
             foreach (var each in failed) Save(each);
             return failed;

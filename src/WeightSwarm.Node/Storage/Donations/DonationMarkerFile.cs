@@ -64,7 +64,8 @@ public sealed record DonationMarkerFile(
                 DiskFiles.ReadAllBytes(path), DonationMarkerJsonContext.Default.DonationMarkerFile)
                 ?? throw new InvalidDataException($"{path} is empty");
         }
-        catch (Exception e) when (e is JsonException || Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding)
+        catch (Exception e) when (e is JsonException
+            || (Disk.IsError(e) && Disk.Classify(e) != DiskError.NotResponding))
         {
             throw new InvalidDataException($"{path} cannot be read: {e.Message}", e);
         }

@@ -122,7 +122,7 @@ internal sealed class DonationValidator(
                 $"{path} holds donated models, but its marker file is missing: {SuggestTakeOver(quotaBytes, path)}");
         foreach (var folder in DonationStructure.ListDataFolders(path))
             if (DiskFiles.FileExists(folder)
-                || DiskFiles.FolderExists(folder) && DiskFiles.ListEntries(folder).Length > 0)
+                || (DiskFiles.FolderExists(folder) && DiskFiles.ListEntries(folder).Length > 0))
                 return RejectNotOurs(
                     $"{folder} already exists, but WeightSwarm must create it itself: choose another folder, or " +
                     "move it away");

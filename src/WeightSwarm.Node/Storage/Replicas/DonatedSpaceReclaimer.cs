@@ -93,7 +93,7 @@ internal sealed class DonatedSpaceReclaimer(
             if (knowsValues) _alert.Update(donation, forPeers, values);
             if (forPeers is null) continue;
 
-            var mayErase = wantsAll || isKnown && knowsValues;
+            var mayErase = wantsAll || (isKnown && knowsValues);
             all.AddRange(deadlines.Apply(status, forPeers).SelectMany(each => plan.Resolve(donation, each))
                 .Select(each => mayErase ? each : each with { DeadlineUnixMs = null }));
         }

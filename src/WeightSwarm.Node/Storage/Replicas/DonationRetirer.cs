@@ -112,8 +112,8 @@ internal sealed partial class DonationRetirer(
 
     private bool IsHandedOver(LocalModelFolder local) => local.Verified.IsEmpty
         && (table.Find(local.Key) is not var (replica, folder)
-            || !folder.Scan.IsPending
-            && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains));
+            || (!folder.Scan.IsPending
+            && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains)));
 
     /// <summary>Finds a replica in the user's own files that has every slice of <paramref name="local"/>.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
@@ -133,8 +133,8 @@ internal sealed partial class DonationRetirer(
         if (replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains))
             return store.Trash.ListSlices(local.Key).Count > 0;
         return donation.DeadlineMs is not null
-            || replica.Listing != ListingState.Local
-            && store.Models.Flags.Has(local.Key, ModelFolderStateKey.Handover);
+            || (replica.Listing != ListingState.Local
+            && store.Models.Flags.Has(local.Key, ModelFolderStateKey.Handover));
     }
 
     /// <summary>Removes a model's folder from the database and the torrent engine. No files are touched.</summary>

@@ -38,7 +38,7 @@ internal sealed partial class DiskHealthMonitor(
             bad += count;
         }
         var unreadable = finding.Bad.FirstOrDefault(piece => piece.Fault == PieceFault.Unreadable);
-        if (model.Donation is not { } donation || unreadable is null && bad < MaxBadPieces) return false;
+        if (model.Donation is not { } donation || (unreadable is null && bad < MaxBadPieces)) return false;
         var reason = unreadable is not null
             ? $"its disk cannot be read: {unreadable.Detail}"
             : FormattableString.Invariant($"its disk had {bad} bad pieces within a day, most recently: ") +

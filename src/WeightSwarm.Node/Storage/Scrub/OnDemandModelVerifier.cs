@@ -93,7 +93,7 @@ public sealed class OnDemandModelVerifier(
         var finding = verifier.Finding;
         if (verifier.IsDone)
             progress.RecordFinished(finding.Key, finding.Slice, finding.Bad.IsEmpty ? verifier.StartedMs : null);
-        if (!finding.Bad.IsEmpty && (verifier.IsDone || bad is not null && finding.Bad.Length == 1))
+        if (!finding.Bad.IsEmpty && (verifier.IsDone || (bad is not null && finding.Bad.Length == 1)))
             await source.ReportFindingAsync(finding with { IsComplete = false });
         return bytes;
     }

@@ -71,7 +71,7 @@ public sealed class ScrubProgressTracker(ScrubStateStore store, TimeProvider tim
     {
         lock (_lock)
         {
-            if (!_changed || !force && time.GetElapsedTime(_saved) < _saveInterval) return;
+            if (!_changed || (!force && time.GetElapsedTime(_saved) < _saveInterval)) return;
             store.Save([.. _finished.Select(e => (e.Key.Key, e.Key.Slice, e.Value))], _cursors.Values);
             _finished.Clear();
             (_changed, _saved) = (false, time.GetTimestamp());

@@ -35,8 +35,8 @@ internal static class AddModelForm
     public static AddRequest ToRequest(FormValues form, Uri hub)
     {
         var model = form["model"];
-        if (model.Contains("://", StringComparison.Ordinal) && !_publicPages.Append(hub.AbsoluteUri)
-                .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase))
+        if ((model.Contains("://", StringComparison.Ordinal) && !_publicPages.Append(hub.AbsoluteUri)
+                .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase)))
             || !HuggingFaceReferenceDetector.IsModelReference(model))
             throw CommandException.Usage(
                 ErrorCode.BadName,

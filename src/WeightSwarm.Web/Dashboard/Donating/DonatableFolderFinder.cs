@@ -59,7 +59,7 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         mountTable.Select(MountEntry.Parse).Reverse().DistinctBy(mount => mount.Point)
             .Where(mount => !_unsuitableTypes.Contains(mount.Type)).Select(mount => mount.Point)
             .Where(point => Paths.IsWithin(point, "/run/media")
-                || point != "/" && !_systemFolders.Any(folder => Paths.IsWithin(point, folder)))
+                || (point != "/" && !_systemFolders.Any(folder => Paths.IsWithin(point, folder))))
             .Where(point => !inUse.Any(folder => Paths.IsWithin(point, folder)))
             .Except(inUse.Select(folder => MountEntry.Find(folder, mountTable)?.Point ?? ""))
             .Order(StringComparer.Ordinal);

@@ -96,8 +96,8 @@ internal static class MarkdownRenderer
         bool KeepLink(Inline link, string? url)
         {
             if (url is null || (linkCharacters += url.Length) > MaxLinkCharacters
-                || !url.StartsWith("https://", StringComparison.Ordinal)
-                    && !url.StartsWith("http://", StringComparison.Ordinal))
+                || (!url.StartsWith("https://", StringComparison.Ordinal)
+                    && !url.StartsWith("http://", StringComparison.Ordinal)))
                 return false;
             link.GetAttributes().AddProperty("rel", "nofollow noreferrer ugc");
             return true;

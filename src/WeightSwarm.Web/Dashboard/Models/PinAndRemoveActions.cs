@@ -66,7 +66,7 @@ internal sealed class PinAndRemoveActions(
 
         async Task<CommandException?> FindUnacceptedLossAsync(string id)
         {
-            if (accepted.Contains(id) || ids.Count == 1 && accepted is ["yes"]) return null;
+            if (accepted.Contains(id) || (ids.Count == 1 && accepted is ["yes"])) return null;
             var preview = await PreviewAsync(id, now, cancellation);
             return !StopSharingMessages.MayLoseData(preview) ? null : new CommandException(
                 CommandExitCode.Failure, ErrorCode.NotConfirmed,

@@ -81,8 +81,8 @@ internal sealed class JsonOutput(Utf8JsonWriter writer, ArrayBufferWriter<byte> 
         for (var i = 0; i < values.Length; i++)
         {
             var (field, options, value) = (type.Fields[i], type.Fields[i].Options, values[i]);
-            if (options.Hidden || IsAbsent(values, field.OnlyIf) || options.OmitEmpty && value.IsAbsent) continue;
-            var isNull = IsAbsent(values, field.NullUnless) || value.IsAbsent && field.IsNullIfEmpty;
+            if (options.Hidden || IsAbsent(values, field.OnlyIf) || (options.OmitEmpty && value.IsAbsent)) continue;
+            var isNull = IsAbsent(values, field.NullUnless) || (value.IsAbsent && field.IsNullIfEmpty);
             if (options.Flatten)
             {
                 if (!isNull) AddFields(json, field.MessageType, value.GetBytes(message));

@@ -40,7 +40,7 @@ internal static class JsonSchemas
     {
         { Nullable: true } or { Time: true } => true,
         { NeverNull: true } => false,
-        _ => field.HasOneofIndex || field.HasTypeName && !field.IsRepeated(),
+        _ => field.HasOneofIndex || (field.HasTypeName && !field.IsRepeated()),
     };
 
     private static FileDescriptorSet Load()

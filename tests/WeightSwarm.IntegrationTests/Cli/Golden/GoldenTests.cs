@@ -113,5 +113,5 @@ public sealed class GoldenTests
     }
 
     private static bool HasObject(JsonElement value) => value.ValueKind == JsonValueKind.Object
-        || value.ValueKind == JsonValueKind.Array && value.EnumerateArray().Any(HasObject);
+        || (value.ValueKind == JsonValueKind.Array && value.EnumerateArray().Any(HasObject));
 }

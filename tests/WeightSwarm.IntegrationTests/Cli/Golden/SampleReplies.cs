@@ -115,7 +115,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
             ReplyVariant.Zeros => isMessage ? !isFailure : field.HasPresence,
             ReplyVariant.Bare => isMessage && field.IsRepeated,
             ReplyVariant.Empty => false,
-            _ => isMessage && !isFailure || FindChoices(field) is not null
+            _ => (isMessage && !isFailure) || FindChoices(field) is not null
                 || field.Name is "name" or "info_hash_v2"
                 || (field.FieldNumber >> (((int)variant + row) % 3) & 1) == 1,
         };

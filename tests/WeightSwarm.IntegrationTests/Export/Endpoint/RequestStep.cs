@@ -39,7 +39,7 @@ internal sealed record RequestStep(string Request, HttpStatusCode Status, params
         {
             var (name, isHeader) = (need.Split(": ")[0], need.Contains(": ", StringComparison.Ordinal));
             Assert.True(
-                isHeader && headers.GetValueOrDefault(name) == need[(name.Length + 2)..]
+                (isHeader && headers.GetValueOrDefault(name) == need[(name.Length + 2)..])
                 || text.Contains(need, StringComparison.Ordinal), $"'{need}' is missing: {transcript}");
         }
         Assert.True(!headers.Keys.Any(_forbiddenHeaders.Contains)

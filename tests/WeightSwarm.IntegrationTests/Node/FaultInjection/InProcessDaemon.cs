@@ -68,8 +68,8 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         var daemon = Launch(state, time, replace);
         await Eventually.True(
             async () => daemon._running.IsCompleted
-                || File.Exists(StateFolder.GetControlSocketPath(state))
-                && (await daemon.RunAsync("status")).ExitCode == 0,
+                || (File.Exists(StateFolder.GetControlSocketPath(state))
+                && (await daemon.RunAsync("status")).ExitCode == 0),
             _timeout, () => $"the daemon on {state} is not responding\n{daemon.Log}");
         if (daemon._running.IsCompleted) await daemon._running;
         return daemon;

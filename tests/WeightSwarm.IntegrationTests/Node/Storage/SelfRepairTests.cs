@@ -238,7 +238,7 @@ public sealed class SelfRepairTests(OwnerDonorAndReaderWithLargeSlices shared)
         {
             // The engine pads a truncated file with zeros when it reopens it.
             var seen = piece.GetProperty("fault").GetString();
-            Assert.True(seen == fault || fault is "cut" or "missing" && seen == "hole", verified.ToString());
+            Assert.True(seen == fault || (fault is "cut" or "missing" && seen == "hole"), verified.ToString());
             Assert.Equal(Shard, piece.GetProperty("path").GetString());
             Assert.True(piece.GetProperty("mending").GetBoolean());
         }

@@ -106,7 +106,8 @@ internal sealed class Machine(SimWorld world, SimNode node, SplitMix64 random)
         var offMs = Habit == Habit.Server ? world.NowMs + random.NextBelow(28 * Day) : GetWakeMs(day) + _runsMs;
         if (offMs < world.NowMs + notBeforeMs) offMs = world.NowMs + notBeforeMs;
         do day++;
-        while (Habit == Habit.Office && day % 7 >= 5 || day - Holiday.FirstDay is >= 0 and var n && n < Holiday.Days);
+        while ((Habit == Habit.Office && day % 7 >= 5)
+            || (day - Holiday.FirstDay is >= 0 and var n && n < Holiday.Days));
         var forMs = Habit == Habit.Server ? Minute + random.NextBelow(5 * Minute) : GetWakeMs(day) - offMs;
         world.In(offMs - world.NowMs, () => Leave(Math.Max(Minute, forMs)));
     }

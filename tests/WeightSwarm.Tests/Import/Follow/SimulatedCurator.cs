@@ -102,7 +102,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
     {
         var context = ReadContext();
         FollowProgress.Plan(_follower, context);
-        if (_downloads.RemoveAll(one => one.Job.Exit == 0 && one.Job.EndedMs > 0 || Plan.Supersedes(one.Job)) > 0)
+        if (_downloads.RemoveAll(one => (one.Job.Exit == 0 && one.Job.EndedMs > 0) || Plan.Supersedes(one.Job)) > 0)
             return true;
         if (_downloads.Find(one => one.Job.EndedMs == 0 && !Plan.Wants(one.Job.Model)) is { } unwanted)
         {

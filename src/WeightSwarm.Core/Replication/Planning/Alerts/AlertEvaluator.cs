@@ -143,10 +143,10 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// </summary>
     public bool HasFailedCopy(ModelView model) => model.Holders.Any(holder =>
         !holder.Verified.IsEmpty && (!holder.Unavailable.IsEmpty
-            || reach.View.Nodes.TryGetValue(holder.Node, out var node) && IsOverdue(node)
-                && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs
-            || !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
-                slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice)))));
+            || (reach.View.Nodes.TryGetValue(holder.Node, out var node) && IsOverdue(node)
+                && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs)
+            || (!reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
+                slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice))))));
 
     /// <summary>Counts a commit's copies once some nodes have returned, and have fetched or supplied it.</summary>
     private int CountAfterReturn(CommitHealth commit, PeerReachability later, PlannerNodeTable nodes)
@@ -167,6 +167,6 @@ public sealed class AlertEvaluator(PeerReachability reach)
     {
         var dialable = reach.View.Nodes.Values.Where(node => node.IsDialable).ToList();
         var isCutOff = dialable.TrueForAll(node => node.AbsentSinceMs is not null) && !dialable.TrueForAll(IsOverdue);
-        return reach.WithReturned(node => !IsOverdue(node) || isCutOff && !node.IsDialable);
+        return reach.WithReturned(node => !IsOverdue(node) || (isCutOff && !node.IsDialable));
     }
 }

@@ -31,7 +31,7 @@ public readonly record struct ColocatedSliceRange(int First, int Count)
         foreach (var holder in model.Holders)
             if (Differs(holder.Verified) || Differs(holder.Releasing) || Differs(holder.Trash)
                 || Differs(holder.Unavailable)
-                || !view.FailedAudits.IsEmpty && (HasFailed(holder, slice) || HasFailed(holder, slice - 1)))
+                || (!view.FailedAudits.IsEmpty && (HasFailed(holder, slice) || HasFailed(holder, slice - 1))))
                 return false;
         return true;
 

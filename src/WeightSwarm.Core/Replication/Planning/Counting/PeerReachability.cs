@@ -100,7 +100,7 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         var reachable = model.Holders.Where(holder => Check(holder.Node) is null).ToList();
         return new UnreachableModelReplicas(holders, ColocatedSliceRange.Split(model, view)
             .Where(run => model.Holders.Any(holder => IsIntact(holder, run.First)) && !reachable.Exists(holder =>
-                IsIntact(holder, run.First) && IsOnline(holder, run.First) || holder.Trash.Contains(run.First)))
+                (IsIntact(holder, run.First) && IsOnline(holder, run.First)) || holder.Trash.Contains(run.First)))
             .Sum(run => run.Count));
 
         bool IsIntact(ModelSlicesOnNode holder, int slice) => holder.Verified.Contains(slice)

@@ -28,7 +28,7 @@ public readonly record struct CopyProgress(long BytesDone, long BytesLeft, long 
         {
             var bytes = entry.GetSliceBytes(slice);
             if (getPercent(slice) is { } percent) (done, started) = (done + bytes * percent / 100, started + bytes);
-            else if (isPinned || model is { IsWatched: true } && NeedsCopy(counter!.Count(model, slice)))
+            else if (isPinned || (model is { IsWatched: true } && NeedsCopy(counter!.Count(model, slice))))
                 queued += bytes;
         }
         var rate = 0L;

@@ -61,7 +61,7 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
             var held = model.Holders.BinarySearch(node.Id) is { } holder
                 ? ModelFetchProgress.GetBytes(model.Entry, holder.Verified.Slices) : 0;
             return node.AcceptsNothingNew || node.Declines.FindMatchingRule(model.Entry) is not null
-                || held == 0 && !connectivity.CanConnect(node.Id, paths)
+                || (held == 0 && !connectivity.CanConnect(node.Id, paths))
                 ? held : Math.Min(size, held + (claimed?[node.Id].Sum() ?? 0) + Math.Min(size, node.FreeBytes));
         }
     }

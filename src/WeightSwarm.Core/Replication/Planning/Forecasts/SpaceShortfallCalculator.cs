@@ -28,11 +28,11 @@ public static class SpaceShortfallCalculator
                 var tally = counter.TallySlice(model, slice);
                 var isUnlisted = model.Entry.ModelId == justAdded && (nodes.Self < 0 || !nodes.IsHolding(nodes.Self));
                 var need = tally.Counts.Target - tally.Copies - (isUnlisted ? 1 : 0);
-                if (need <= 0 || tally.Holders == 0 && !isUnlisted) continue;
+                if (need <= 0 || (tally.Holders == 0 && !isUnlisted)) continue;
                 var (bytes, takers) = (model.Entry.GetSliceBytes(slice), 0);
                 for (var node = 0; node < nodes.Count; node++)
                 {
-                    if (isUnlisted && node == nodes.Self || room[node] < bytes || !MayStore(nodes, node, model.Entry))
+                    if ((isUnlisted && node == nodes.Self) || room[node] < bytes || !MayStore(nodes, node, model.Entry))
                         continue;
                     usable[node] = Math.Min(room[node], usable[node] + slices * bytes);
                     takers++;

@@ -43,7 +43,7 @@ internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlace
             if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
             // A challenged claim stays selected, so that a later proof makes it count again.
             if (claim.IsSuspect
-                || IsDue(claim, counter, ttl) && (isNext ??= mayTake() && IsNext(counter, slice, tally)))
+                || (IsDue(claim, counter, ttl) && (isNext ??= mayTake() && IsNext(counter, slice, tally))))
                 _found.Add(
                     new PeerDownloadToVerify(new ReplicaKey(claim.Node, counter.Model.Entry.ModelId, slice), ttl));
         }

@@ -28,7 +28,7 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     /// </summary>
     public void Add(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
     {
-        var isHere = tally.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
+        var isHere = tally.Sources > 0 || (nodes.Self >= 0 && nodes.IsHolding(nodes.Self));
         if (tally.Need > 0 && isHere)
             _needs.Add(new(counter, slice, RepairPriority.Compute(nodes, counter.Model, tally, GetUrgency(tally))));
     }

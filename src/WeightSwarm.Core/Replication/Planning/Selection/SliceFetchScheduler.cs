@@ -128,7 +128,7 @@ internal sealed class SliceFetchScheduler(
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
     private static bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
         deficit.NewBytes == 0
-        || deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit));
+        || (deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit)));
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
@@ -248,7 +248,7 @@ internal sealed class SliceFetchScheduler(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 "free space is reserved for parts with fewer copies");
         if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.NewBytes
-            || !deficit.IsMostlyLinkable && _freeBytes - GetLinkBytes(deficit) < deficit.Bytes)
+            || (!deficit.IsMostlyLinkable && _freeBytes - GetLinkBytes(deficit) < deficit.Bytes))
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
         if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Source))

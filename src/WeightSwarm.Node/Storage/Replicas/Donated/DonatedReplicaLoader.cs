@@ -71,7 +71,7 @@ internal sealed partial class DonatedReplicaLoader(
     {
         foreach (var folder in replica.Folders.Where(folder => folder.Donation is not null))
             if (await MissingPoolFiles.HasNewAsync(replica, folder)
-                || mayBeDenied && await DonatedReplicaOpener.FindUnreadableAsync(replica.Content, folder) is not null)
+                || (mayBeDenied && await DonatedReplicaOpener.FindUnreadableAsync(replica.Content, folder) is not null))
             {
                 await ReloadAsync(replica.Entry.ModelId, stopping);
                 return true;

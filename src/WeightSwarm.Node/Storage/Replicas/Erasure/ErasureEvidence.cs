@@ -33,7 +33,7 @@ internal sealed class ErasureEvidence(
         var view = await swarm.GetViewAsync(stopping);
         bool IsSampled(int slice) => view is not null && proofs.IsSampled(view, replica.Entry, slice);
         var asksPeers = reason == ErasureReason.CopiesElsewhere
-            || reason == ErasureReason.Evicted && !slices.Slices.All(IsSampled);
+            || (reason == ErasureReason.Evicted && !slices.Slices.All(IsSampled));
         var proved = asksPeers ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
         var listing = await FindListingAsync(folder.Key.Model, stopping);
         if (GetStatus(folder) is not { } status) return [];

@@ -63,6 +63,6 @@ internal sealed class OriginFallbackManager(
 
     private static bool HaveSameEntries(
         ImmutableArray<ModelView> now, ImmutableArray<ModelView> before) =>
-        now == before || !before.IsDefault && now.Length == before.Length
-        && now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry));
+        now == before || (!before.IsDefault && now.Length == before.Length
+        && now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry)));
 }

@@ -213,7 +213,7 @@ internal sealed partial class SliceTrashBin(
         if (!replica.IsLoadedFrom(folder)) return;
         List<TrashedSlice> last = [];
         if (replica.Listing != ListingState.Catalogued)
-            last = items.FindAll(item => item.Unproven || network is not null && needed.Contains(item.Slice));
+            last = items.FindAll(item => item.Unproven || (network is not null && needed.Contains(item.Slice)));
         else if (network?.View is { } view && view.Find(folder.Key.Model) is { IsWatched: true } model)
         {
             var onlyHere = ErasureRule.FindLastCopies(view, model, network.Now);

@@ -25,7 +25,7 @@ internal sealed class FolderScanState
     public bool IsRunningOnRequest { get; set; }
 
     /// <summary>Whether a requested scan has yet to finish.</summary>
-    public bool IsPending => IsRequested || IsRunning && IsRunningOnRequest;
+    public bool IsPending => IsRequested || (IsRunning && IsRunningOnRequest);
 
     /// <summary>The slices with data that the running scan has yet to read; null unless it has listed some.</summary>
     public SliceSet? Unread { get; set; }

@@ -230,7 +230,7 @@ internal sealed class LocalReplica(
     /// writing it. Outside <see cref="LocalReplicaEventLoop"/>, hold <see cref="WriteLock"/>.
     /// </summary>
     public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
-        && (GetFolder(slice) != folder || this[slice] == SliceState.Missing && !slices[slice].WasFetched);
+        && (GetFolder(slice) != folder || (this[slice] == SliceState.Missing && !slices[slice].WasFetched));
 
     /// <summary>Whether a slice is missing and has no pieces that a later fetch could reuse.</summary>
     public bool HasNoKnownData(int slice) => this[slice] == SliceState.Missing && Pieces.GetPercent(slice) == 0
@@ -322,7 +322,7 @@ internal sealed class LocalReplica(
     /// re-added to the engine after each of those is verified, which drops in-flight pieces.
     /// </summary>
     public bool NeedsPieces(LocalSlice slice) => slice.State is SliceState.Held or SliceState.Flushing
-        || slice.State == SliceState.Fetching && (Suspect.IsEmpty || !slice.IsRepairing);
+        || (slice.State == SliceState.Fetching && (Suspect.IsEmpty || !slice.IsRepairing));
 
     /// <summary>Returns the BitTorrent download priority of each piece: 1 if it is needed, otherwise 0.</summary>
     public byte[] GetPriorities() => MapPieces(slice => NeedsPieces(slices[slice]) ? (byte)1 : (byte)0);

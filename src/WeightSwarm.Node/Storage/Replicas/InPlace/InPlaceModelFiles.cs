@@ -96,7 +96,7 @@ public static class InPlaceModelFiles
         if (DiskFiles.ReadStamp(path) is not { Kind: FileKind.File } now) return null;
         var stamp = UserFileFingerprint.FromStamp(file.Path, now);
         if (stamp == file) return null;
-        var isSame = stamp == file with { Inode = stamp.Inode } || stamp.Bytes == file.Bytes && IsNamedByHash(path);
+        var isSame = stamp == file with { Inode = stamp.Inode } || (stamp.Bytes == file.Bytes && IsNamedByHash(path));
         return isSame ? stamp : null;
     }
 

@@ -77,7 +77,8 @@ internal sealed partial class UnrecordedSliceScanner(
         var id = folder.Donation ?? Guid.Empty;
         var disk = _disks.GetValueOrDefault(id) ?? (_disks[id] = new DiskScanQueue(clock));
         var task = ListAsync(
-            disk.LastListing, scan, now => isRequested || now == seen && !(now, scan.Stored).Equals(scanned), stopping);
+            disk.LastListing, scan, now => isRequested || (now == seen && !(now, scan.Stored).Equals(scanned)),
+            stopping);
         var requests = isRequested ? 1 : 0;
         disk.LastListing = task;
         disk.RequestedListings += requests;

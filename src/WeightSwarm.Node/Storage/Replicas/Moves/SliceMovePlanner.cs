@@ -103,7 +103,7 @@ internal sealed class SliceMovePlanner(
                 .Sum(each => LocalCopyValues.GetOverlapBytes(replica.Entry, each, slice));
             // The space of a running or interrupted move is taken already.
             var started = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
-                && (each.Duplicates.Contains(slice) || each == replica.MoveTarget && replica.Moving.Contains(slice)));
+                && (each.Duplicates.Contains(slice) || (each == replica.MoveTarget && replica.Moving.Contains(slice))));
             var target = started?.Donation
                 ?? order.Where(id => _freeBytes[id] >= GetBytes(id)).OrderBy(GetBytes).Cast<Guid?>().FirstOrDefault();
             if (target is not { } id) continue;

@@ -54,7 +54,7 @@ internal sealed partial class DonatedVolumeMonitor(
             return true;
         if (status.State == DonationState.Away) return folder.UnreadablePath is not null || folder.Missing is not null;
         if (folder.Missing is { } missing) return status.Donation.Disk.RunOr(false, missing.HasReturned);
-        return folder.UnreadablePath is null && status.IsWritable || status.Donation.Disk.RunOr(
+        return (folder.UnreadablePath is null && status.IsWritable) || status.Donation.Disk.RunOr(
             false, () => folder.UnreadablePath is { } path
                 ? !DiskFiles.IsReadDenied(path) : DiskFiles.FolderExists(key.Folder));
     }

@@ -38,8 +38,8 @@ internal static class OnDiskMetainfoFactory
         {
             return replica.Folders.All(folder => folder.Disk.Run(() => folder.Files.All.All(file =>
                 GetNeededBytes(replica, folder, file) is not { } needed
-                || DiskFiles.ReadStamp(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
-                    is { Kind: FileKind.File } found && found.Bytes >= needed)));
+                || (DiskFiles.ReadStamp(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
+                    is { Kind: FileKind.File } found && found.Bytes >= needed))));
         }
         catch (Exception e) when (Disk.IsError(e))
         {

@@ -75,7 +75,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
         // Unless the entire file is lost, the small tables at its start are still readable.
         if (bytes != int.MaxValue) AssertOwnerStateKept(store);
         // Damage within the last page may touch no data, and an empty file is opened as a new database.
-        var mayGoUnnoticed = bytes < Page || isTruncated && bytes == int.MaxValue;
+        var mayGoUnnoticed = bytes < Page || (isTruncated && bytes == int.MaxValue);
         if (mayGoUnnoticed && store.LastRecovery is null) return;
         Assert.True(store.WasRebuilt);
         Assert.Empty(store.Models.List());

@@ -64,7 +64,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     public void Holder_OfflineInEveryWindow_IsAuditedWhenItReturns(int nodes, int fromHour, int untilHour) =>
         AssertStaysFresh(new AuditedNetwork(nodes, Small)
         {
-            IsOn = (node, ms) => node != 0 || ms >= fromHour * Hour && ms < untilHour * Hour,
+            IsOn = (node, ms) => node != 0 || (ms >= fromHour * Hour && ms < untilHour * Hour),
         });
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     public void Auditors_OfflineInTheHoldersWindow_AuditItLater(int nodes, int fromHour, int untilHour) =>
         AssertStaysFresh(new AuditedNetwork(nodes, Small)
         {
-            IsOn = (node, ms) => node == 0 || ms >= fromHour * Hour && ms < untilHour * Hour,
+            IsOn = (node, ms) => node == 0 || (ms >= fromHour * Hour && ms < untilHour * Hour),
         });
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     [Fact]
     public void BackupAuditors_OnlineOnlyInTheFirstWindow_RunOverdueAuditsInIt()
     {
-        var network = new AuditedNetwork(12, Small) { IsOn = (node, ms) => node == 0 || node < 10 && ms < 2 * Hour };
+        var network = new AuditedNetwork(12, Small) { IsOn = (node, ms) => node == 0 || (node < 10 && ms < 2 * Hour) };
         AssertAuditedEverySecondDay(network);
         Assert.All(network.Audits, ms => Assert.InRange(ms % Day, 0, 31 * Minute));
     }
@@ -117,7 +117,7 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
         var network = new AuditedNetwork(12, Small)
         {
             Suspends = true,
-            IsOn = (node, ms) => node < 10 || ms >= hour * Hour && ms < (hour + 2) * Hour,
+            IsOn = (node, ms) => node < 10 || (ms >= hour * Hour && ms < (hour + 2) * Hour),
         };
         AssertStaysFresh(network);
         Assert.All(network.Audits, ms => Assert.InRange(ms % (8 * Hour), 0, 31 * Minute));

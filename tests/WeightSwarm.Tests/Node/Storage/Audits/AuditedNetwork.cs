@@ -127,7 +127,7 @@ internal sealed class AuditedNetwork
         foreach (var member in switched)
         {
             (member.IsOn, member.SwitchedMs) = (!member.IsOn, Now);
-            if (!member.IsOn || Suspends && member.Runner is not null) continue;
+            if (!member.IsOn || (Suspends && member.Runner is not null)) continue;
             member.Runner = new AuditRunner(member.Key.Id, member.Outbox, new byte[32], _reports);
             member.Runner.Restore(member.Saved);
             member.Timed = new TimedAuditScheduler(member.Key.Id, member.Outbox, new byte[32]);
