@@ -28,6 +28,7 @@ public sealed class AddHandler(
             AddAsync(request, call.GetCaller(), events, call.CancellationToken)),
         new("Preview", (AddRequest request, ServerCallContext call) =>
             PreviewAsync(request, call.GetCaller(), call.CancellationToken)),
+        new("CheckAdd", CheckAsync),
     ];
 
     internal Task AddAsync(
@@ -81,6 +82,14 @@ public sealed class AddHandler(
         if (bytes is not null) reply.BudgetBytes = (ulong)Math.Max(0, bytes.Value);
         if (proposals is not null) reply.ProposalsLeft = (uint)Math.Max(0, proposals.Value);
         return reply;
+    }
+
+    private async Task<CheckAddReply> CheckAsync(CheckAddRequest request, CancellationToken cancellation)
+    {
+        if (request.Add is null || request.Model is null)
+            throw CommandException.Usage(ErrorCode.Usage, "CheckAdd needs both 'add' and 'model'");
+        var isNew = await adder.CheckScannedAsync(ToPathRequest(request.Add), request.Model, cancellation);
+        return new CheckAddReply { IsNew = isNew };
     }
 
     private async Task<PreviewReply> PreviewPathAsync(AddModelRequest request, CancellationToken cancellation)
@@ -161,12 +170,14 @@ public sealed class AddHandler(
             throw CommandException.Usage(ErrorCode.BadPath, $"{request.Path} is not an absolute path");
         if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
             throw CommandException.NotReadable(reason);
-        return new AddModelRequest(request.Path, ToOptions(request))
-        {
-            Include = request.Include,
-            Origin = request.Origin,
-            Caller = caller,
-            IsNameUnconfirmed = request.NameUnconfirmed,
-        };
+        return ToPathRequest(request) with { Caller = caller };
     }
+
+    /// <summary>Converts a request for a folder or file.</summary>
+    public static AddModelRequest ToPathRequest(AddRequest request) => new(request.Path, ToOptions(request))
+    {
+        Include = request.Include,
+        Origin = request.Origin,
+        IsNameUnconfirmed = request.NameUnconfirmed,
+    };
 }

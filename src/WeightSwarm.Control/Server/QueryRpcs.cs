@@ -10,8 +10,8 @@ internal static class QueryRpcs
 {
     internal static readonly HashSet<string> Names =
     [
-        "Declined", "Donations", "Find", "FollowRules", "Health", "History", "Invite", "Jobs", "List", "ListCurators",
-        "Locate", "Members", "OpenWeb", "Peers", "Ping", "Plan", "Preview", "PreviewLeave", "Proposals",
+        "CheckAdd", "Declined", "Donations", "Find", "FollowRules", "Health", "History", "Invite", "Jobs", "List",
+        "ListCurators", "Locate", "Members", "OpenWeb", "Peers", "Ping", "Plan", "Preview", "PreviewLeave", "Proposals",
         "ReloadSettings", "Restore", "Show", "ShowDashboard", "ShowLabels", "ShowLimits", "ShowNetwork",
         "ShowReceivers", "ShowSettings", "Status", "Survey", "TestReceivers", "Transfer", "Verify", "WhatIf", "Why",
     ];

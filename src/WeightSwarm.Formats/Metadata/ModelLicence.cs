@@ -24,7 +24,7 @@ public sealed record ModelLicence(string Id, string Problem = "")
     public string Conflict { get; init; } = "";
 
     /// <summary>The card's licence; see <see cref="ParseTag"/>.</summary>
-    public string Tag { get; private init; } = "";
+    public string Tag { get; init; } = "";
 
     /// <summary>The files for which <see cref="CoversWeights"/> holds. A hash is in hex, or empty if unknown.</summary>
     public IReadOnlyList<(string Path, string Sha256)> Files { get; init; } = [];

@@ -32,6 +32,17 @@ public sealed class AddModelPlanner(
         return new PendingModelAdd(request, await PlanAsync(request, cancellation), policy, network);
     }
 
+    /// <summary>Plans an <c>add</c> from the client's scan. The result can be checked, but not added.</summary>
+    /// <exception cref="CommandException">The request is invalid, or the node has no network.</exception>
+    internal async Task<PendingModelAdd> PlanScannedAsync(
+        AddModelRequest request, V1.ScannedModel model, CancellationToken cancellation)
+    {
+        var policy = Validate(request).Policy;
+        _ = ParseOrigin(request);
+        var plan = await CompareWithCatalogueAsync(request, ClientModelScan.ToPlan(request.Path, model), cancellation);
+        return new PendingModelAdd(request, plan, policy, swarm.Network);
+    }
+
     /// <summary>Previews an <c>add</c> for each model at the path, and runs <c>check</c> on it.</summary>
     /// <exception cref="CommandException">The request is invalid, or the node has no network.</exception>
     public async Task<IReadOnlyList<AddModelPreview>> PreviewAsync(
@@ -87,6 +98,12 @@ public sealed class AddModelPlanner(
     {
         var plan = await request.ReadAsync(() => AddModelPlan.Create(request, cancellation), cancellation);
         await request.ReadAsync(() => permissions.Check(plan.Scan, request.Caller), cancellation);
+        return await CompareWithCatalogueAsync(request, plan, cancellation);
+    }
+
+    private async Task<AddModelPlan> CompareWithCatalogueAsync(
+        AddModelRequest request, AddModelPlan plan, CancellationToken cancellation)
+    {
         if (request.Options.Licence.Length == 0) plan = await InheritLicenceAsync(plan, cancellation);
         if (request.HubModel is null)
             plan = await CompareWithOlderEntryAsync(plan, cancellation) with

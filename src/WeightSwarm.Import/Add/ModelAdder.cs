@@ -80,12 +80,35 @@ public sealed class ModelAdder(
     /// <exception cref="CommandException">The model would be rejected.</exception>
     public async Task CheckAsync(PendingModelAdd add, CancellationToken cancellation)
     {
-        if (add.Plan.Served is not null || await attacher.MayAddAsync(add, cancellation)) return;
-        if (add.Plan.Match is null
-            && await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not null) return;
+        if (await MayUseExistingEntryAsync(add, cancellation)) return;
         var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
         await CheckBeforeHashingAsync(add, Decide(add, named), named, cancellation);
         WriteInProgressCheck.CheckWriters(add.Scan);
+    }
+
+    /// <summary>
+    /// Runs the checks of <see cref="AddAsync"/> that read no files, on a folder that the client has scanned. Returns
+    /// whether the model is certainly new.
+    /// </summary>
+    /// <exception cref="CommandException">The model would be rejected.</exception>
+    public async Task<bool> CheckScannedAsync(
+        AddModelRequest request, V1.ScannedModel model, CancellationToken cancellation)
+    {
+        // Force skips the checks that read the folder. The client runs those.
+        request = request with { Options = request.Options with { Force = true } };
+        var add = await planner.PlanScannedAsync(request, model, cancellation);
+        if (await MayUseExistingEntryAsync(add, cancellation)) return false;
+        var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
+        await CheckBeforeHashingAsync(add, Decide(add, named), named, cancellation);
+        return add.Plan.Match is null;
+    }
+
+    /// <summary>Whether the folder is shared, may be another commit, or may match with its skipped files.</summary>
+    private async Task<bool> MayUseExistingEntryAsync(PendingModelAdd add, CancellationToken cancellation)
+    {
+        if (add.Plan.Served is not null || await attacher.MayAddAsync(add, cancellation)) return true;
+        return add.Plan.Match is null
+            && await matcher.IncludeSpareFilesAsync(add.Name, add.Scan, cancellation) is not null;
     }
 
     /// <param name="add">The scanned folder.</param>

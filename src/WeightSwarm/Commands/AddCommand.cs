@@ -154,8 +154,11 @@ internal static class AddCommand
             ExistingPathCheck.RunAsync(options.Request.Path, machine, AddPathAsync(options, session));
         // A dry run changes nothing, not even the sandbox.
         if (options.DryRun) return await RunOnceAsync();
+        var check = new UnreadableModelCheck(session, asksUser: ShouldConfirm(options, session));
+        Task CheckAsync() =>
+            check.RunAsync(new AddRequest(options.Request) { Path = machine.ResolvePath(options.Request.Path) });
         return await new FolderAccessGranter(session, machine, options.Yes)
-            .ReadAsync(options.Request.Path, () => CreateFilter(options.Request), RunOnceAsync);
+            .ReadAsync(options.Request.Path, () => CreateFilter(options.Request), CheckAsync, RunOnceAsync);
     }
 
     private static ModelFileFilter CreateFilter(AddRequest request)

@@ -78,10 +78,30 @@ internal static class AdoptLocalModelsCommand
             rows.RemoveRange(closed), options, survey.PrivateNetwork, granter.CanOffer, skipped, session);
         if (isIncomplete && options.Models.Length > 0) skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
-        if (granter.CanOffer) await granter.OfferReadAccessAsync(ListUnreadable(wanted));
+        if (granter.CanOffer)
+        {
+            RejectIfAllUnknown(wanted, options);
+            await granter.OfferReadAccessAsync(ListUnreadable(wanted));
+        }
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddedModelsReport.PrintAdopted(session, results, skipped.Models);
         return code == ExitCode.Ok ? skipCode : code;
+    }
+
+    /// <summary>Avoids restarting the service for models that all lack a name or a licence.</summary>
+    private static void RejectIfAllUnknown(ImmutableArray<DiscoveredModelRow> rows, Options options)
+    {
+        // A commit of a known repository may inherit the catalogued licence.
+        bool LacksLicence(DiscoveredModelRow row) =>
+            row.HasNoLicence && options.Licence.Length == 0 && !row.Status.NameConfirmed;
+
+        var needsRestart = rows.Any(row => row.Status.Unreadable.Length > 0);
+        if (!needsRestart || !rows.All(row => row.HasNoName || LacksLicence(row))) return;
+        var code = rows[0].HasNoName ? ErrorCode.NoName : ErrorCode.NoLicence;
+        throw new CliException(ExitCode.Usage, code, rows[0].UnknownNotice)
+        {
+            Details = [.. rows.Skip(1).Select(row => row.UnknownNotice)],
+        };
     }
 
     private static List<ToolCacheFolder> GetStores(CliSession session, string[] folders)

@@ -1,6 +1,8 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -106,7 +108,25 @@ internal static class DonateCommand
             var call = request.TakeOver ? daemon.Streaming() : daemon.Unary();
             var reply = daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call).ResponseAsync;
             return await (request.TakeOver ? ExistingPathCheck.RunAsync(folder, machine, reply) : reply);
-        });
+        }, folder => CheckSizeAsync(request, machine.ResolvePath(folder), session));
+
+    /// <summary>Rejects a size that exceeds a volume which the service may be unable to see.</summary>
+    private static async Task CheckSizeAsync(DonateRequest request, string folder, CliSession session)
+    {
+        // A folder that is taken over may already fill its volume.
+        if (request.TakeOver || request.Share > 0) return;
+        var bytes = (long)Math.Min(request.Bytes, long.MaxValue);
+        var volumes = new LinuxVolumeInspector();
+        if (volumes.GetVolume(SymlinkPathResolver.FindNearestExisting(folder)) is not { } volume) return;
+        if (volume.ExplainTooLarge(bytes, folder, donatedBytes: 0) is null) return;
+
+        // The size that the error suggests must leave room for the volume's other donations.
+        var reply = await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
+        var donated = reply.Donations
+            .Where(other => other.Path != folder && volumes.GetVolume(other.Path)?.Device == volume.Device)
+            .Sum(other => (long)other.QuotaBytes);
+        throw new CliException(ExitCode.NoSpace, ErrorCode.TooLarge, volume.ExplainTooLarge(bytes, folder, donated)!);
+    }
 
     private static async Task<ExitCode> ShowAsync(CliSession session)
     {

@@ -36,7 +36,8 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// <param name="path">The folder's absolute path; empty for the service's default.</param>
     /// <param name="work">Receives the folder to write to. On the retry, that is a subfolder of the path if the
     /// service's user does not own the path itself.</param>
-    public async Task<T> WriteAsync<T>(string path, Func<string, Task<T>> work)
+    /// <param name="check">Receives that folder before anything changes; throws if the retry would fail.</param>
+    public async Task<T> WriteAsync<T>(string path, Func<string, Task<T>> work, Func<string, Task>? check = null)
     {
         try
         {
@@ -47,6 +48,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         {
             if (!CanOffer) throw AddHint(error);
             var folder = await _folders.ChooseAsync(Path.TrimEndingDirectorySeparator(path));
+            if (check is not null) await check(folder.Path);
             Confirm($"The service cannot write to {path}.", Describe(folder));
             await GrantAsync([folder], []);
             return await work(folder.Path);
@@ -55,9 +57,11 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
 
     /// <summary>
     /// Runs an operation in which the daemon reads an absolute path. If the sandboxed service is denied access, offers
-    /// to let it read the files that the filter selects, and retries.
+    /// to let it read the files that the filter selects, and retries. <paramref name="check"/> runs before anything
+    /// changes, and throws if the retry would fail.
     /// </summary>
-    public async Task<T> ReadAsync<T>(string path, Func<ModelFileFilter> createFilter, Func<Task<T>> work)
+    public async Task<T> ReadAsync<T>(
+        string path, Func<ModelFileFilter> createFilter, Func<Task> check, Func<Task<T>> work)
     {
         try
         {
@@ -75,15 +79,17 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
                 && file != path && new FileInfo(machine.ResolvePath(file)).LinkTarget is not null);
             foreach (var file in files.Where(file => file != path))
                 CheckLink(real, Path.Combine(real, Path.GetRelativePath(path, file)), filter);
-            if (!await OfferReadAccessAsync([(path, files)])) throw;
+            if (!await OfferReadAccessAsync([(path, files)], check)) throw;
             return await work();
         }
     }
 
     /// <summary>Offers to let the service read some folders. Returns false if there is nothing to change.</summary>
     /// <param name="wanted">Absolute paths, each with the files that are needed there.</param>
+    /// <param name="check">Runs before the question, and only if the user may offer these folders.</param>
     /// <exception cref="CliException">The user declined, or a folder cannot be opened.</exception>
-    public async Task<bool> OfferReadAccessAsync(IEnumerable<(string Path, IEnumerable<string> Files)> wanted)
+    public async Task<bool> OfferReadAccessAsync(
+        IEnumerable<(string Path, IEnumerable<string> Files)> wanted, Func<Task>? check = null)
     {
         List<FolderReadGrant> folders = [];
         foreach (var (path, files) in wanted)
@@ -91,6 +97,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
                 _folders.ChooseReadable(Path.TrimEndingDirectorySeparator(path), [.. files], session.SudoUser?.User));
         folders.RemoveAll(folder => folder.Binds.Count + folder.Acls.Count == 0);
         if (folders.Count == 0) return false;
+        if (check is not null) await check();
         Confirm($"The service cannot read {Summarise([.. folders.Select(folder => folder.Path)])}.",
         [
             .. folders.SelectMany(folder => folder.Binds).Distinct()

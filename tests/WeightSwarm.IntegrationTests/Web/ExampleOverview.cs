@@ -10,7 +10,7 @@ namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>
 /// Makes the manual's picture of the overview. The page is the real one, but its data is an example, because a test
-/// cannot store terabytes. The sizes are approximate.
+/// cannot store terabytes. The sizes are approximate, and the revisions are made up.
 /// </summary>
 internal static class ExampleOverview
 {
@@ -68,7 +68,15 @@ internal static class ExampleOverview
     {
         var readMs = (ulong)_now.AddDays(-2 - name.Length % 7).ToUnixTimeMilliseconds();
         return new ModelRow(
-            new() { Name = name, Bytes = megabytes * MB, Licence = licence, Slices = 1, Pinned = isPinned },
+            new()
+            {
+                Name = name,
+                Revision = $"{Hash256.Compute(System.Text.Encoding.UTF8.GetBytes(name))}"[..40],
+                Bytes = megabytes * MB,
+                Licence = licence,
+                Slices = 1,
+                Pinned = isPinned,
+            },
             new() { Risk = "safe", Slices = 1, TargetCopies = 3, Counted = 3, Online = 3, Verified = 3, Whole = 3 },
             isHere ? new() { Slices = 1, ReadMs = readMs } : null);
     }

@@ -17,6 +17,12 @@ internal sealed class FakeControl : V1.Control.ControlBase
     /// </summary>
     public Func<AddRequest, PreviewReply> OnPreview { get; set; } = _ => new PreviewReply();
 
+    /// <summary>The reply to <c>CheckAdd</c>; null for a daemon that is too old to have it.</summary>
+    public Func<CheckAddReply>? OnCheckAdd { get; set; }
+
+    public override Task<CheckAddReply> CheckAdd(CheckAddRequest request, ServerCallContext context) =>
+        OnCheckAdd is null ? base.CheckAdd(request, context) : Task.FromResult(OnCheckAdd());
+
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
         ReplyOnceAsync<StatusReply>(request, context);
 

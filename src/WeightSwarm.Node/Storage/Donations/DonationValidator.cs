@@ -42,15 +42,8 @@ internal sealed class DonationValidator(
     internal DonateResult? CheckSize(long quotaBytes, string path, VolumeInfo volume, ImmutableArray<Donation> others)
     {
         var elsewhere = others.Where(o => probe.GetVolume(o.Path)?.Device == volume.Device).Sum(o => o.QuotaBytes);
-        var maxQuota = Math.Max(0, volume.TotalBytes - volume.ReserveBytes - elsewhere);
-        if (quotaBytes <= maxQuota) return null;
-        var othersText = elsewhere == 0 ? "" : $" and {ByteSize.Format(elsewhere)} is already donated";
-        return DonateResult.Reject(
-            DonateOutcome.TooLargeForVolume,
-            $"{ByteSize.Format(quotaBytes)} does not fit on the volume of {path}: its size is " +
-            $"{ByteSize.Format(volume.TotalBytes)}, of which {ByteSize.Format(volume.ReserveBytes)} is kept " +
-            $"free{othersText}. " + (maxQuota == 0 ? "Choose another disk"
-                : $"Donate at most {ByteSize.FormatAtMost(maxQuota)} ({maxQuota} bytes)"));
+        return volume.ExplainTooLarge(quotaBytes, path, elsewhere) is { } reason
+            ? DonateResult.Reject(DonateOutcome.TooLargeForVolume, reason) : null;
     }
 
     /// <summary>

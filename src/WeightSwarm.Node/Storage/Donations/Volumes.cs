@@ -21,6 +21,18 @@ public sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, s
     /// volume.
     /// </summary>
     public long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
+
+    /// <summary>Says why a quota can never fit beside the bytes already donated here; null if it can.</summary>
+    public string? ExplainTooLarge(long quotaBytes, string path, long donatedBytes)
+    {
+        var maxQuota = Math.Max(0, TotalBytes - ReserveBytes - donatedBytes);
+        if (quotaBytes <= maxQuota) return null;
+        var others = donatedBytes == 0 ? "" : $" and {ByteSize.Format(donatedBytes)} is already donated";
+        var remedy = maxQuota == 0 ? "Choose another disk"
+            : $"Donate at most {ByteSize.FormatAtMost(maxQuota)} ({maxQuota} bytes)";
+        return $"{ByteSize.Format(quotaBytes)} does not fit on the volume of {path}: its size is " +
+            $"{ByteSize.Format(TotalBytes)}, of which {ByteSize.Format(ReserveBytes)} is kept free{others}. {remedy}";
+    }
 }
 
 /// <summary>Reads the size, free space and capabilities of the volume that holds a folder. Thread-safe.</summary>

@@ -25,7 +25,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
         Directory.CreateDirectory(At("/var/lib"));
         Directory.CreateSymbolicLink(At("/var/lib/weightswarm"), _daemon.StateFolder);
         _daemon.Control.OnPreview = request => new() { Models = { new PreviewInfo { Path = request.Path } } };
-        Create(SystemdServiceUnit.PackagedPath);
+        Create(SystemdServiceUnit.PackagedPath, "");
         Directory.CreateDirectory(At(Disk));
         File.SetUnixFileMode(At("/media/ann"), Private);
         _machine.Results["stat --dereference --format=%U"] = new(0, "ann");
@@ -160,6 +160,51 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
             File.ReadAllLines(At(SystemdFolderAccessDropIn.Path))[^2..]);
     }
 
+    [Theory]
+    [InlineData("w.bin", "--name a/b/c/d", "bad-name")]
+    [InlineData("w.bin", "--name a/b --licence nonsense", "unknown-licence")]
+    [InlineData(".env", "--name a/b", "empty")]
+    [InlineData("w.safetensors", "--name a/b --licence MIT", "broken-weights")]
+    public async Task Add_InvalidModel_ChangesNothing(string file, string options, string code)
+    {
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        _daemon.Control.OnCheckAdd = () => new() { IsNew = true };
+        var path = Create($"/home/ann/m/{file}");
+        var result = await RunAsync(null, ["add", "/home/ann/m", "--yes", "--json", .. options.Split(' ')]);
+        Assert.Contains($"\"{code}\"", result.Out + result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Restart, _machine.Runs);
+        Assert.False(_service.CanRead(path));
+    }
+
+    [Fact]
+    public async Task Add_ModelThatTheDaemonWouldReject_ChangesNothing()
+    {
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        _daemon.Control.OnCheckAdd = () => throw new RpcException(new Status(StatusCode.InvalidArgument, "no licence"));
+        var weights = Create("/home/ann/m/w.bin");
+        Assert.Equal(2, (await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes")).Code);
+        Assert.DoesNotContain(Restart, _machine.Runs);
+        Assert.False(_service.CanRead(weights));
+    }
+
+    [Fact]
+    public async Task Add_CopyOfABrokenModel_IsLeftToTheDaemon()
+    {
+        FailUntilRestart("unreadable", FilledMessage.Create<AddEvent>());
+        _daemon.Control.OnCheckAdd = () => new() { IsNew = false };
+        Create("/home/ann/m/w.safetensors");
+        Assert.Equal(0, (await RunAsync(null, "add", "/home/ann/m", "--name", "a/b", "--yes")).Code);
+    }
+
+    [Fact]
+    public async Task Donate_MoreThanTheVolume_ChangesNothing()
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        var result = await RunAsync(null, "donate", "900TB", Disk, "--yes");
+        Assert.Contains("does not fit", result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Restart, _machine.Runs);
+    }
+
     [Fact]
     public async Task InstallWithRead_LeavesPrivateFilesPrivate()
     {
@@ -190,10 +235,10 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
 
     private string At(string path) => _machine.Root + path;
 
-    private string Create(string path)
+    private string Create(string path, string content = "data")
     {
         Directory.CreateDirectory(Path.GetDirectoryName(At(path))!);
-        File.WriteAllText(At(path), "");
+        File.WriteAllText(At(path), content);
         File.SetUnixFileMode(At(path), PrivateFile);
         return At(path);
     }
@@ -212,7 +257,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     }
 
     private void FailUntilRestart(string code, IMessage reply) => _daemon.Control.Replies = _ =>
-        !_machine.Runs.Contains(Restart)
+        !_machine.Runs.Contains(Restart) && _daemon.Control.Requests[^1] is not DonationsRequest
             ? throw new RpcException(
                 new Status(StatusCode.Internal, "sandboxed"), new Metadata { { "weightswarm-code", code } })
             : new[] { _daemon.Control.Requests[^1] is DonationsRequest ? new DonationsReply() : reply }
