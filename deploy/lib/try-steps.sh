@@ -7,6 +7,7 @@ copies=3
 model=try/model
 declare -a pids=() ids=() peaks=()
 seen=            # the counts that watch_health printed last
+shows_logs=yes   # whether the daemons' logs may explain a failure
 
 title() { printf '\n== %s\n' "$*"; }
 
@@ -52,12 +53,32 @@ prepare_model() {
     folder=$temporary/model
     "$root/deploy/make-model" "$folder"
   fi
-  bytes=$(find -L "$folder" -type f -printf '%s\n' | awk '{ sum += $1 } END { printf "%.0f", sum }')
-  [ "$bytes" -gt 0 ] || fail "'$folder' holds no bytes to preserve"
-  files=$(find -L "$folder" -type f -printf x | wc -c)
+}
+
+# Asks `add` what it would take from the folder. It leaves out .git, .cache and secrets, for example.
+measure_model() {
+  local link files
+  title "Reading the model's folder"
+  # --force accepts any folder; the notes list its broken weight files.
+  add_arguments=("$folder" --name $model --licence LicenseRef-try --force)
+  while IFS= read -r link; do add_arguments+=("--include=$link"); done < <(list_cache_links "$folder")
+  cli 1 add "${add_arguments[@]}" --dry-run >"$temporary/preview.json" 2>"$temporary/error.json" || reject_folder
+  bytes=$(field '.models[0].bytes' <"$temporary/preview.json")
+  files=$(field '.models[0].files' <"$temporary/preview.json")
   echo "$folder: $files files, $(human_bytes "$bytes")"
   # Generous, for slow disks: waiting ends as soon as the condition holds.
   timeout=$((60 + bytes / 10000000))
+}
+
+reject_folder() {
+  local message
+  message=$(field .error.message <"$temporary/error.json") || fail "$(cat "$temporary/error.json")"
+  shows_logs=no
+  # The usual remedy names options of `add`, which this script does not have.
+  if [ "$(field .error.code <"$temporary/error.json")" = outside-link ]; then
+    message="${message%. Nothing was published*}: delete the link, or replace it with a copy of its target"
+  fi
+  fail "$message"
 }
 
 # Space is needed for two replicas, the repaired one and the restored files. The killed holder's data is not freed.
@@ -67,8 +88,11 @@ check_room() {
   read -r size free < <(df --block-size=1 --output=size,avail "$temporary" | tail -n 1)
   reserve=$((size / 50 < 5368709120 ? size / 50 : 5368709120))
   needed=$((4 * (bytes + bytes / 20) + reserve))
-  [ "$free" -ge "$needed" ] || fail "the volume of $temporary has $(human_bytes "$free") free, and this needs" \
-    "$(human_bytes "$needed"), the reserve of a volume included: set TMPDIR to a larger one"
+  if [ "$free" -lt "$needed" ]; then
+    shows_logs=no
+    fail "the volume of $temporary has $(human_bytes "$free") free, and this needs" \
+      "$(human_bytes "$needed"), the reserve of a volume included: set TMPDIR to a larger one"
+  fi
   quota=$((bytes + bytes / 10 + 64000000))
   # Leave room for the user's other models, and for restoring them.
   [ "$keep" = no ] || quota=$((quota + (free - needed) / (2 * donors)))
@@ -112,8 +136,7 @@ donate_everywhere() {
 
 add_model() {
   title "Adding the model on node 1, in place"
-  # --force accepts any folder; the notes list its broken weight files.
-  cli 1 add "$folder" --name $model --licence LicenseRef-try --force >"$temporary/added.json"
+  cli 1 add "${add_arguments[@]}" >"$temporary/added.json"
   added=$(now_ms)
   jq --raw-output '(.model | "\(.name) \(.info_hash_v2[0:12]): \(.files) files"), .notes[]' \
     "$temporary/added.json"
@@ -211,20 +234,6 @@ restore_on_the_bystander() {
   echo "$restored, after $time_to_restore"
 }
 
-# Prints the SHA-256 and path of every file below a folder, in a locale-independent order.
-fingerprints() { (cd "$1" && find -L . -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum --zero | tr '\0' '\n'); }
-
-compare_files() {
-  title "Comparing SHA-256 of every file, both ways"
-  fingerprints "$folder" >"$temporary/expected"
-  fingerprints "$restored" >"$temporary/found"
-  if ! diff "$temporary/expected" "$temporary/found" >"$temporary/difference"; then
-    head -n 20 "$temporary/difference" >&2
-    fail "the restored files are not the original ones ('<' was expected, '>' was found)"
-  fi
-  echo "all $files files are identical, and there is none too many"
-}
-
 # Peak resident memory of a node's daemon, in kB.
 peak_memory() { awk '/^VmHWM:/ { print $2 }' "/proc/${pids[$1]}/status"; }
 
@@ -244,6 +253,7 @@ print_summary() {
 
 show_logs() {
   local node
+  [ $shows_logs = yes ] || return 0
   for node in $(seq $nodes); do
     [ -f "$(log_of "$node")" ] || continue
     say "-- the end of node $node's log, and its plan"
