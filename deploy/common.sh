@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 # The repository's folder, and where deploy/build publishes to.
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+root=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 published=$root/out/weightswarm
 
 # Downloads and builds that do not depend on this checkout.
@@ -37,6 +37,13 @@ as_root() {
   fi
 }
 
+# need_namespaces ARGUMENT...: fails unless this script, which has those arguments, can create containers.
+need_namespaces() {
+  [ "$(id -u)" -eq 0 ] || fail "needs root: run 'sudo $0 $*'"
+  unshare --net --mount true 2>/dev/null ||
+    fail "root cannot create namespaces here: run this on the host, or in a privileged container"
+}
+
 # Checks for the .NET SDK that global.json requires, and fails with installation advice if it is missing.
 need_dotnet() {
   export DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
@@ -44,6 +51,10 @@ need_dotnet() {
   wanted=$(sed -n 's/.*"version": *"\([0-9]*\.[0-9]*\).*/\1/p' "$root/global.json")
   command -v dotnet >/dev/null ||
     fail "the .NET SDK $wanted is not on PATH: install it as https://learn.microsoft.com/dotnet/core/install/linux says"
+  # The SDK aborts on a system without ICU, which this project does not use.
+  if [[ $(dotnet --version 2>&1) == *libicu* ]]; then
+    export DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 DOTNET_SYSTEM_GLOBALIZATION_PREDEFINED_CULTURES_ONLY=0
+  fi
   (cd "$root" && dotnet --version >/dev/null 2>&1) ||
     fail "the .NET SDK here ($(cd / && dotnet --version)) does not satisfy $root/global.json: install version $wanted"
   [[ $(dotnet --list-runtimes) == *"Microsoft.AspNetCore.App $wanted."* ]] ||

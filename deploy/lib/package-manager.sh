@@ -1,10 +1,16 @@
 # Finds and installs missing programs and libraries, for deploy/packages. Source it after common.sh.
 # shellcheck shell=bash
 
-# Each program or header whose package has another name, with that name for apt, dnf and pacman.
+# Each program, header or set of data whose package has another name, with that name for apt, dnf and pacman.
 declare -A package_names=(
   [g++]='g++ gcc-c++ gcc'
   [python3]='python3 python3 python'
+  [awk]='mawk gawk gawk'
+  [find]='findutils findutils findutils'
+  [diff]='diffutils diffutils diffutils'
+  [setsid]='util-linux util-linux util-linux'
+  [certificates]='ca-certificates ca-certificates ca-certificates'
+  [zoneinfo]='tzdata tzdata tzdata'
   [xz]='xz-utils xz xz'
   [readelf]='binutils binutils binutils'
   [zlib.h]='zlib1g-dev zlib-devel zlib'
@@ -13,10 +19,12 @@ declare -A package_names=(
   [libtorrent/version.hpp]='libtorrent-rasterbar-dev rb_libtorrent-devel libtorrent-rasterbar'
 )
 
-# is_installed NAME: whether a program is on PATH, or the compiler finds a header.
+# is_installed NAME: whether a program is on PATH, the compiler finds a header, or .NET finds the data.
 is_installed() {
   case "$1" in
     *.h | *.hpp) printf '#if !__has_include(<%s>)\n#error\n#endif\n' "$1" | g++ -E -x c++ - ;;
+    certificates) [ -f "${SSL_CERT_FILE:-}" ] || compgen -G "${SSL_CERT_DIR:-/etc/ssl/certs}/*" ;;
+    zoneinfo) [ -d "${TZDIR:-/usr/share/zoneinfo}/Europe" ] ;;
     *) command -v "$1" ;;
   esac >/dev/null 2>&1
 }
@@ -52,7 +60,7 @@ need_debian_packages() {
 # install_with_apt PACKAGE...
 install_with_apt() {
   local package
-  local remedy="as root, run 'apt-get update && apt-get install $*'"
+  local remedy="as root, run 'apt-get update; apt-get install --no-install-recommends $*'"
   # Asks for sudo's password before the output is hidden.
   (as_root true) 2>/dev/null || fail "cannot become root to install packages: $remedy"
   for package; do
@@ -66,8 +74,19 @@ install_with_apt() {
 
 # run_apt PACKAGE...: shows apt's output only if it fails.
 run_apt() {
-  local log
-  log=$(as_root apt-get update 2>&1 &&
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" 2>&1) ||
-    { tail -n 30 <<<"$log" >&2; return 1; }
+  local log code=0 options=() downloads=''
+  # Root without capabilities can neither become apt's download user nor enter that user's folders.
+  if [ "$(id -u)" -eq 0 ] && ! setpriv --reuid=_apt --clear-groups true 2>/dev/null; then
+    downloads=$(mktemp -d)
+    mkdir -p "$downloads"/{lists,archives}/partial
+    options=(-o APT::Sandbox::User=root -o "Dir::State::Lists=$downloads/lists" -o "Dir::Cache=$downloads")
+  fi
+  # One broken repository fails the update, although the others may have the packages.
+  log=$(as_root apt-get update "${options[@]}" 2>&1) ||
+    say "apt-get update failed; trying to install anyway:"$'\n'"$(tail -n 5 <<<"$log")"
+  log=$(as_root env DEBIAN_FRONTEND=noninteractive \
+    apt-get install "${options[@]}" -y --no-install-recommends "$@" 2>&1) || code=$?
+  [ -z "$downloads" ] || rm -rf "$downloads"
+  [ $code -eq 0 ] || tail -n 30 <<<"$log" >&2
+  return $code
 }
