@@ -2,14 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>The repository's files, without build output.</summary>
+/// <summary>The repository's files, without build output or stray files.</summary>
 public static class RepositoryFiles
 {
     /// <summary>Absolute path of the repository.</summary>
     public static string Root { get; } = FindRoot();
 
-    private static readonly Lazy<string[]> _all =
-        new(() => [.. Walk(new DirectoryInfo(Root)).Order(StringComparer.Ordinal)]);
+    private static readonly Lazy<string[]> _all = new(() => ProjectFileLister.List(Root));
 
     /// <summary>All files, as paths relative to the repository with '/' between segments.</summary>
     public static IReadOnlyList<string> All => _all.Value;
@@ -40,26 +39,6 @@ public static class RepositoryFiles
         var found = findings.ToArray();
         Assert.True(found.Length == 0, $"{reason}\n  {string.Join("\n  ", found)}");
     }
-
-    private static IEnumerable<string> Walk(DirectoryInfo folder)
-    {
-        // In a linked worktree, .git is a file.
-        foreach (var file in folder.EnumerateFiles())
-            if (file is { LinkTarget: null, Name: not ".git" }) yield return Path.GetRelativePath(Root, file.FullName);
-        foreach (var child in folder.EnumerateDirectories())
-        {
-            if (child.LinkTarget is not null || _ignored.Value.Contains(child.Name)) continue;
-            foreach (var path in Walk(child)) yield return path;
-        }
-    }
-
-    // Read from .gitignore so that there is only one list.
-    private static readonly Lazy<HashSet<string>> _ignored = new(() =>
-    [
-        ".git",
-        .. File.ReadLines(Path.Combine(Root, ".gitignore"))
-            .Where(line => line.EndsWith('/')).Select(line => line.TrimEnd('/').TrimStart('/')),
-    ]);
 
     private static string FindRoot()
     {
