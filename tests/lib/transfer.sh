@@ -7,7 +7,7 @@ step() { say "$((SECONDS - started)) s: $*"; }
 
 # prepare_test [--no-build]: requires root, builds the program unless told not to, and creates the folder $scratch.
 prepare_test() {
-  [ "$(id -u)" -eq 0 ] || fail "needs root: run 'sudo $0 $*'"
+  need_namespaces "$@"
   case "$*" in
     '') "$root/deploy/build" ;;
     --no-build) ;;

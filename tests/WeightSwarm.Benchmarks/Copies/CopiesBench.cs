@@ -4,6 +4,7 @@ using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Copies;
@@ -23,7 +24,7 @@ internal static class CopiesBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "bytes", "mbit", "rounds", "cut", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         if (options.GetNumber("rounds", 1) < 1) throw new BenchUsageException("--rounds must be at least 1");
         var rounds = MeasureAsync(options).GetAwaiter().GetResult();
         if (options.GetText("json", "") is { Length: > 0 } path) Report.Save(path, "copies", rounds);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Copies;
@@ -26,7 +27,7 @@ internal sealed class OutageBench(ShapedInternet internet, string work, TimeSpan
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "nodes", "models", "seed", "cut", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         if (options.GetNumber("nodes", 30) is < 9 or > 200) throw new BenchUsageException("--nodes must be 9 to 200");
         if (options.GetNumber("models", 20) < 1) throw new BenchUsageException("--models must be at least 1");
         var figures = MeasureAsync(options).GetAwaiter().GetResult();

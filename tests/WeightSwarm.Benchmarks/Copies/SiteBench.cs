@@ -2,6 +2,7 @@ using System.Diagnostics;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Copies;
 
@@ -21,7 +22,7 @@ internal static class SiteBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "bytes", "mbit", "rounds", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         if (options.GetNumber("rounds", 3) < 1) throw new BenchUsageException("--rounds must be at least 1");
 
         var rounds = MeasureAsync(options).GetAwaiter().GetResult();

@@ -18,7 +18,7 @@ internal sealed class FindingBench(string work, ShapedInternet internet, BenchDh
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "rounds", "models", "folder");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         return RunAsync(options).GetAwaiter().GetResult() ? 0 : 1;
     }
 

@@ -30,7 +30,7 @@ internal sealed class FollowBench(BenchOptions options, HubUnderTest hub, Daemon
         if (!File.Exists(Hf))
             throw new BenchUsageException($"{Hf} is missing: run 'tests/run --clients', or set CLIENTS_UNDER_TEST");
         // hf would contact its vendor's servers.
-        if (Environment.IsPrivilegedProcess && NetworkNamespace.Enter("follow", arguments) is { } code) return code;
+        if (Privileges.CanUseNamespaces && NetworkNamespace.Enter("follow", arguments) is { } code) return code;
         if (!NetworkNamespace.IsInside) throw new BenchUsageException("its network namespace needs root and unshare");
         NetworkNamespace.SetUp();
 

@@ -27,7 +27,7 @@ internal sealed class CrowdBench(ShapedInternet internet, string work, string hf
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "bytes", "mbit", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         var hf = $"{Environment.GetEnvironmentVariable("CLIENTS_UNDER_TEST")}/bin/hf";
         if (!File.Exists(hf)) throw new BenchUsageException($"there is no {hf}: run tests/run --long clients");
         using var scratch = new Scratch(options.GetText("folder", Path.GetTempPath()));

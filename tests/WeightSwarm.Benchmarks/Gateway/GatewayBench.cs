@@ -4,6 +4,7 @@ using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Gateway;
 
@@ -28,7 +29,7 @@ internal sealed class GatewayBench(ShapedInternet internet, string work, long by
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "bytes", "mbit", "rounds", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         using var scratch = new Scratch(options.GetText("folder", Path.GetTempPath()));
         using var internet = new ShapedInternet(options.GetNumber("mbit", 50));
         var result = new GatewayBench(internet, scratch.Work, options.GetBytes("bytes", 256 << 20))

@@ -12,7 +12,7 @@ internal static class IdleBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "files", "models", "rest", "seconds", "cut", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         if (!File.Exists(Syncthing.Program)) throw new BenchUsageException("install the package syncthing first");
         var costs = RunNetworksAsync(options).GetAwaiter().GetResult();
         if (options.GetText("json", "") is { Length: > 0 } path) Report.Save(path, "idle", costs);

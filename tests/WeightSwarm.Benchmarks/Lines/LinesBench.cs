@@ -1,3 +1,5 @@
+using WeightSwarm.Tests.Support;
+
 namespace WeightSwarm.Benchmarks.Lines;
 
 /// <summary>Runs the layouts of <c>tests/bench lines</c>, and prints each one's ratios to its baselines.</summary>
@@ -7,7 +9,7 @@ internal static class LinesBench
     {
         var options = new BenchOptions(
             arguments, "only", "bytes", "mbit", "rtt", "loss", "tcp", "rounds", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         if (options.GetNumber("rounds", 1) < 1) throw new BenchUsageException("--rounds must be at least 1");
         var layouts = options.GetText("only", "one,three,relay").Split(',').Distinct().Select(CreateLayout).ToList();
         var results = layouts.ToDictionary(

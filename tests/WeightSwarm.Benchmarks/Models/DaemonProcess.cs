@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using System.Globalization;
 using Grpc.Net.Client;
 using WeightSwarm.Benchmarks.Speed;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Models;
 
@@ -56,7 +56,7 @@ internal sealed class DaemonProcess : IAsyncDisposable
     public async Task<TimeSpan> StopAsync()
     {
         var from = Stopwatch.GetTimestamp();
-        Command.GetOutput("/bin/kill", "-TERM", Process.Id.ToString(CultureInfo.InvariantCulture));
+        ProcessSignals.Send(Process.Id, "TERM");
         await Process.OutputCompleted;
         return Stopwatch.GetElapsedTime(from);
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Relay;
 
@@ -18,7 +19,7 @@ internal static class RelayBench
     public static int Run(string[] arguments)
     {
         var options = new BenchOptions(arguments, "bytes", "mbit", "rounds", "folder", "json");
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("network namespaces require root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         var result = MeasureAsync(options).GetAwaiter().GetResult();
         Console.WriteLine($"direct   {string.Join("  ", result.Direct.Select(rate => $"{rate / 1e6:0.00}"))} MB/s");
         Console.WriteLine($"relayed  {string.Join("  ", result.Relayed.Select(rate => $"{rate / 1e6:0.00}"))} MB/s");

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using WeightSwarm.Benchmarks.Speed;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Seeding;
 
@@ -22,7 +23,7 @@ internal static class SeedingBench
 
     public static int Run(string[] arguments)
     {
-        if (!Environment.IsPrivilegedProcess) throw new BenchUsageException("mounting the slow disk requires root");
+        if (!Privileges.CanUseNamespaces) throw new BenchUsageException("mounting the slow disk requires privileges");
         if (NetworkNamespace.Enter("seeding", arguments) is { } code) return code;
         NetworkNamespace.SetUp();
         var options = new BenchOptions(arguments, "bytes", "rounds", "times", "source", "target", "also", "json");

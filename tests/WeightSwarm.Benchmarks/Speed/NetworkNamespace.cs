@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Speed;
 
@@ -23,7 +24,7 @@ internal static class NetworkNamespace
     public static int? Enter(string command, string[] arguments)
     {
         if (IsInside) return null;
-        if (!Environment.IsPrivilegedProcess || !File.Exists("/usr/bin/unshare"))
+        if (!Privileges.CanUseNamespaces || !File.Exists("/usr/bin/unshare"))
         {
             Console.Error.WriteLine("skipping transmission: a private network namespace requires root and unshare");
             return null;

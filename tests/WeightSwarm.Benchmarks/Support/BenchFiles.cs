@@ -1,3 +1,5 @@
+using WeightSwarm.Tests.Support;
+
 namespace WeightSwarm.Benchmarks;
 
 /// <summary>A benchmark's input files, with control over whether they are in the page cache.</summary>
@@ -47,7 +49,7 @@ internal sealed class BenchFiles : IDisposable
     public void Evict()
     {
         Command.GetOutput("/bin/sync");
-        if (Environment.IsPrivilegedProcess) File.WriteAllText("/proc/sys/vm/drop_caches", "1");
+        if (Privileges.CanUseNamespaces) File.WriteAllText("/proc/sys/vm/drop_caches", "1");
         else Array.ForEach(Files, file => Command.GetOutput("/bin/dd", $"if={file}", "iflag=nocache", "count=0"));
     }
 

@@ -15,7 +15,7 @@ public sealed class ServedBytesTests
     // Root would ignore the write protection.
     private static readonly DaemonStart _unprivileged = new()
     {
-        Wrapper = Environment.IsPrivilegedProcess ? ["setpriv", "--bounding-set=-dac_override"] : [],
+        Wrapper = Privileges.BypassesFileModes ? ["setpriv", "--bounding-set=-dac_override"] : [],
     };
 
     [Fact]

@@ -2,12 +2,12 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Support;
 
-/// <summary>A test that creates network namespaces. Skipped unless run as root.</summary>
+/// <summary>A test that creates network namespaces. Skipped without the privileges.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal class NamespaceFactAttribute : FactAttribute
 {
     public NamespaceFactAttribute()
     {
-        Skip = Prerequisites.SkipWithoutRoot("create network namespaces");
+        Skip = Prerequisites.SkipWithoutNamespaces("create network namespaces");
     }
 }

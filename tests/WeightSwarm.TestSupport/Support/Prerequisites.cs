@@ -22,9 +22,9 @@ internal static class Prerequisites
 
     public static bool IsCi => Environment.GetEnvironmentVariable("CI") is { Length: > 0 } and not ("false" or "0");
 
-    /// <summary>Returns the reason for skipping a test that needs root; null if it must run.</summary>
-    public static string? SkipWithoutRoot(string purpose) =>
-        Environment.IsPrivilegedProcess || IsCi ? null : $"needs root, to {purpose}";
+    /// <summary>Returns the reason for skipping a test that needs mounts or namespaces; null if it must run.</summary>
+    public static string? SkipWithoutNamespaces(string purpose) =>
+        IsCi || Privileges.CanUseNamespaces ? null : $"needs root with all capabilities, to {purpose}";
 
     public static void Require(bool isMet, string reason)
     {

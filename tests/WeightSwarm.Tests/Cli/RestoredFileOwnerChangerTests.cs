@@ -2,6 +2,7 @@ using WeightSwarm.Cli;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Cli;
 
@@ -19,8 +20,8 @@ public sealed class RestoredFileOwnerChangerTests : IDisposable
     [Fact]
     public void RestoredFiles_AndCreatedFolders_BelongToTheCaller()
     {
-        // Only root can change a file's owner. For other users, this only checks that the owner is unchanged.
-        var caller = Environment.IsPrivilegedProcess ? OtherUser : _daemon;
+        // Without the privilege to change a file's owner, this only checks that the owner is unchanged.
+        var caller = Privileges.CanActAsOtherUsers ? OtherUser : _daemon;
         var earlier = CreateFile("models/earlier.bin");
         var target = Path.Combine(_temp.Root, "models", "org", "tiny");
         var restored = new RestoredFileOwnerChanger(target);
@@ -50,7 +51,7 @@ public sealed class RestoredFileOwnerChangerTests : IDisposable
     {
         var secret = CreateFile("private");
         File.CreateSymbolicLink(Path.Combine(_temp.Root, "a.bin"), secret);
-        var caller = Environment.IsPrivilegedProcess ? OtherUser : _daemon;
+        var caller = Privileges.CanActAsOtherUsers ? OtherUser : _daemon;
         new RestoredFileOwnerChanger(_temp.Root).TransferOwnership(["a.bin"], _daemon, caller);
         Assert.Equal(_daemon, FileOwner.GetUserId(secret));
     }

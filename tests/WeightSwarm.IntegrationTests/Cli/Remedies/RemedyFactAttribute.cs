@@ -2,14 +2,14 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
-/// <summary>A test that causes the named problem and runs its remedy. Skipped unless run as root.</summary>
+/// <summary>A test that causes the named problem and runs its remedy. Skipped without the privileges.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class RemedyFactAttribute : FactAttribute
 {
     public RemedyFactAttribute(string problem)
     {
         Problem = problem;
-        Skip = Prerequisites.SkipWithoutRoot("create mount namespaces");
+        Skip = Prerequisites.SkipWithoutNamespaces("create mount namespaces");
     }
 
     public string Problem { get; }

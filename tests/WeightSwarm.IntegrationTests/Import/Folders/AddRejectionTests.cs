@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Folders;
 
@@ -160,7 +161,7 @@ public sealed class AddRejectionTests(AddRejectionTests.Fixture fixture) : IClas
         // Root can read everything. Without these two capabilities, file modes apply to it too.
         await using var daemon = await DaemonProcess.StartAsync(_swarm.At("bound"), new DaemonStart
         {
-            Wrapper = Environment.IsPrivilegedProcess
+            Wrapper = Privileges.BypassesFileModes
                 ? ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
                 : [],
         });

@@ -3,13 +3,13 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 
-/// <summary>Marks a test that mounts btrfs. Skipped unless run as root on a kernel with btrfs.</summary>
+/// <summary>Marks a test that mounts btrfs. Skipped without the privileges, or if the kernel has no btrfs.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class BtrfsFactAttribute : FactAttribute
 {
     public BtrfsFactAttribute()
     {
-        Skip = Prerequisites.SkipWithoutRoot("mount btrfs");
+        Skip = Prerequisites.SkipWithoutNamespaces("mount btrfs");
         if (!File.ReadLines("/proc/filesystems").Any(line => line.EndsWith("\tbtrfs", StringComparison.Ordinal)))
             Skip ??= "this system's kernel has no btrfs: try `modprobe btrfs`, and run the tests again";
     }

@@ -12,7 +12,7 @@ internal sealed class TmpfsVolume : IDisposable
 
     internal TmpfsVolume(long bytes)
     {
-        Prerequisites.Require(Environment.IsPrivilegedProcess, "needs root, to mount a tmpfs");
+        Prerequisites.Require(Privileges.CanUseNamespaces, "needs root with all capabilities, to mount a tmpfs");
         _bytes = bytes;
         Folder = Directory.CreateTempSubdirectory("weightswarm-tmpfs-").FullName;
         Mount();

@@ -24,9 +24,7 @@ public sealed class Version03DataTests : IDisposable
     /// <summary>The fixtures name a mock hub's loopback port, which may now belong to another program.</summary>
     private DaemonStart ClosedNetwork => new()
     {
-        Wrapper = Environment.IsPrivilegedProcess
-            ? ["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-", .. _calendar.Start.Wrapper]
-            : throw new MissingPrerequisiteException("needs root, to create a network namespace"),
+        Wrapper = ["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-", .. _calendar.Start.Wrapper],
     };
 
     public void Dispose()

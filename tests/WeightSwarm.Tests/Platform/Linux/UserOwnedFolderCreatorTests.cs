@@ -1,10 +1,11 @@
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Platform.Linux;
 
 public sealed class UserOwnedFolderCreatorTests : IDisposable
 {
-    // Only root can give a folder away.
+    // Only a privileged process can give a folder away.
     private static readonly UnixUser _service = ChooseUser(4321), _volunteer = ChooseUser(4322);
 
     private readonly string _root = SymlinkPathResolver.Resolve(
@@ -43,5 +44,5 @@ public sealed class UserOwnedFolderCreatorTests : IDisposable
     }
 
     private static UnixUser ChooseUser(uint id) =>
-        Environment.IsPrivilegedProcess ? new(id, [id]) : UnixUser.Find(FileOwner.CurrentUserId);
+        Privileges.CanActAsOtherUsers ? new(id, [id]) : UnixUser.Find(FileOwner.CurrentUserId);
 }

@@ -6,6 +6,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Import.Add.Scanning;
 
@@ -207,10 +208,10 @@ public sealed class ModelFolderScannerTests : IDisposable
     [Fact]
     public void Run_FileWithoutReadPermission_IsUnreadable()
     {
-        // Permissions do not apply to root, so for root use a file that the kernel makes write-only.
+        // Where file modes do not apply, use a file that the kernel makes write-only.
         _folder.Write("a", [1]);
         const string WriteOnly = "/sys/bus/platform/drivers_probe";
-        if (OperatingSystem.IsLinux() && Environment.UserName != "root")
+        if (!Privileges.BypassesFileModes)
             File.SetUnixFileMode(_folder.Write("secret", [1]), UnixFileMode.None);
         else
             File.CreateSymbolicLink(_folder.Path("secret"), WriteOnly);

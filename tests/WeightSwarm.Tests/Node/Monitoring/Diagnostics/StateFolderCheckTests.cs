@@ -34,9 +34,10 @@ public sealed class StateFolderCheckTests : IDisposable
         Assert.Empty(Names);
     }
 
-    [RootFact]
+    [Fact]
     public void GroupWritableFolder_OwnedByRoot_IsCheckedAgainstTheKeysOwner()
     {
+        RequireChown();
         File.SetUnixFileMode(_state.Root, (UnixFileMode)0b111_111_101);
         Directory.CreateDirectory(_state.At("lost+found"));
         FileOwner.Change(_state.At("node.key"), 0, 4321);
@@ -46,9 +47,10 @@ public sealed class StateFolderCheckTests : IDisposable
         Assert.Empty(Names);
     }
 
-    [RootFact]
+    [Fact]
     public void Database_OwnedByAnotherUser_IsReportedWithChownCommand()
     {
+        RequireChown();
         var own = FileOwner.GetUserId(_state.Root);
         FileOwner.Change(_state.At("weightswarm.db"), own, 4321);
         var diagnostic = Assert.Single(StateFolderCheck.FindProblems(_state.Root));
@@ -59,11 +61,6 @@ public sealed class StateFolderCheckTests : IDisposable
         Assert.Empty(Names);
     }
 
-    private sealed class RootFactAttribute : FactAttribute
-    {
-        public RootFactAttribute()
-        {
-            Skip = Prerequisites.SkipWithoutRoot("change a file's owner");
-        }
-    }
+    private static void RequireChown() =>
+        Prerequisites.Require(Privileges.CanActAsOtherUsers, "needs root with the capabilities to give a file away");
 }
