@@ -23,19 +23,25 @@ provide_deb() {
   if [ -n "${PACKAGE_UNDER_TEST:-}" ]; then echo "$PACKAGE_UNDER_TEST"; else "$root/deploy/build" "$@" deb; fi
 }
 
-# start_debian PACKAGE...: boots a bare Debian $debian_release (12 unless set) with the .deb files in /opt. Without a
-# network, apt can install them, and the packages in the array $debian_downloads. The system itself is downloaded once,
-# into /var/cache/weightswarm-tests.
-start_debian() {
-  local release=${debian_release:-12} base package
+# download_debian RELEASE NAME OPTION...: prints the folder of a minimal Debian, made with more options of mmdebstrap.
+# It is downloaded once for each name.
+download_debian() {
+  local release=$1 base=/var/cache/weightswarm-tests/$2
   local -A codenames=([12]=bookworm [13]=trixie)
-  base=/var/cache/weightswarm-tests/debian-$release
   if [ ! -d "$base" ]; then
     say "Downloading a bare Debian $release"
     mkdir -p "${base%/*}"
-    bootstrap_debian "${codenames[$release]}" "$base.$$" --variant=minbase --include=systemd-sysv,dbus,login
+    bootstrap_debian "${codenames[$release]}" "$base.$$" --variant=minbase "${@:3}"
     mv --no-target-directory "$base.$$" "$base" 2>/dev/null || rm -rf --one-file-system "$base.$$"
   fi
+  echo "$base"
+}
+
+# start_debian PACKAGE...: boots a bare Debian $debian_release (12 unless set) with the .deb files in /opt. Without a
+# network, apt can install them, and the packages in the array $debian_downloads.
+start_debian() {
+  local release=${debian_release:-12} base package
+  base=$(download_debian "$release" "debian-$release" --include=systemd-sysv,dbus,login) || exit
   prepare_machine
   cp --archive --reflink=auto "$base" "$machine/root"
   cp "$@" "$machine/root/opt/"
