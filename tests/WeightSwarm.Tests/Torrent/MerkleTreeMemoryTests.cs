@@ -4,7 +4,8 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>The shim changes libtorrent's private Merkle trees, so these tests guard any change of version.</summary>
+/// <summary>Tests the patches that keep libtorrent's Merkle trees small.</summary>
+[Trait("takes", "medium")]
 [Collection(MemoryMeasuringTests.Name)]
 public sealed class MerkleTreeMemoryTests : IAsyncLifetime
 {
@@ -26,6 +27,7 @@ public sealed class MerkleTreeMemoryTests : IAsyncLifetime
     [InlineData(false)]
     public async Task Download_OfHugeFiles_NeedsLittleMemory(bool hasPieceLayers)
     {
+        Prerequisites.RequirePatchedEngine();
         var model = new SparseModel("huge", [35L << 30, 35L << 30, 35L << 30], 1 << 30);
         var (pieces, torrent) = (model.Entry.Pieces, model.Torrent);
         model.WriteFiles(_folder.Make("source"));
@@ -68,7 +70,7 @@ public sealed class MerkleTreeMemoryTests : IAsyncLifetime
         await _node.WaitForAsync("piece 0", _ => _node.Verified(torrent.Key).Count == torrent.Pieces ? this : null);
     }
 
-    private static byte[] RemovePieceLayers(byte[] torrent) =>
+    internal static byte[] RemovePieceLayers(byte[] torrent) =>
         [.. torrent.AsSpan(0, torrent.AsSpan().IndexOf("12:piece layers"u8)), (byte)'e'];
 
     private static void ResetPeakMemory() => File.WriteAllText("/proc/self/clear_refs", "5");
