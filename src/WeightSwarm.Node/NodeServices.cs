@@ -52,7 +52,9 @@ public static class NodeServices
         .AddSingleton<LiveSettings>()
         .AddSingleton<SwarmHandle>()
         .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
-        .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
+        .AddSingleton<NodeRandomness>()
+        .AddSingleton(s => NodeKey.LoadOrCreate(
+            s.GetRequiredService<StateFolder>().NodeKeyPath, s.GetRequiredService<NodeRandomness>().GenerateKey))
         .AddSingleton(s => RecoveryFolderFallback.AttachTo(
             DeletedRecordRecovery.OpenStore(
                 s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()),
@@ -143,6 +145,7 @@ public static class NodeServices
             .AddHosted<GossipStreamTable>(StartupOrder.Swarm)
             .AddHosted<AuditSender>(StartupOrder.Swarm)
             .AddHosted<LegacyProposalImporter>(StartupOrder.Swarm)
+            .AddSingleton(SettleBarrier.Create)
             .AddHosted<SwarmEventLoop>(StartupOrder.Swarm)
             .AddHosted<SwarmCoreLauncher>(StartupOrder.Swarm)
             .AddHosted<ModelDeclineRuleService>(StartupOrder.Swarm)

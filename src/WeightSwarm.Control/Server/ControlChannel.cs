@@ -40,7 +40,7 @@ public static class ControlChannel
             CompressionProviders = [],
         });
 
-    private static async ValueTask<Stream> ConnectAsync(
+    internal static async ValueTask<Stream> ConnectAsync(
         UnixDomainSocketEndPoint endPoint, CancellationToken cancellation)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using WeightSwarm.Node.Hosting;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -13,8 +14,13 @@ namespace WeightSwarm.Control.Server;
 /// Serves the control socket in the state folder to root and the daemon's user and group. Each caller is checked,
 /// because a NAS may forbid or undo the socket's mode.
 /// </summary>
-internal sealed class ControlServer(StateFolder state, ControlService service) : KestrelHostedService("control")
+internal sealed class ControlServer(
+    StateFolder state, ControlService service, SettleBarrier barrier, DaemonOptions options)
+    : KestrelHostedService("control")
 {
+    /// <summary>The route of the <see cref="SettleBarrier"/>. Only a daemon that a test has seeded serves it.</summary>
+    internal const string SettleRoute = "/settle";
+
     // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;
     private const UnixFileMode Mode0660 =
@@ -35,7 +41,11 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
         services.AddGrpcServices(service.Build());
     }
 
-    protected override void Map(WebApplication app) => app.MapGrpcService<GrpcMethodRegistration>();
+    protected override void Map(WebApplication app)
+    {
+        app.MapGrpcService<GrpcMethodRegistration>();
+        if (!options.Test.Seed.IsEmpty) app.MapPost(SettleRoute, context => barrier.WaitAsync(context.RequestAborted));
+    }
 
     protected override void PrepareRouting(WebApplication app) => app.Use((context, next) =>
         CallingUnixUserResolver.IsAdministrator(context, _groups) ? next(context) : RejectAsync(context.Response));

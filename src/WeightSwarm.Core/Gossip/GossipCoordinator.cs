@@ -169,6 +169,7 @@ internal sealed class GossipCoordinator
     {
         var soon = _schedule.GetHorizon(now);
         foreach (var silent in _pinger.Update(now, soon)) Drop(silent, "silent");
+        if (_services.Timeout.ToleratedDelayMs > 0) MarkConnectedPeersAlive(now);
         _neighbours.Update(now);
         _dialler.Update(now);
         _anchors.Update();
@@ -179,6 +180,13 @@ internal sealed class GossipCoordinator
         _antiEntropy.Update(now, soon);
         ReconcileWithRandomPeer(now);
         _bucketReconciler.ForgetScopes(now);
+    }
+
+    private void MarkConnectedPeersAlive(Instant now)
+    {
+        foreach (var session in _sessions.All)
+            if (session.Liveness is { } liveness)
+                _services.Liveness.OnFrame(liveness, now.MonotonicMs);
     }
 
     /// <summary>Sends queued record ids to peers, and requests records that they announced but never sent.</summary>

@@ -86,7 +86,7 @@ internal sealed class HeartbeatPinger(
 
     private long GetTimeoutMs(GossipSession session)
     {
-        var silenceMs = timeout.GetSilenceMs(records.Timings);
+        var silenceMs = Math.Max(timeout.GetSilenceMs(records.Timings), timeout.ToleratedDelayMs);
         return session.IsEstablished ? silenceMs : Math.Min(silenceMs, HelloTimeoutMs);
     }
 }

@@ -29,7 +29,7 @@ internal sealed class SwarmComponents
         Views = new SwarmViewBuilder(Self, salt) { BucketBits = dependencies.Buckets.Bits };
 
         Liveness = new LivenessState(Self, now.MonotonicMs, salt);
-        var timeout = new PeerSilenceTimeout();
+        var timeout = new PeerSilenceTimeout { ToleratedDelayMs = dependencies.ToleratedDelayMs };
         Detector = new FailureDetector(Self, Liveness, timeout, Views.Members);
         Health = new LocalNodeHealthMonitor(Records, Clocks, Detector, Liveness);
         Clones = new ClonedNodeDetector(Self, Records, Time);

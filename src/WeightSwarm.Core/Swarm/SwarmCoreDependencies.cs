@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
@@ -28,6 +29,9 @@ public sealed record SwarmCoreDependencies(
 
     /// <summary>The last <see cref="CoreOutput.SaveTimesRequest"/> of an earlier run.</summary>
     public IEnumerable<SavedTime> Times { get; init; } = [];
+
+    /// <inheritdoc cref="PeerSilenceTimeout.ToleratedDelayMs"/>
+    public long ToleratedDelayMs { get; init; }
 
     /// <summary>Network size at which the catalogue is split into buckets. Must be the same on all nodes.</summary>
     public BucketRules Buckets { get; init; } = BucketRules.Default;

@@ -78,7 +78,8 @@ public sealed class StandaloneDownloader
     public bool IsLoopbackOnly => _network.IsLoopbackOnly;
 
     private TimeSpan Timeout =>
-        _options.Timeout ?? (IsLoopbackOnly && !_network.UsesLongDrillTimeouts ? _loopbackTimeout : _internetTimeout);
+        _options.Timeout
+        ?? (IsLoopbackOnly && !_network.Test.HasLongStallTimeouts ? _loopbackTimeout : _internetTimeout);
 
     /// <summary>Whether a HOST:PORT is on this machine. Host names are not resolved.</summary>
     public static bool IsLoopback(string peer) => HostAndPort.Parse(peer) is { } parsed

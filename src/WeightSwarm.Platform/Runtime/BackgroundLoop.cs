@@ -18,6 +18,8 @@ public abstract class BackgroundLoop : IHostedService, IDisposable
     /// <summary>Null outside a host, where every error is fatal.</summary>
     internal BackgroundFailureHandler? Failures { get; set; }
 
+    private protected CancellationToken Stopping => _stopping.Token;
+
     /// <summary>False if <see cref="ExecuteAsync"/> cannot run twice, and handles each item's errors itself.</summary>
     protected virtual bool IsRestartable => true;
 

@@ -17,9 +17,6 @@ public sealed record DaemonOptions
     /// <summary>The port used when <c>dashboard.listen</c> is configured without one.</summary>
     public const int DefaultDashboardPort = 6894;
 
-    /// <summary>The environment variable that tests set to 1 for <see cref="UsesLongDrillTimeouts"/>.</summary>
-    internal const string LongDrillTimeoutsVariable = "WEIGHTSWARM_TEST_LONG_TIMEOUTS";
-
     /// <summary>Absolute path of the folder that contains the node's key, database and control socket.</summary>
     public required string StateFolder { get; init; }
 
@@ -109,9 +106,8 @@ public sealed record DaemonOptions
     /// <summary>The proxies, used only for requests to Hugging Face or a mirror that the owner chose.</summary>
     public ProxySettings Proxies { get; init; } = new();
 
-    /// <summary>Whether transfers in a drill network may stall for longer, as they do on a busy test machine.</summary>
-    public bool UsesLongDrillTimeouts { get; init; } =
-        Environment.GetEnvironmentVariable(LongDrillTimeoutsVariable) == "1";
+    /// <summary>The options that only tests set.</summary>
+    public TestOptions Test { get; init; } = TestOptions.Read(Environment.GetEnvironmentVariable);
 
     /// <summary>Returns a copy of the options that includes the calling CLI process's proxy variables.</summary>
     public DaemonOptions WithCallerProxy(ProxyEnvironmentVariables caller) =>

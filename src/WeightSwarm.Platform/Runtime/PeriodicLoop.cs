@@ -1,8 +1,13 @@
+using WeightSwarm.Platform.Threading;
+
 namespace WeightSwarm.Platform.Runtime;
 
 /// <summary>A background loop that repeats one job. Runs never overlap, and idle loops wake together.</summary>
 public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
 {
+    private readonly AsyncLock _run = new();
+    private volatile bool _isActive;
+
     /// <summary>The clock that times the interval.</summary>
     protected Clock Clock => clock;
 
@@ -14,6 +19,13 @@ public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
 
     /// <summary>Whether the first run comes after an interval, instead of at startup.</summary>
     protected virtual bool WaitsFirst => false;
+
+    /// <summary>
+    /// Does an extra round now, after any in progress. Does nothing unless the loop is running, with an interval of at
+    /// most <paramref name="maxIntervalMs"/>. An error is reported like that of a regular round.
+    /// </summary>
+    public Task RunEarlyAsync(long maxIntervalMs) => _isActive && IntervalMs <= maxIntervalMs
+        ? TryRunAsync(Name, () => RunExclusivelyAsync(Stopping), Stopping) : Task.CompletedTask;
 
     /// <summary>Runs when an enabled loop starts.</summary>
     protected virtual void OnStarting()
@@ -35,19 +47,26 @@ public abstract class PeriodicLoop(Clock clock) : BackgroundLoop
     {
         if (!IsEnabled) await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
         OnStarting();
+        _isActive = true;
         try
         {
             if (WaitsFirst) await WaitAsync(stopping);
             while (!stopping.IsCancellationRequested)
             {
-                await RetryAsync(() => RunOnceAsync(stopping), stopping);
+                await RetryAsync(() => RunExclusivelyAsync(stopping), stopping);
                 await WaitAsync(stopping);
             }
         }
         finally
         {
+            _isActive = false;
             // Reported separately, so that an error here cannot replace a fatal one.
             await TryRunAsync($"Stopping {Name}", FinishAsync, stopping);
         }
+    }
+
+    private async Task RunExclusivelyAsync(CancellationToken stopping)
+    {
+        using (await _run.EnterAsync(stopping)) await RunOnceAsync(stopping);
     }
 }

@@ -72,7 +72,7 @@ public sealed class RestoreAsCallerTests(LoneDonor donor) : IClassFixture<LoneDo
 
         await node.AskAsync("limits", "set", "--down", "4MB");
         var filling = RunAsync(node, "restore", Model, disk.At("out"));
-        await swarm.UntilAsync(() => Task.FromResult(filling.IsCompleted || CountBytes(disk) > 0), "the first piece");
+        await swarm.CatchAsync(() => Task.FromResult(filling.IsCompleted || CountBytes(disk) > 0), "the first piece");
         await File.WriteAllBytesAsync(disk.At("filler"), new byte[20 * ModelFolder.MiB]);
         await node.AskAsync("limits", "clear");
         (await filling).Failed(8, "no-space", "run the same command again");

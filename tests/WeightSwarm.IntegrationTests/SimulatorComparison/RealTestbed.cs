@@ -166,6 +166,7 @@ internal sealed class RealTestbed : IPlannerTestbed
             GossipPort = GossipPort,
             TorrentPort = GossipPort + 1,
             HttpPort = GossipPort + 2,
+            HasShortPeerTimeouts = true,
             Wrapper = _wan.GetCommandPrefix(node),
             DhtNodes = [$"{_wan.GetAddress(_attacker)}:9"],
         });

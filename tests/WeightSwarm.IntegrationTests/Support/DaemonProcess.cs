@@ -16,6 +16,14 @@ internal sealed record DaemonStart
 
     public bool HasShortTimeouts { get; init; }
 
+    /// <summary>
+    /// Gives up on a silent peer as soon as the network's timers say, for tests that freeze a daemon or cut a link. By
+    /// default that takes 20 seconds, so that a busy machine causes no absences. A killed peer needs no such option.
+    /// </summary>
+    public static DaemonStart ShortPeerTimeouts { get; } = new() { HasShortPeerTimeouts = true };
+
+    public bool HasShortPeerTimeouts { get; init; }
+
     /// <summary>The port to listen on; 0 picks a free one.</summary>
     public int GossipPort { get; init; }
 
@@ -56,11 +64,12 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     private readonly ConcurrentQueue<string> _log = new();
     private DaemonStart _start;
     private Process _process;
-    private volatile bool _isReady;
+    private volatile bool _isReady, _isFrozen;
 
     private DaemonProcess(string state, DaemonStart start)
     {
         (State, _start) = (state, start);
+        TestScope.Current.AddLog(Path.GetFileName(state), _log);
         _process = Launch();
     }
 
@@ -121,6 +130,23 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;
 
     /// <summary>
+    /// Waits until the daemon has done all the local work that follows from what has happened to it. A stopped or
+    /// frozen daemon has none, and a released one cannot tell.
+    /// </summary>
+    public async Task SettleAsync()
+    {
+        if (!IsRunning || !_isReady || _isFrozen) return;
+        try
+        {
+            await SettleRequest.SendAsync(State);
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        {
+            Assert.Fail($"{Id} did not settle: {e.Message}\n{LogTail}");
+        }
+    }
+
+    /// <summary>
     /// Waits until the log contains the text. Log lines arrive some time after the event they describe.
     /// </summary>
     public Task WaitForLogAsync(string text) => Eventually.True(
@@ -167,8 +193,12 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     }
 
     /// <summary>Sends a signal by name.</summary>
-    public async Task SignalAsync(string name) =>
-        (await RunResult.RunAsync("/bin/kill", [$"-{name}", Pid.ToString(CultureInfo.InvariantCulture)])).Succeeded();
+    public Task SignalAsync(string name)
+    {
+        if (name is "STOP" or "CONT") _isFrozen = name == "STOP";
+        ProcessSignals.Send(Pid, name);
+        return Task.CompletedTask;
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -194,12 +224,14 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         _log.Enqueue("-- start");
         string[] command = [.. _start.Wrapper, _start.Program, .. BuildArguments(State, _start)];
         var start = ProgramUnderTest.CreateStartInfo(command[0], command[1..]);
-        if (_start.HasShortTimeouts) start.Environment.Remove(DaemonOptions.LongDrillTimeoutsVariable);
+        if (_start.HasShortTimeouts) start.Environment.Remove(TestOptions.LongStallTimeoutsVariable);
+        if (!_start.HasShortPeerTimeouts) start.Environment[TestOptions.LongPeerTimeoutsVariable] = "1";
+        start.Environment[TestOptions.SeedVariable] = Convert.ToHexString(TestScope.Current.NextSeed());
         var process = new Process { StartInfo = start };
         process.OutputDataReceived += (_, line) => OnOutputLine(line.Data);
         process.ErrorDataReceived += (_, line) => OnOutputLine(line.Data);
         (GossipPort, TorrentPort, HttpPort) = (0, 0, 0);
-        _isReady = false;
+        (_isReady, _isFrozen) = (false, false);
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();

@@ -33,7 +33,7 @@ internal static class ProgramUnderTest
         foreach (var name in new[] { "NOTIFY_SOCKET", "WATCHDOG_USEC", "JOURNAL_STREAM", "WEIGHTSWARM_STATE" })
             start.Environment.Remove(name);
         start.Environment["PYTHONIOENCODING"] = "utf-8";
-        start.Environment[DaemonOptions.LongDrillTimeoutsVariable] = "1";
+        start.Environment[TestOptions.LongStallTimeoutsVariable] = "1";
         // Ignore the configuration of the user running the tests.
         start.Environment["WEIGHTSWARM_CONFIG"] = "/dev/null";
         // No test reaches a public server, and parsing the system's certificates takes a third of a daemon's startup.

@@ -123,8 +123,22 @@ internal sealed class Swarm : IAsyncDisposable
             .Select(diagnostic => diagnostic.GetProperty("name").GetString()!),
     ];
 
-    /// <summary>Waits for a condition. On failure, prints every node's status and log.</summary>
+    /// <summary>Waits until every daemon has settled; see <see cref="DaemonProcess.SettleAsync"/>.</summary>
+    public Task SettleAsync() => Task.WhenAll(_nodes.Select(node => node.SettleAsync()));
+
+    /// <summary>
+    /// Waits for a condition, and then until the daemons have settled. The test may then assert the event's other
+    /// effects on a node that has seen it. On failure, prints every node's status and log.
+    /// </summary>
     public async Task UntilAsync(
+        Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null)
+    {
+        await CatchAsync(condition, what, model, timeout);
+        await SettleAsync();
+    }
+
+    /// <summary>Like <see cref="UntilAsync"/>, but leaves work in progress, for tests that interrupt it.</summary>
+    public async Task CatchAsync(
         Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null)
     {
         try

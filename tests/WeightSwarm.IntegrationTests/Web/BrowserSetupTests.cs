@@ -88,7 +88,7 @@ public sealed class BrowserSetupTests(BrowserFixture fixture) : IClassFixture<Br
         await swarm.AddAsync(0, ModelFolder.Create(swarm.At("own"), seed: 1, shards: 1, 20 * ModelFolder.MiB), "org/m");
         using var reader = new WebUser($"http://127.0.0.1:{swarm[0].HttpPort}");
 
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => (await reader.GetAsync("/members")).Body
                 .Contains("Copying <bdi>org/m", StringComparison.Ordinal),
             "the transfer");

@@ -6,7 +6,8 @@ namespace WeightSwarm.Tests.Support;
 
 /// <summary>
 /// Outside CI, reports a test as skipped if it or its fixture threw <see cref="MissingPrerequisiteException"/>. xunit 2
-/// can otherwise skip only before a test starts, which would need each test to list the tools of its helpers.
+/// can otherwise skip only before a test starts, which would need each test to list the tools of its helpers. Other
+/// failures reach <see cref="TestScopeSink"/>.
 /// </summary>
 public sealed class SkippingTestFramework(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
@@ -29,8 +30,14 @@ public sealed class SkippingTestFramework(IMessageSink diagnostics) : XunitTestF
     {
         protected override void RunTestCases(
             IEnumerable<IXunitTestCase> testCases, IMessageSink executionMessageSink,
-            ITestFrameworkExecutionOptions executionOptions) =>
-            base.RunTestCases(testCases, new SkippingSink(executionMessageSink), executionOptions);
+            ITestFrameworkExecutionOptions executionOptions)
+        {
+            executionOptions.SetValue<bool?>("xunit.execution.SynchronousMessageReporting", true);
+            var logFolder = Environment.GetEnvironmentVariable("TEST_LOG_FOLDER")
+                ?? Path.Combine(AppContext.BaseDirectory, "logs");
+            var sink = new SkippingSink(new TestScopeSink(executionMessageSink, logFolder));
+            base.RunTestCases(testCases, sink, executionOptions);
+        }
     }
 
     private sealed class SkippingSink(IMessageSink next) : LongLivedMarshalByRefObject, IMessageSink

@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// state machine.
 /// </summary>
 internal sealed class SwarmEventLoop(
-    Clock clock, SwarmHandle swarm, NodeStore store, OwnRecordGuard ownRecords, CoreOutputExecutor executor)
-    : BackgroundLoop
+    Clock clock, SwarmHandle swarm, NodeStore store, OwnRecordGuard ownRecords, CoreOutputExecutor executor,
+    DaemonOptions options) : BackgroundLoop
 {
     private const int MaxInputsPerBatch = 256;
     private const long ScoreSaveIntervalMs = 60_000, LagCheckIntervalMs = 1_000;
@@ -56,7 +56,8 @@ internal sealed class SwarmEventLoop(
 
     private void ReportLag(long lateMs)
     {
-        if (lateMs >= TimingProfile.Real.LagMs) swarm.Post(new CoreInput.EventLoopLagged(lateMs));
+        if (lateMs >= Math.Max(TimingProfile.Real.LagMs, options.Test.ToleratedDelayMs))
+            swarm.Post(new CoreInput.EventLoopLagged(lateMs));
     }
 
     private async Task RunLoopAsync(EventLoopTimer tick, EventLoopTimer broadcast, CancellationToken stopping)

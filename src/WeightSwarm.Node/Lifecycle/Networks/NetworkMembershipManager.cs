@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 public sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
     ReplicaWorkQueue replicas, IEnumerable<INetworkChangeListener> listeners, IReadOnlyReplicaTable table,
-    HostNameResolver names, RuleSigner rules, Clock clock)
+    HostNameResolver names, RuleSigner rules, NodeRandomness random, Clock clock)
 {
     internal bool IsFounder => network.IsFounder;
 
@@ -45,7 +45,7 @@ public sealed class NetworkMembershipManager(
                 current,
                 "add --from-current to replace it with a new network that has the same catalogue, or " +
                 "run `weightswarm network leave` first");
-        using var founder = NodeKey.Generate();
+        using var founder = random.GenerateKey();
         var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
         var records = UnsignedRecord.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
         founder.Save(state.GetFounderKeyPath(id));

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
@@ -15,7 +14,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// servers, because it needs their ports.
 /// </summary>
 public sealed class SwarmCoreLauncher(
-    NodeKey key, NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, Clock clock) : IHostedService
+    NodeKey key, NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, NodeRandomness random,
+    DaemonOptions options, Clock clock) : IHostedService
 {
     internal NodeId Self => key.Id;
 
@@ -41,10 +41,11 @@ public sealed class SwarmCoreLauncher(
         var core = new SwarmCore(
             new SwarmCoreDependencies(
                 membership.Network, key, new EcdsaVerifier(), store.Sequence,
-                BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)), RandomNumberGenerator.GetBytes(32))
+                BitConverter.ToUInt64(random.Draw()), random.Draw())
             {
                 SurplusTimers = store.SurplusTimers.List(),
                 Times = store.Values.Times.Get() ?? [],
+                ToleratedDelayMs = options.Test.ToleratedDelayMs,
             },
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);

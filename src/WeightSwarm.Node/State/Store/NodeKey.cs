@@ -37,10 +37,10 @@ public sealed class NodeKey : ISigner, IDisposable
 
     /// <summary>Reads the key at <paramref name="path"/>, or creates it if it does not exist.</summary>
     /// <exception cref="DaemonSetupException">See <see cref="Load"/>.</exception>
-    internal static NodeKey LoadOrCreate(string path)
+    internal static NodeKey LoadOrCreate(string path, Func<NodeKey>? generate = null)
     {
         if (FileMetadata.Read(path) is not null) return Load(path);
-        var key = Generate();
+        var key = generate is null ? Generate() : generate();
         key.Save(path);
         key.IsNew = true;
         return key;
@@ -91,9 +91,12 @@ public sealed class NodeKey : ISigner, IDisposable
     /// Derives the key that signs a network's published site. The founder's own key cannot: any signature reveals the
     /// public key, whose hash lets anyone join. A derived key needs no backup of its own.
     /// </summary>
-    internal NodeKey DeriveSiteKey(NetworkId network)
+    internal NodeKey DeriveSiteKey(NetworkId network) =>
+        FromSecret(DeriveSecret(network.Hash.ToArray(), "weightswarm site/1"u8));
+
+    /// <summary>Turns 32 secret bytes into a key, and erases them.</summary>
+    internal static NodeKey FromSecret(byte[] scalar)
     {
-        var scalar = DeriveSecret(network.Hash.ToArray(), "weightswarm site/1"u8);
         try
         {
             // Keeps the scalar below the order of the curve.

@@ -63,7 +63,7 @@ public sealed class SwarmHandle(DaemonOptions? options = null)
     /// <summary>The network's timeouts and intervals; the defaults until its rules have arrived.</summary>
     public TimingProfile Timings => Charter?.Policy.Timings switch
     {
-        { IsDrill: true } when options is { UsesLongDrillTimeouts: true } => TimingProfile.DrillWithLongTimeouts,
+        { IsDrill: true } when options is { Test.HasLongStallTimeouts: true } => TimingProfile.DrillWithLongTimeouts,
         var timings => timings ?? TimingProfile.Real,
     };
 

@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// </summary>
 internal sealed partial class AuditSender(
     PeerChallenger challenger, ICopyChallenger copies, SwarmHandle swarm, NodeStore store, CopyProofs proofs,
-    Clock clock, ILogger<AuditSender> log) : BackgroundLoop
+    DaemonOptions options, Clock clock, ILogger<AuditSender> log) : BackgroundLoop
 {
     private const int MaxConcurrent = 16, MaxAwaitedFullProofs = 256, LeavesPerProof = 3;
 
@@ -80,7 +80,7 @@ internal sealed partial class AuditSender(
         var copy = request.Copy;
         var challenge = new PossessionChallenge(request.Nonce, copy.Model, copy.Slice, request.Leaves);
         var (verdict, answer) = await challenger.ChallengeAsync(
-            copy.Holder, challenge, TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+            copy.Holder, challenge, GetAuditTimeout(request.TimeoutMs), stopping);
         if (verdict.Outcome is StorageChallengeOutcome.Failed or StorageChallengeOutcome.NotHeld && answer is not null)
             StoreEvidence(copy, challenge, verdict, answer);
         return new CoreInput.AuditEnded(copy, request.Nonce, verdict.Outcome, verdict.Fault);
@@ -117,7 +117,7 @@ internal sealed partial class AuditSender(
         var claim = request.Claim;
         var verdict = await challenger.ChallengeAsync(
             claim.Holder, new DownloadProofChallenge(request.Nonce, claim.Model, claim.Slice, request.Parts),
-            TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+            GetAuditTimeout(request.TimeoutMs), stopping);
         if (verdict.Outcome == StorageChallengeOutcome.Failed)
             LogNoProgress(claim.Holder.ShortId, claim.Slice, claim.Model.ToString(), verdict.Fault);
         return new CoreInput.DownloadProofChallengeEnded(claim, request.Nonce, verdict.Outcome);
@@ -133,6 +133,10 @@ internal sealed partial class AuditSender(
             LogDifferent(copy.Holder.ShortId, store.Entries.Get(copy.Model)?.Model ?? $"{copy.Model}", copy.Slice);
         return new CoreInput.TimedAuditEnded(copy, request.Nonce, outcome);
     }
+
+    // Not for the proofs before a deletion, whose safety depends on their timeout.
+    private TimeSpan GetAuditTimeout(long requestedMs) =>
+        TimeSpan.FromMilliseconds(Math.Max(requestedMs, options.Test.ToleratedDelayMs));
 
     private void StoreEvidence(ReplicaKey copy, PossessionChallenge challenge, ChallengeVerdict verdict, Answer answer)
     {

@@ -32,7 +32,8 @@ internal sealed partial class LocalModelMetadataResolver(
         var (content, problem) = Read(wanted);
         if (content is not null) return (content, true);
         LogUnusable(wanted.Model, problem);
-        if (listing.IsSeeded && _fetching.TryAdd(model, true)) queue.Watch(FetchAsync(wanted, stopping));
+        if (listing.IsSeeded && _fetching.TryAdd(model, true))
+            queue.Watch(FetchAsync(wanted, stopping), needsPeers: true);
         if (stored is null) return (null, false);
         // The info-hash fixes every piece, so the old .torrent serves until the new one arrives.
         var provisional = wanted with

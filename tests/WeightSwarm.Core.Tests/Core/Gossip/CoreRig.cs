@@ -18,7 +18,7 @@ internal sealed class CoreRig
 
     public CoreRig(
         bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0,
-        IEnumerable<CoreOutput>? earlierRun = null)
+        IEnumerable<CoreOutput>? earlierRun = null, long toleratedDelayMs = 0)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
         Core = new SwarmCore(new SwarmCoreDependencies(
@@ -26,6 +26,7 @@ internal sealed class CoreRig
             new byte[32])
         {
             Buckets = buckets ?? BucketRules.Default,
+            ToleratedDelayMs = toleratedDelayMs,
             Times = earlierRun?.OfType<CoreOutput.SaveTimesRequest>().LastOrDefault()?.Times ?? [],
             SurplusTimers = (earlierRun ?? []).OfType<CoreOutput.SaveSurplusTimersRequest>()
                 .GroupBy(save => save.Model).ToDictionary(saves => saves.Key, saves => saves.Last().SinceMs),

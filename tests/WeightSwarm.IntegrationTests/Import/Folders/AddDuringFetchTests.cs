@@ -21,7 +21,7 @@ public sealed class AddDuringFetchTests
         // Freeze the only node with the manifest, so that the preparation blocks until it resumes.
         await swarm[0].SignalAsync("STOP");
         await swarm.DonateAsync(1, "100MB");
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => await CountFetchingAsync(swarm[1]) > 0 || await IsPeerOfflineAsync(swarm[1]),
             "the planner to select the model");
         await swarm[1].AskAsync("add", folders[1], "--name", Model);

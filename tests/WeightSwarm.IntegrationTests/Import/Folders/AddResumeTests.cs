@@ -15,7 +15,7 @@ public sealed class AddResumeTests
         // The first `add` is killed while it hashes this sparse file. The second would be slow unless the file shrank.
         using (var sparse = File.Create(Path.Combine(folder, "b.bin"))) sparse.SetLength(16L << 30);
         var adding = swarm[0].RunAsync("add", folder, "--name", "org/model", "--licence", "MIT");
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             () => Task.FromResult(CountHashedFiles(swarm[0].State) == 1), "one hashed file in the database");
         await swarm[0].KillAsync();
         Assert.NotEqual(0, (await adding).ExitCode);

@@ -220,7 +220,7 @@ public sealed class AddFromHubTests
         var log = Path.Combine(swarm.GetDonation(0), "models", $"org--Model-1@{repository.Commit}", "ranges");
         var number = repository.Paths.ToList().IndexOf(file);
         var lines = Enumerable.Range(0, ranges).Select(range => $"{number} {range}").ToList();
-        return swarm.UntilAsync(
+        return swarm.CatchAsync(
             () => Task.FromResult(File.Exists(log) && lines.TrueForAll(File.ReadLines(log).Contains)),
             $"{ranges} ranges of {file}");
     }

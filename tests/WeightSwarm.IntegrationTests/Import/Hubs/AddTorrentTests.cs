@@ -138,7 +138,7 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var adding = swarm[0].AskAsync(
             "add", $"{magnet}&x.pe=127.0.0.1:{seeder.Port}", "--name", model, "--licence", "MIT");
         string[] downloads = [];
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => HasSavedProgress()
                 && $"{await swarm[0].AskAsync("jobs")}".Contains("no peer", StringComparison.Ordinal),
             "saved progress and a banned seeder");

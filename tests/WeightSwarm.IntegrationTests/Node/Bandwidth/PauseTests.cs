@@ -16,7 +16,7 @@ public sealed class PauseTests
         Assert.Equal("owner", GetPauseReason(paused));
         await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), Model);
         await swarm.DonateAsync(1, "50MB");
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => (await swarm[1].AskAsync("status")).GetProperty("slices_fetching").GetInt32() > 0,
             "the other node to start fetching", Model);
         await swarm[0].KillAsync();

@@ -32,6 +32,13 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     private InProcessDaemon(string state, TimeProvider time, Action<IServiceCollection>? replace)
     {
         (State, _time, _replace) = (state, time, replace);
+        TestScope.Current.AddLog(Path.GetFileName(state), _log.Lines);
+        var test = new TestOptions
+        {
+            HasLongStallTimeouts = true,
+            ToleratedDelayMs = TestOptions.LongDelayMs,
+            Seed = TestScope.Current.NextSeed(),
+        };
         _running = Task.Run(() => DaemonHost.RunAsync(
             new DaemonOptions
             {
@@ -40,7 +47,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
                 GossipPort = 0,
                 TorrentPort = 0,
                 HttpPort = 0,
-                UsesLongDrillTimeouts = true,
+                Test = test,
             }, NodeSettings.Read(DaemonConfigSources.Empty), ReplaceServices, _stop.Token));
     }
 
@@ -81,6 +88,9 @@ internal sealed class InProcessDaemon : IAsyncDisposable
 
     /// <summary>Runs a command that must succeed and returns its JSON.</summary>
     public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;
+
+    /// <inheritdoc cref="DaemonProcess.SettleAsync"/>
+    public Task SettleAsync() => SettleRequest.SendAsync(State);
 
     /// <summary>Returns the input queue of the daemon's core.</summary>
     public Task<SwarmHandle> GetInboxAsync() => _swarm.Task;

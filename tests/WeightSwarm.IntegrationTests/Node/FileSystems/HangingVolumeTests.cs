@@ -39,11 +39,11 @@ public sealed class HangingVolumeTests
         await swarm[1].AskAsync("donate", "100MB", disk.At("donation"));
         await swarm[0].AskAsync("limits", "set", "--up", "1MB");
         await swarm.AddAsync(0, ModelFolder.Create(swarm.At("big"), seed: 2, shards: 1, 40 * ModelFolder.MiB), "org/b");
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > Slices, "the download to start");
+        await swarm.CatchAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) > Slices, "the download to start");
 
         await disk.SetModeAsync("hang");
         await swarm[0].AskAsync("limits", "set", "--up", "unlimited");
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => (await swarm.GetProblemsAsync(1)).Contains("donation-away"), "the hang to be reported");
         await swarm[0].KillAsync();
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
@@ -65,14 +65,14 @@ public sealed class HangingVolumeTests
         await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
 
         await disk.SetModeAsync("hang");
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => (await swarm.GetProblemsAsync(0)).Contains("folder-changed"), "the hang to be reported",
             timeout: TimeSpan.FromMinutes(3));
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         await swarm[0].AskAsync("verify", Model);
 
         await disk.SetModeAsync("go");
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => !(await swarm.GetProblemsAsync(0)).Contains("folder-changed"), "the folder to return");
         await swarm[1].AskAsync("restore", "org/far", swarm.At("far"));
         ModelFolder.AssertSame(disk.At("far"), swarm.At("far"));
@@ -88,12 +88,12 @@ public sealed class HangingVolumeTests
         await using var disk = await CreateFilledDiskAsync(swarm);
         await disk.SetModeAsync("hang");
         await swarm[1].SignalAsync("TERM");
-        await swarm.UntilAsync(() => Task.FromResult(HasExited(swarm[1])), "the daemon to exit");
+        await swarm.CatchAsync(() => Task.FromResult(HasExited(swarm[1])), "the daemon to exit");
         await disk.SetModeAsync("go");
-        await swarm.UntilAsync(() => Task.FromResult(!swarm[1].IsRunning), "the kernel to release the process");
+        await swarm.CatchAsync(() => Task.FromResult(!swarm[1].IsRunning), "the kernel to release the process");
         Assert.Equal(0, swarm[1].ExitCode);
         await swarm[1].RestartAsync();
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             async () => await Swarm.CountSlicesAsync(swarm[1]) == Slices, "the disk to be served again", Model);
     }
 
@@ -112,7 +112,7 @@ public sealed class HangingVolumeTests
         return disk;
     }
 
-    private static Task WaitForStateAsync(Swarm swarm, string state, string reason) => swarm.UntilAsync(
+    private static Task WaitForStateAsync(Swarm swarm, string state, string reason) => swarm.CatchAsync(
         async () =>
         {
             var donation = (await swarm[1].AskAsync("donations")).GetProperty("donations")[0];

@@ -124,7 +124,7 @@ public sealed class BadLinkTests
     [Fact]
     public async Task Peer_ThatStopsReading_IsDropped_AndCatchesUp()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 1);
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 1, start: DaemonStart.ShortPeerTimeouts);
         await swarm[2].SignalAsync("STOP");
         try
         {

@@ -21,7 +21,7 @@ public sealed class RestartTests
         for (var round = 0; round < 4; round++)
         {
             var wanted = Math.Min(Slices, held.Count + random.Next(0, 5));
-            await swarm.UntilAsync(
+            await swarm.CatchAsync(
                 async () => (await GetHeldSlicesAsync(swarm[1])).Count >= wanted, $"{wanted} slices in round {round}",
                 Model);
             held = await GetHeldSlicesAsync(swarm[1]);

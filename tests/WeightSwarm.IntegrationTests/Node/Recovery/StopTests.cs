@@ -29,7 +29,7 @@ public sealed class StopTests
         // Stop a daemon that is fetching (or just finished), one that is restoring, and the one that serves them.
         await swarm[1].TerminateAsync(within);
         var restoring = swarm[2].RunAsync("restore", Model, swarm.At("restored"));
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             () => Task.FromResult(Directory.Exists(swarm.At("restored")) || restoring.IsCompleted),
                 "the restore to start");
         await swarm[2].TerminateAsync(within);

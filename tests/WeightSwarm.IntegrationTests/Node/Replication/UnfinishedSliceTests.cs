@@ -18,7 +18,7 @@ public sealed class UnfinishedSliceTests
         var model = await CrashModel.AddAsync(swarm[0], swarm.At("model"), Name);
         Assert.Equal(1, model.Slices);
         var folder = DonationStructure.GetModelFolder(swarm.GetDonation(1), model.Id);
-        await swarm.UntilAsync(
+        await swarm.CatchAsync(
             () => Task.FromResult(model.GetIntactBytes(folder, 0) >= 3 * model.PieceLength), "three pieces", Name);
         await swarm[1].KillAsync();
         var downloaded = model.GetIntactBytes(folder, 0);

@@ -137,7 +137,7 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
         var asked = Enumerable.Range(failures * HoldersPerRound, HoldersPerRound)
             .Select(index => keepers[index % keepers.Count]).Distinct();
         var result = RunRoundAsync(asked, stopping);
-        queue.Watch(result);
+        queue.Watch(result, needsPeers: true);
         var planMs = swarm.Timings.PlanMs;
         _rounds[(entry.ModelId, slice)] =
             new Round(result, failures + 1, NowMs + Backoff.Compute(planMs, failures, MaxBackoffPlans * planMs));

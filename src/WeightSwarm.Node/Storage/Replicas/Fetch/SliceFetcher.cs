@@ -21,7 +21,7 @@ internal sealed class SliceFetcher(
             queue.Watch(
                 model, creator.FetchMetadataAsync(model, stopping),
                 content => OnMetadataAsync(model, content, stopping),
-                onFailed: () => reporter.AwaitingMetadata.Remove(model));
+                onFailed: () => reporter.AwaitingMetadata.Remove(model), needsPeers: true);
     }
 
     /// <summary>Cancels a fetch that the planner no longer wants. Never deletes a stored slice.</summary>

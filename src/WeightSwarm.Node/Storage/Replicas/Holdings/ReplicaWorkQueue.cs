@@ -21,7 +21,8 @@ public sealed class ReplicaWorkQueue
 
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private long _sequence;
+    private long _sequence, _posted;
+    private int _localJobs;
 
     internal abstract record WorkItem;
 
@@ -58,6 +59,12 @@ public sealed class ReplicaWorkQueue
 
     /// <summary>The queued work. <c>Done</c> is null if nobody waits for it.</summary>
     internal ChannelReader<(WorkItem Work, TaskCompletionSource? Done)> Reader => _work.Reader;
+
+    /// <summary>The number of items queued since startup, apart from those that their sender waits for.</summary>
+    internal long Posted => Interlocked.Read(ref _posted);
+
+    /// <summary>Whether a watched job that needs no peer has yet to queue its result.</summary>
+    internal bool HasLocalJobs => Volatile.Read(ref _localJobs) > 0;
 
     internal void Start(Hash256 model, int slice) => Post(new CoreOutput.StartFetchRequest(model, slice));
 
@@ -147,7 +154,11 @@ public sealed class ReplicaWorkQueue
 
     internal ChannelReader<bool> InPlaceSignals => _inPlace.Reader;
 
-    internal void Post(WorkItem work) => _work.Writer.TryWrite((work, null));
+    internal void Post(WorkItem work)
+    {
+        _work.Writer.TryWrite((work, null));
+        Interlocked.Increment(ref _posted);
+    }
 
     internal void Post(Func<CancellationToken, Task> run, Hash256? model = null) =>
         Post(new QueuedCallback(run, model));
@@ -155,7 +166,7 @@ public sealed class ReplicaWorkQueue
     private void Post(CoreOutput output) => Post(new PlannerRequest(output, NextSequence()));
 
     /// <summary>Passes a background job's error, if any, to the loop.</summary>
-    internal void Watch(Task job) => _ = AfterAsync(job, () =>
+    internal void Watch(Task job, bool needsPeers = false) => _ = AfterAsync(job, needsPeers, () =>
     {
         if (!job.IsCompletedSuccessfully) Post(_ => job);
     });
@@ -164,9 +175,10 @@ public sealed class ReplicaWorkQueue
     /// Handles the result of a model's background job on the loop. If the job fails, the loop reloads the model, and
     /// <paramref name="onFailed"/> must reset whatever outlives that.
     /// </summary>
-    internal void Watch<T>(Hash256 model, Task<T> job, Func<T, Task> onCompleted, Action? onFailed = null)
+    internal void Watch<T>(
+        Hash256 model, Task<T> job, Func<T, Task> onCompleted, Action? onFailed = null, bool needsPeers = false)
     {
-        _ = AfterAsync(job, () => Post(_ => HandleAsync(), model));
+        _ = AfterAsync(job, needsPeers, () => Post(_ => HandleAsync(), model));
 
         async Task HandleAsync()
         {
@@ -189,9 +201,11 @@ public sealed class ReplicaWorkQueue
         await await Task.WhenAny(done.Task, _stopped.Task);
     }
 
-    private static async Task AfterAsync(Task job, Action then)
+    private async Task AfterAsync(Task job, bool needsPeers, Action then)
     {
+        if (!needsPeers) Interlocked.Increment(ref _localJobs);
         await job.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         then();
+        if (!needsPeers) Interlocked.Decrement(ref _localJobs);
     }
 }

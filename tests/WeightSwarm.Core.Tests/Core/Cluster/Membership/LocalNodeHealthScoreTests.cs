@@ -87,10 +87,27 @@ public sealed class LocalNodeHealthScoreTests
         Assert.Equal(1, CountObservations(bench, heard, seconds: 1, lagMs: 0, down: false));
     }
 
-    /// <summary>Creates a core that monitors node 3 and has a link to node 2.</summary>
-    private static (CoreRig Bench, SessionId Heard) CreateMonitor()
+    [Fact]
+    public void SilentPeer_WithAnOpenStream_IsDownOnlyAfterTheToleratedDelay()
     {
-        var bench = new CoreRig();
+        var (bench, heard) = CreateMonitor(toleratedDelayMs: 20_000);
+        Assert.Equal(0, CountDownVotes(bench, heard, seconds: 19, lagMs: 0));
+        Assert.Equal(1, CountDownVotes(bench, heard, seconds: 6, lagMs: 0));
+    }
+
+    [Fact]
+    public void PeerWhoseStreamClosed_IsDown_DespiteTheToleratedDelay()
+    {
+        var (bench, heard) = CreateMonitor(toleratedDelayMs: 20_000);
+        Assert.Equal(0, CountDownVotes(bench, heard, seconds: 5, lagMs: 0));
+        bench.Handle(new CoreInput.SessionClosed(bench.Core.Peers.Single(peer => peer.Session != heard).Session));
+        Assert.Equal(1, CountDownVotes(bench, heard, seconds: 4, lagMs: 0));
+    }
+
+    /// <summary>Creates a core that monitors node 3 and has a link to node 2.</summary>
+    private static (CoreRig Bench, SessionId Heard) CreateMonitor(long toleratedDelayMs = 0)
+    {
+        var bench = new CoreRig(toleratedDelayMs: toleratedDelayMs);
         bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
         var heard = bench.OpenLink(2);
