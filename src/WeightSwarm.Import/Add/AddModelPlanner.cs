@@ -35,7 +35,7 @@ public sealed class AddModelPlanner(
     /// <summary>Plans an <c>add</c> from the client's scan. The result can be checked, but not added.</summary>
     /// <exception cref="CommandException">The request is invalid, or the node has no network.</exception>
     internal async Task<PendingModelAdd> PlanScannedAsync(
-        AddModelRequest request, V1.ScannedModel model, CancellationToken cancellation)
+        AddModelRequest request, V1.ClientScan model, CancellationToken cancellation)
     {
         var policy = Validate(request).Policy;
         _ = ParseOrigin(request);

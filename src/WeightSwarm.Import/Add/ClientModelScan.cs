@@ -23,7 +23,7 @@ public static class ClientModelScan
     /// <summary>Scans one model. If the daemon then says that it is new, also looks for broken files.</summary>
     /// <exception cref="CommandException">The model would be rejected.</exception>
     public static async Task CheckAsync(
-        AddModelRequest request, Func<V1.ScannedModel, Task<bool>> askIfNew, CancellationToken cancellation)
+        AddModelRequest request, Func<V1.ClientScan, Task<bool>> askIfNew, CancellationToken cancellation)
     {
         var plan = AddModelPlan.Create(request, cancellation);
         if (!await askIfNew(ToMessage(plan))) return;
@@ -32,7 +32,7 @@ public static class ClientModelScan
     }
 
     /// <summary>Rebuilds the parts of a plan that are compared with the catalogue.</summary>
-    internal static AddModelPlan ToPlan(string path, V1.ScannedModel model)
+    internal static AddModelPlan ToPlan(string path, V1.ClientScan model)
     {
         var scan = new FolderScanResult(path, [.. model.Files.Select(ToFile)], [])
         {
@@ -53,7 +53,7 @@ public static class ClientModelScan
         };
     }
 
-    private static V1.ScannedModel ToMessage(AddModelPlan plan) => new()
+    private static V1.ClientScan ToMessage(AddModelPlan plan) => new()
     {
         Name = plan.Name?.ToString() ?? "",
         PartialName = plan.PartialName,
@@ -69,9 +69,9 @@ public static class ClientModelScan
         SkippedFiles = { plan.Scan.Spare.Select(ToFileMessage) },
     };
 
-    private static V1.ScannedModelFile ToFileMessage(ScannedFile file) =>
+    private static V1.ClientScanFile ToFileMessage(ScannedFile file) =>
         new() { Path = file.Path, Bytes = file.Bytes, Included = file.IsIncluded };
 
-    private static ScannedFile ToFile(V1.ScannedModelFile file) =>
+    private static ScannedFile ToFile(V1.ClientScanFile file) =>
         new(file.Path, FullPath: "", new FileChangeStamp { Bytes = file.Bytes }) { IsIncluded = file.Included };
 }

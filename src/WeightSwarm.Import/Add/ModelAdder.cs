@@ -92,7 +92,7 @@ public sealed class ModelAdder(
     /// </summary>
     /// <exception cref="CommandException">The model would be rejected.</exception>
     public async Task<bool> CheckScannedAsync(
-        AddModelRequest request, V1.ScannedModel model, CancellationToken cancellation)
+        AddModelRequest request, V1.ClientScan model, CancellationToken cancellation)
     {
         // Force skips the checks that read the folder. The client runs those.
         request = request with { Options = request.Options with { Force = true } };

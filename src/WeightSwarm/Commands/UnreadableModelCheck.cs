@@ -52,7 +52,7 @@ internal sealed class UnreadableModelCheck(CliSession session, bool asksUser)
         }
     }
 
-    private async Task<bool> AskIfNewAsync(AddRequest request, ScannedModel model)
+    private async Task<bool> AskIfNewAsync(AddRequest request, ClientScan model)
     {
         using var daemon = await session.ConnectAsync();
         if (model.NameGuessed && !asksUser)

@@ -45,7 +45,7 @@ public sealed class CheckAddTests
             return DaemonErrorMapper.From(e).CodeName;
         }
 
-        async Task<bool> AskAsync(V1.ScannedModel model)
+        async Task<bool> AskAsync(V1.ClientScan model)
         {
             isNew = (await daemon.Client.CheckAddAsync(new() { Add = add, Model = model }, daemon.Unary())).IsNew;
             return isNew;
