@@ -5,24 +5,19 @@ import sys
 
 from lib import hub
 
-from .checks import ANSWERS, check, failures, finish, follow_link, read_commands, strip_comment
+from .checks import ANSWERS, check, check_transcript, failures, finish, follow_link, read_commands, strip_comment
+from .rejections import check_rejections
 from .terminal import Terminal
 
-# Patterns that the output of each command must match. README has exactly these commands, in any order.
+# Patterns that the output of each command must match. README's code blocks have exactly these commands, in any order.
 EXPECTED = {
     "sudo apt install ./out/weightswarm_*.deb": [r"sudo weightswarm setup"],
     "sudo weightswarm setup": [r"/mnt/disk2 +ext4", r"Donated: .* in /mnt/disk2/weightswarm", r"Access: +volunteer"],
+    "sudo weightswarm donate 80% /mnt/disk2": [r"/mnt/disk2/weightswarm"],
     "weightswarm add ORG/MODEL": [r"Added ORG/MODEL@"],
-    "weightswarm status": [r"You keep 1 model alive", r"weightswarm acknowledge single-copy"],
+    "sudo weightswarm add ~/my-model --name me/my-model --licence MIT": [r"Added me/my-model@"],
     "weightswarm health": [r"ORG/MODEL +1 of 5 +critical"],
-    "weightswarm open": [r"(?m)^http://127\.0\.0\.1:6892/\S+$"],
     "weightswarm restore ORG/MODEL ~/models/ORG/MODEL": [r"all\s+verified"],
-    "sudo weightswarm adopt": [r"Added example/cached@"],
-    "sudo weightswarm add ~/my-model --name me/my-model": [r"Added me/my-model@"],
-    "weightswarm invite": [r"(?m)^wsw1\w+$"],
-    "weightswarm acknowledge single-copy": [r"no longer reported"],
-    "weightswarm follow ORG --budget 2TB": [r"1 preserved"],
-    "sudo weightswarm publish /var/www/html/archive --keep": [r"Published 3 models"],
     # The machine has no internet. VanishedModelTests runs these with a DHT.
     "weightswarm find ORG/MODEL --anywhere": [r"no\s+DHT\s+node\s+answered"],
     "weightswarm restore ORG/MODEL@COMMIT DIR --anywhere": [r"no\s+DHT\s+node\s+answered"],
@@ -30,6 +25,18 @@ EXPECTED = {
 
 # `health` reports the single copy with its exit code too.
 EXIT_CODES = {"weightswarm health": 10} | {command: 7 for command in EXPECTED if "--anywhere" in command}
+
+def check_next_steps(terminal: Terminal) -> None:
+    """Types the commands in README's sentences, and the everyday ones of the manual."""
+    check(terminal, "weightswarm status", r"You keep 2 models alive", r"weightswarm acknowledge single-copy")
+    check(terminal, "weightswarm invite", r"(?m)^wsw1\w+$")
+    link = check(terminal, "weightswarm open", r"(?m)^http://127\.0\.0\.1:6892/\S+$")
+    if not failures:
+        follow_link(link)
+    check(terminal, "sudo weightswarm adopt", r"Added example/cached@")
+    check(terminal, "weightswarm acknowledge single-copy", r"no longer reported")
+    check(terminal, "weightswarm follow ORG --budget 2TB", r"1 preserved")
+    check(terminal, "sudo weightswarm publish /var/www/html/archive --keep", r"Published 3 models")
 
 def check_results(terminal: Terminal) -> None:
     check(terminal, "! id -nG | grep weightswarm  # the login is older than the membership")
@@ -65,14 +72,17 @@ def main() -> None:
     terminal = Terminal(login, ANSWERS)
     # The model has the name of README's placeholder, so that nothing has to be substituted.
     check(terminal, f"export HF_ENDPOINT={hub.serve_folder('ORG/MODEL', pathlib.Path(model))}")
+    check(terminal, "rm ~/my-model/README.md  # a folder without a licence")
     for line in lines:
         command = strip_comment(line)
         output = check(terminal, line, *EXPECTED[command], code=EXIT_CODES.get(command, 0))
-        if command == "weightswarm open" and not failures:
-            follow_link(output)
+        if "--anywhere" not in command:
+            check_transcript(pathlib.Path(readme), command, output)
         if command.startswith("sudo apt install"):
             check(terminal, "weightswarm status", r"sudo weightswarm setup", code=4)
             check(terminal, "sudo weightswarm status", r"sudo weightswarm setup")
+    check_rejections(terminal)
+    check_next_steps(terminal)
     check_results(terminal)
     finish()
 

@@ -42,6 +42,19 @@ def check(terminal: Terminal, line: str, *patterns: str, code: int = 0) -> str:
             failures.append(f"the output of '{line}' does not match {pattern}")
     return output
 
+def check_transcript(page: pathlib.Path, command: str, output: str) -> None:
+    """Compares the output with any that the page shows, apart from spacing, sizes, ids and what the page omits."""
+    shown = re.search(rf"(?ms)^\$ {re.escape(command)}(?: +#[^\n]*)?\n(.*?)^(?:\$ |```)", page.read_text())
+    if shown is None:
+        failures.append(f"{page.name} has no transcript of '{command}'")
+    elif words := mask_variable_parts(shown[1]).split():
+        pattern = r"\s*".join(".*" if word == "..." else re.escape(word) for word in words)
+        if not re.fullmatch(pattern, mask_variable_parts(output).strip(), re.DOTALL):
+            failures.append(f"the output of '{command}' is not what {page.name} shows")
+
+def mask_variable_parts(text: str) -> str:
+    return re.sub(r"@[0-9a-f]+", "@REVISION", re.sub(r"[\d.]+\s+[kMGT]?B\b", "BYTES", text))
+
 def follow_link(output: str) -> None:
     """Opens the dashboard with the printed link."""
     link = next(line for line in output.splitlines() if line.startswith("http://"))

@@ -7,7 +7,7 @@ import shlex
 import sys
 import tempfile
 
-from .checks import check, failures, finish, follow_link, read_commands, strip_comment, wait_for
+from .checks import check, failures, finish, follow_link, wait_for
 from .terminal import Terminal
 
 def main(home: str) -> None:
@@ -16,7 +16,7 @@ def main(home: str) -> None:
     # The demo must not read the settings of a real node.
     check(first, "mkdir -p ~/.config/weightswarm && echo invalid >~/.config/weightswarm/weightswarm.toml")
     check(first, "deploy/make-model ~/my-model --bytes 50000000")
-    [line] = [strip_comment(line) for line in read_commands(pathlib.Path("README.md")) if "try --keep" in line]
+    [line] = re.findall(r"`(\./deploy/try --keep[^`]*)`", pathlib.Path("README.md").read_text())
     output = first.start(f"{line} --no-build", r"Ctrl-C stops.*\n")
     follow_link(output)
 

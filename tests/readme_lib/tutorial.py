@@ -7,7 +7,8 @@ import textwrap
 
 from lib import hub
 
-from .checks import ANSWERS, check, failures, finish, read_commands, strip_comment, wait_for
+from .checks import ANSWERS, check, check_transcript, failures, finish, read_commands, strip_comment, wait_for
+from .rejections import check_rejections
 from .terminal import Terminal
 
 INSTALL = "sudo apt install ./out/weightswarm_*.deb"
@@ -28,20 +29,13 @@ def log_in(process: str, answers: dict[str, str]) -> Terminal:
     return Terminal(["nsenter", "--target", process, *namespaces, "/bin/su", "--pty", "--login", "volunteer"], answers)
 
 def run_without_root(readme: pathlib.Path, process: str) -> None:
-    daemon, setup = (line for line in read_commands(readme) if line.startswith("./out/"))
+    daemon, setup = re.findall(r"`(\./out/[^`]+)`", readme.read_text())
     first, second = log_in(process, {}), log_in(process, ANSWERS)
     first.start(daemon, "listening on")
     check(second, setup, r"Donated: .* in\s+/home/volunteer/")
     if first.interrupt() != 0:
         failures.append("Ctrl-C did not stop the daemon cleanly")
     check(second, "rm -r ~/.local/state/weightswarm")
-
-def check_transcript(page: pathlib.Path, command: str, output: str) -> None:
-    """Compares the output with the page's, apart from spacing, sizes and the lines that the page omits."""
-    shown = page.read_text().partition(f"$ {command}\n")[2].partition("```")[0]
-    pattern = r"\s*".join(".*" if word == "..." else re.escape(word) for word in shown.split())
-    if not re.fullmatch(re.sub(r"\d+\\\.\d", "[0-9.]+", pattern), output.strip(), re.DOTALL):
-        failures.append(f"the output of '{command}' is not what {page.name} shows")
 
 def main() -> None:
     root, model, founders_process, friends_process = sys.argv[1:]
@@ -50,11 +44,14 @@ def main() -> None:
     commands = {strip_comment(line) for line in read_commands(page) if "--create" not in line}
     if different := commands ^ {*EXPECTED, "weightswarm health", "weightswarm status"}:
         sys.exit(f"{page.name} and EXPECTED in {__file__} differ in: {sorted(different)}")
-    run_without_root(pathlib.Path(root, "README.md"), founders_process)
+    readme = pathlib.Path(root, "README.md")
+    run_without_root(readme, founders_process)
 
     founder = log_in(founders_process, ANSWERS)
     check(founder, f"export HF_ENDPOINT={hub.serve_folder('ORG/MODEL', pathlib.Path(model))}")
     outputs = {command: check(founder, command, pattern) for command, pattern in EXPECTED.items()}
+    for command in "weightswarm add ORG/MODEL", "weightswarm restore ORG/MODEL ~/models/ORG/MODEL":
+        check_transcript(readme, command, outputs[command])
     check(founder, "diff --recursive /srv/hub ~/models/ORG/MODEL")
     check(founder, "weightswarm health", r"1 of 2 +critical", code=10)
 
@@ -65,6 +62,10 @@ def main() -> None:
     for terminal in founder, friend:
         check_transcript(page, "weightswarm health", wait_for(terminal, "weightswarm health", r"2 of 2 +safe"))
         check_transcript(page, "weightswarm status", wait_for(terminal, "weightswarm status", r"^No problems"))
+
+    check_rejections(founder)
+    # A copy of a catalogued model needs no name. This restarts the service, so it comes last.
+    check(founder, "sudo weightswarm add ~/models/ORG/MODEL --yes", r"restart the service", r"ORG/MODEL@")
     finish()
 
 main()

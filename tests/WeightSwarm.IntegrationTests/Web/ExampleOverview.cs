@@ -54,6 +54,8 @@ internal static class ExampleOverview
         var overview = OverviewPage.Render(data, DashboardActionControls.Owner) with { NodeName = "attic-nas" };
         await page.RouteAsync(
             page.Url, route => route.FulfillAsync(new() { ContentType = "text/html", Body = $"{overview.Render()}" }));
+        // At this width, the details of each model fit on one line.
+        await page.SetViewportSizeAsync(1200, page.ViewportSize!.Height);
         await page.ReloadAsync();
         var below = await page.Locator("#controls").BoundingBoxAsync();
         await page.SetViewportSizeAsync(page.ViewportSize!.Width, (int)below!.Y - 1);

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>README is short, and its scripts exist. tests/packaging/readme types its other commands.</summary>
+/// <summary>Checks README's length, scripts and figures. tests/packaging/readme types its commands.</summary>
 public class ReadmeTests
 {
     [Fact]
@@ -16,6 +16,22 @@ public class ReadmeTests
         RepositoryFiles.AssertNone("README names a script that is missing or not executable",
             named.Where(path => !path.StartsWith("out/", StringComparison.Ordinal)).Where(path =>
                 !File.Exists(RepositoryFiles.Absolute(path)) || !RepositoryFiles.IsExecutable(path)));
+    }
+
+    [Fact]
+    public void Figures_AreInTheTablesThatTheyLinkTo()
+    {
+        var rows = Regex.Matches(
+            RepositoryFiles.Text("README.md"), @"(?m)^\|.*\((docs/measurements/\S+)#(\S+)\).*\| (\S+) \| (\S+) \|$");
+        Assert.NotEmpty(rows);
+        foreach (var row in rows.Select(match => match.Groups))
+        {
+            var heading = row[2].Value.Replace('-', ' ');
+            var section = RepositoryFiles.Text(row[1].Value).Split("\n## ")
+                .Single(text => text.StartsWith($"{heading}\n", StringComparison.OrdinalIgnoreCase));
+            Assert.Contains($"| {row[3].Value} ", section, StringComparison.Ordinal);
+            Assert.Contains($"| {row[4].Value} ", section, StringComparison.Ordinal);
+        }
     }
 
     [Fact]
