@@ -139,7 +139,7 @@ public sealed record TimingProfile
     /// <summary>Minimum interval between a node's announcements of which slices of a model it stores.</summary>
     public required long HoldingGapMs { get; init; }
 
-    /// <summary>Interval at which a node notices new attached commits, and the first backoff in fetching one.</summary>
+    /// <summary>Interval at which a node notices new attached commits.</summary>
     public required long CommitPollMs { get; init; }
 
     /// <summary>Maximum backoff between a holder's attempts to fetch an attached commit.</summary>
@@ -150,6 +150,16 @@ public sealed record TimingProfile
 
     /// <summary>Interval between checks that the files of attached commits still exist.</summary>
     public required long CommitRecountMs { get; init; }
+    /// <summary>Initial backoff after a failure to fetch an attached commit; doubles each time.</summary>
+    public required long CommitRetryMs { get; init; }
+    /// <summary>Delay after repeated failures to fetch a commit of a model that this node does not store.</summary>
+    public required long SpareCommitRetryMs { get; init; }
+    /// <summary>Interval at which a node looks for commit proofs that it lacks.</summary>
+    public required long CommitProofPollMs { get; init; }
+    /// <summary>Interval at which a node looks for catalogue records that it must sign or renew.</summary>
+    public required long CataloguePollMs { get; init; }
+    /// <summary>Interval at which a node looks for withdrawn models to delete.</summary>
+    public required long WithdrawalPollMs { get; init; }
     /// <summary>How long a fetch tries the holders alone before it may use the download origin too.</summary>
     public required long HolderHeadStartMs { get; init; }
     /// <summary>Initial backoff for a failing download origin; doubles with each failure.</summary>
@@ -257,6 +267,11 @@ public sealed record TimingProfile
         MaxCommitRetryMs = 5 * Minute,
         CommitSpreadMs = 5 * Minute,
         CommitRecountMs = Day,
+        CommitRetryMs = 5 * Second,
+        SpareCommitRetryMs = Day,
+        CommitProofPollMs = 5 * Minute,
+        CataloguePollMs = Minute,
+        WithdrawalPollMs = 5 * Minute,
         HolderHeadStartMs = 15 * Second,
         OriginRetryMs = Second,
         MaxOriginRetryMs = 15 * Minute,
@@ -323,6 +338,11 @@ public sealed record TimingProfile
         MaxCommitRetryMs = 5 * Second,
         CommitSpreadMs = 5 * Second,
         CommitRecountMs = 10 * Second,
+        CommitRetryMs = Second / 2,
+        SpareCommitRetryMs = 10 * Second,
+        CommitProofPollMs = 5 * Second,
+        CataloguePollMs = Second,
+        WithdrawalPollMs = 5 * Second,
         HolderHeadStartMs = 5 * Second,
         OriginRetryMs = Second / 10,
         MaxOriginRetryMs = 2 * Second,

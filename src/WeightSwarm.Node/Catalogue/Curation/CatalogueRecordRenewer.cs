@@ -15,7 +15,7 @@ internal sealed partial class CatalogueRecordRenewer(
     NetworkMembershipService network, CatalogueService catalogue, CuratorPermissionService curators, SwarmHandle swarm,
     RuleSigner rules, SigningKeySelector keys, Clock clock, ILogger<CatalogueRecordRenewer> log) : PeriodicLoop(clock)
 {
-    protected override long IntervalMs => swarm.PollTimings.PlanMs;
+    protected override long IntervalMs => swarm.PollTimings.CataloguePollMs;
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
@@ -29,8 +29,9 @@ internal sealed partial class CatalogueRecordRenewer(
             if (!network.IsFounder) return;
             rules.OnCaughtUp();
             await RenewAsync(curator: null);
+            bool IsMember(NodeId id) => id == snapshot.Self || snapshot.Nodes.ContainsKey(id);
             // An older daemon signed the rules, or the key has moved to this node.
-            if (charter.FounderNode is not { } node || (node != snapshot.Self && !snapshot.Nodes.ContainsKey(node)))
+            if (charter.FounderNode is not { } node || !IsMember(node))
             {
                 using var founder = keys.LoadFounder();
                 await rules.BecomeFounderNodeAsync(founder, charter, stopping);

@@ -16,7 +16,7 @@ internal sealed partial class CommitRecordLoop(
     private Dictionary<Hash256, CommitList> _checked = [];
     private (long Catalogue, bool IsFounder)? _inputs;
 
-    protected override long IntervalMs => swarm.PollTimings.PlanMs;
+    protected override long IntervalMs => swarm.PollTimings.CataloguePollMs;
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {

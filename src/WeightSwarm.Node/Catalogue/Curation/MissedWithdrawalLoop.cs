@@ -15,7 +15,7 @@ internal sealed partial class MissedWithdrawalLoop(
 {
     private long _catalogueVersion = -1;
 
-    protected override long IntervalMs => swarm.PollTimings.PlanMs;
+    protected override long IntervalMs => swarm.PollTimings.CataloguePollMs;
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {

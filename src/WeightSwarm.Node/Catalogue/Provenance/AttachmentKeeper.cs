@@ -74,7 +74,8 @@ internal sealed class AttachmentKeeper(
         var bytesLeft = budgetBytes - models.Sum(one => one.Stored.Bytes);
         foreach (var one in models.Where(one => one.Stored.LacksAny).OrderByDescending(LacksMain))
         {
-            if (gate.IsPaused || (!isHeld && bytesLeft <= 0)) return;
+            var isSpareBudgetUsed = !isHeld && bytesLeft <= 0;
+            if (gate.IsPaused || isSpareBudgetUsed) return;
             var entry = one.Model.Entry;
             var last = _failures.GetValueOrDefault(entry.ModelId);
             if (last?.IsHeld != isHeld) last = null;
@@ -127,7 +128,8 @@ internal sealed class AttachmentKeeper(
     {
         var timings = swarm.Timings;
         var waitMs = !isHeld && failures >= SpareFailures
-            ? timings.CommitRecountMs : Backoff.Compute(timings.CommitPollMs, failures - 1, timings.MaxCommitRetryMs);
+            ? timings.SpareCommitRetryMs
+            : Backoff.Compute(timings.CommitRetryMs, failures - 1, timings.MaxCommitRetryMs);
         return Clock.Now.MonotonicMs + waitMs;
     }
 

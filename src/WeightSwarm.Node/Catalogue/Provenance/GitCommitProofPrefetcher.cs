@@ -19,7 +19,7 @@ internal sealed class GitCommitProofPrefetcher(
 
     private readonly Dictionary<Hash256, int> _spareAttempts = [];
 
-    protected override long IntervalMs => swarm.PollTimings.ReconcileMs;
+    protected override long IntervalMs => swarm.PollTimings.CommitProofPollMs;
 
     protected override bool WaitsFirst => true;
 

@@ -13,7 +13,7 @@ internal sealed class WithdrawnModelDeleter(
 {
     private List<Hash256> _previous = [];
 
-    protected override long IntervalMs => swarm.PollTimings.ReconcileMs;
+    protected override long IntervalMs => swarm.PollTimings.WithdrawalPollMs;
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
