@@ -24,7 +24,8 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
             parts.Publisher.Publish(RecordKind.AuditReport, [], report, AuditReportCodec.GetTtlMs(timings));
         parts.Progress.Update(timings, now);
         // After a start or a sleep, this node may not yet know which holdings were retracted.
-        if (parts.Health.IsQuiet(now) || (!planned && NextDueMs > now.MonotonicMs)) return;
+        if (parts.Health.IsQuiet(now)) return;
+        if (!planned && NextDueMs > now.MonotonicMs) return;
         var view = parts.View.Get();
         parts.Audits.Scan(view, now);
         parts.Audits.Update(view, now);

@@ -30,8 +30,9 @@ internal sealed class DiskCheckPublisher(SwarmComponents parts)
     /// <summary>Notices a list from an earlier run, and entries that arrive after their data was found.</summary>
     public void OnRecord(Record record)
     {
-        if ((record.Kind == RecordKind.DiskCheck && record.Author == parts.Self)
-            || (record.Kind == RecordKind.Entry && !_models.IsEmpty)) Invalidate();
+        var isOwnList = record.Kind == RecordKind.DiskCheck && record.Author == parts.Self;
+        var mayNameFoundData = record.Kind == RecordKind.Entry && !_models.IsEmpty;
+        if (isOwnList || mayNameFoundData) Invalidate();
     }
 
     public void Update(Instant now)
@@ -68,8 +69,9 @@ internal sealed class DiskCheckPublisher(SwarmComponents parts)
         var timings = parts.Records.Timings;
         var listed = old.SelectMany(record => DiskCheckCodec.Read(record)).ToList();
         var mayShrink = now.MonotonicMs - _publishedMs >= GapsPerPage * old.Count * timings.HoldingGapMs;
-        return wanted.Except(listed).Any() || (mayShrink && wanted.Length < listed.Count)
-            || old.Exists(record => now.UnixMs - record.IssuedMs >= timings.LeaseRenewMs / 4);
+        var shrinks = mayShrink && wanted.Length < listed.Count;
+        var needsRenewal = old.Exists(record => now.UnixMs - record.IssuedMs >= timings.LeaseRenewMs / 4);
+        return wanted.Except(listed).Any() || shrinks || needsRenewal;
     }
 
     // Comparing thousands of models after each one that is read would take quadratic time.

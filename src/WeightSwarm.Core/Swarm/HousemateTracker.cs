@@ -70,8 +70,9 @@ internal sealed class HousemateTracker(SwarmComponents parts)
             return peer.MayBeProxied && parts.Locations.SeesCallers
                 && parts.Gossip.Reachability.IPv6.ObservedAddress is null;
         // A VPN server or a proxy on the LAN lends its address to callers from elsewhere.
-        return (FindReply(peer.Peer) is { IsTogether: true } reply && reply.Round == GetRound(peer.Peer))
-            || (!peer.MayBeProxied && ListEndpoints(peer.Peer).Any(end => end.Address.Equals(peer.Remote.Address)));
+        var isConfirmed = FindReply(peer.Peer) is { IsTogether: true } reply && reply.Round == GetRound(peer.Peer);
+        if (isConfirmed) return true;
+        return !peer.MayBeProxied && ListEndpoints(peer.Peer).Any(end => end.Address.Equals(peer.Remote.Address));
     }
 
     // A subnet is not enough: over the years, a provider puts many of its customers into the same one.
@@ -137,7 +138,12 @@ internal sealed class HousemateTracker(SwarmComponents parts)
         && !own.Any(other.Contains);
 
     /// <summary>If the list is full, drops a finished separation, or else a node that has left.</summary>
-    private bool TryMakeRoom() => _mates.Count < Housemate.Max || (_mates.Values
-        .Where(mate => !Members.Contains(mate.Node) || (!mate.IsTogether && !FindReply(mate.Node).IsTogether))
-        .OrderBy(mate => mate.IsTogether).ToList() is [var dropped, ..] && _mates.Remove(dropped.Node));
+    private bool TryMakeRoom()
+    {
+        if (_mates.Count < Housemate.Max) return true;
+        bool HasSeparated(Housemate mate) => !mate.IsTogether && !FindReply(mate.Node).IsTogether;
+        var droppable = _mates.Values.Where(mate => !Members.Contains(mate.Node) || HasSeparated(mate))
+            .OrderBy(mate => mate.IsTogether).ToList();
+        return droppable is [var dropped, ..] && _mates.Remove(dropped.Node);
+    }
 }

@@ -137,10 +137,11 @@ internal sealed class LocationTracker(SwarmComponents parts)
         if (_own.Count >= MaxSightings)
             _own.RemoveWhere((_, old) => !Members.Contains(old.Node) || !Members.Admission.IsAdmitted(old.Node));
         // A peer may have returned to the same subnet after a witness saw it elsewhere.
-        if (!sighting.Prefix.Equals(_own.GetValueOrDefault(sighting.Key)?.Prefix)
-            || (sighting.IsPublic && Members.Locations.GetValueOrDefault(sighting.Node) is { } known
-                && !known.Subnets.Contains(sighting.Subnet)))
-            _located = null;
+        var isNewPrefix = !sighting.Prefix.Equals(_own.GetValueOrDefault(sighting.Key)?.Prefix);
+        bool IsLocatedElsewhere() => sighting.IsPublic
+            && Members.Locations.GetValueOrDefault(sighting.Node) is { } known
+            && !known.Subnets.Contains(sighting.Subnet);
+        if (isNewPrefix || IsLocatedElsewhere()) _located = null;
         _own[sighting.Key] = sighting;
         var published = _reports.GetValueOrDefault(parts.Self).Report?.Sightings ?? [];
         // A peer that was seen long ago may have become one that this node must report.

@@ -53,7 +53,8 @@ internal sealed class OwnEndpointSelector(NodeId id, InboundReachabilityTracker 
         var isAnnounced = self.AnnouncedAddresses.Contains(own.Ip);
         var isPrivate = !IpAddressPrefix.IsPublic(own.Ip) && !IPAddress.IsLoopback(own.Ip);
         var isWildcard = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any);
-        var seen = isWildcard || (isPrivate && IsPublic(path.ObservedAddress)) ? path.ObservedAddress : own.Ip;
+        var isBehindNat = isPrivate && IsPublic(path.ObservedAddress);
+        var seen = isWildcard || isBehindNat ? path.ObservedAddress : own.Ip;
         if (seen is null) return null;
         if (!isAnnounced && !IPAddress.IsLoopback(seen) && !IpAddressPrefix.IsPublic(seen))
         {

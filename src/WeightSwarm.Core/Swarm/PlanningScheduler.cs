@@ -105,8 +105,10 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     {
         var clock = parts.Health.ExplainClockSuspect(now);
         // A monitor that is down, or behind NAT like this node, says nothing about this node's connection.
-        var monitors = parts.Detector.GetMonitors(parts.Self).Where(node => parts.Gossip.HasSessionWith(node)
-            || (parts.View.GetAbsentSinceMs(node) is null && (IsDialable(node) || IsDialable(parts.Self)))).ToList();
+        bool HasPath(NodeId node) => IsDialable(node) || IsDialable(parts.Self);
+        bool ShouldBeConnected(NodeId node) => parts.View.GetAbsentSinceMs(node) is null && HasPath(node);
+        var monitors = parts.Detector.GetMonitors(parts.Self)
+            .Where(node => parts.Gossip.HasSessionWith(node) || ShouldBeConnected(node)).ToList();
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
         return new ReleaseConditions(
@@ -133,8 +135,8 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
 
     private long GetRequestedPassMs(Instant now)
     {
-        var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch
-            || (_wasDegraded && !parts.Health.IsDegraded(now));
+        var hasRecovered = _wasDegraded && !parts.Health.IsDegraded(now);
+        var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch || hasRecovered;
         var wantedMs = mayStartFetch || _hasNewDemand ? long.MinValue : _newModelDueMs;
         return wantedMs is { } fromMs && parts.FetchGate.IsOpen(now)
             ? Math.Max(fromMs, _earliestPassMs) : long.MaxValue;

@@ -29,8 +29,12 @@ internal sealed class StartupFetchGate(
     /// Whether this node may start fetches. Synchronising with a peer ends the quiet period early, but only on a new
     /// connection: those from before a sleep or a jump of the wall clock may be dead.
     /// </summary>
-    public bool IsOpen(Instant now) =>
-        health.HasRecovered && (!health.IsQuiet(now) || (IsReconciled && !IsSearchPending));
+    public bool IsOpen(Instant now)
+    {
+        if (!health.HasRecovered) return false;
+        if (!health.IsQuiet(now)) return true;
+        return IsReconciled && !IsSearchPending;
+    }
 
     /// <summary>
     /// Whether this node has just started and has peers, but has not yet synchronised with one. While true, call

@@ -158,8 +158,9 @@ public sealed class HuggingFaceApiEndpoint(
     private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
     {
         var recursive = IsSet(context, "recursive");
-        var preventCaching = (revision.IsPartial || (revision.MayLackQuantisations && fallback.IsEnabled))
-            && recursive && folder.Length == 0
+        var fallbackMayAddFiles = revision.MayLackQuantisations && fallback.IsEnabled;
+        var mayBeIncomplete = revision.IsPartial || fallbackMayAddFiles;
+        var preventCaching = mayBeIncomplete && recursive && folder.Length == 0
             && context.Request.Headers.UserAgent.ToString().Split("hf_hub/") is [_, var version, ..]
             // These versions may take the invalid Xet hash that prevents caching for a real one.
             && version.Split('.') is not ["1", "22" or "23" or "24" or "25" or "26", ..];

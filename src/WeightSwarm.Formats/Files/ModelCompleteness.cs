@@ -108,12 +108,20 @@ internal sealed partial class ModelCompleteness
         return files.Where(list => formats.Count == 0 || list.Listed.Any(_paths.Contains))
             .SelectMany(list => list.Listed).Where(path => !_paths.Contains(path) && IsRequired(path));
 
-        bool IsRequired(string path) => sets.Contains(WeightFileSelector.GetSetKey(path))
-            || (!path.Split('/').Any(name => name[0] == '.') && (ModelFileClassifier.IsWeightsName(path)
-                ? formats.Count == 0 || (formats.Contains(GetFormat(path)) && !stems.Contains(GetStem(path))
-                    && ModelFileNames.GetExtension(path) != ".gguf" && !WeightFileSelector.IsSideFile(path))
-                : ModelFileClassifier.IsConfigOrScriptName(path) && !WeightFileSelector.IsAlternativeFormatFolder(path)
-                    && ModelFileClassifier.Classify(path, []) != ModelFileKind.ShardIndex));
+        bool IsRequired(string path)
+        {
+            if (sets.Contains(WeightFileSelector.GetSetKey(path))) return true;
+            var isHidden = path.Split('/').Any(name => name[0] == '.');
+            if (isHidden) return false;
+            if (!ModelFileClassifier.IsWeightsName(path)) return IsRequiredConfig(path);
+            if (formats.Count == 0) return true;
+            return formats.Contains(GetFormat(path)) && !stems.Contains(GetStem(path))
+                && ModelFileNames.GetExtension(path) != ".gguf" && !WeightFileSelector.IsSideFile(path);
+        }
+
+        static bool IsRequiredConfig(string path) =>
+            ModelFileClassifier.IsConfigOrScriptName(path) && !WeightFileSelector.IsAlternativeFormatFolder(path)
+            && ModelFileClassifier.Classify(path, []) != ModelFileKind.ShardIndex;
 
         static string GetStem(string path) => ModelPath.GetFolder(path) + ModelPath.GetFileName(path).Split('.')[0];
 

@@ -74,13 +74,17 @@ public static class ModelFileClassifier
     /// Whether a file could be weights in any format, even an unknown one: its name is not that of documentation,
     /// configuration, code, a tokenizer or ExLlama's calibration data.
     /// </summary>
-    public static bool MayBeWeights(string path) =>
-        !((IsConfigOrScriptName(path) && (GetExtension(path) != ".model" || WeightFileSelector.IsSideFile(path)))
-            || GetExtension(path) is ".md" or ".txt" or ".pdf" or ".html" or ".png" or ".jpg" or ".jpeg" or ".gif"
-                or ".svg" or ".webp" or ".mp4" or ".jinja" or ".ipynb" or ".sh" or ".log" or ".csv" or ".parquet"
-            || ModelPath.GetFileName(path).ToLowerInvariant() is ['.', ..] or "license" or "licence" or "notice"
-                or "cal_data.safetensors" or "hidden_states.safetensors"
-            || ChecksumListParser.IsList(path));
+    public static bool MayBeWeights(string path)
+    {
+        var extension = GetExtension(path);
+        var isAmbiguous = extension == ".model" && !WeightFileSelector.IsSideFile(path);
+        if (IsConfigOrScriptName(path) && !isAmbiguous) return false;
+        var hasOtherExtension = extension is ".md" or ".txt" or ".pdf" or ".html" or ".png" or ".jpg" or ".jpeg"
+            or ".gif" or ".svg" or ".webp" or ".mp4" or ".jinja" or ".ipynb" or ".sh" or ".log" or ".csv" or ".parquet";
+        var hasOtherName = ModelPath.GetFileName(path).ToLowerInvariant()
+            is ['.', ..] or "license" or "licence" or "notice" or "cal_data.safetensors" or "hidden_states.safetensors";
+        return !hasOtherExtension && !hasOtherName && !ChecksumListParser.IsList(path);
+    }
 
     /// <summary>
     /// Whether a file that is named like binary weights contains text instead. Names that text files also use (.pt and

@@ -88,10 +88,14 @@ internal static class SkippedFileNames
         || (name is ['.', not '_', ..] && name.Split('.', '_', '-') is var words
             && (words.Any(_secretWords.Contains) || EndsWithAny(words[1], ["rc"])));
 
-    private static bool IsJunk(string name) => (IsHidden(name) || !name.StartsWith('.'))
-        && (_junk.Contains(name) || _junkPrefixes.Any(prefix => HasPrefix(name, prefix))
-            || EndsWithAny(name, _junkSuffixes) || name is ['#', _, .., '#']
-            || (IsHidden(name) && PartialDownloadFile.Parse(name, _ => true) is not null));
+    private static bool IsJunk(string name)
+    {
+        if (name.StartsWith('.') && !IsHidden(name)) return false;
+        var hasJunkName = _junk.Contains(name) || _junkPrefixes.Any(prefix => HasPrefix(name, prefix))
+            || EndsWithAny(name, _junkSuffixes) || name is ['#', _, .., '#'];
+        if (hasJunkName) return true;
+        return IsHidden(name) && PartialDownloadFile.Parse(name, _ => true) is not null;
+    }
 
     private static bool HasPrefix(string name, string prefix) =>
         name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase);

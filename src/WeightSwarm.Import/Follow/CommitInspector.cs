@@ -81,8 +81,11 @@ internal static class CommitInspector
 
         async Task<bool> IsSameAsync(Dictionary<string, ManifestFile> known)
         {
-            bool MayBeSame(HuggingFaceFile file) => known.TryGetValue(file.Path, out var old) && old.Bytes == file.Bytes
-                && (!hashes.TryGetValue(file.Path, out var hash) || hash == $"{old.Sha256}");
+            bool MayBeSame(HuggingFaceFile file)
+            {
+                if (!known.TryGetValue(file.Path, out var old) || old.Bytes != file.Bytes) return false;
+                return !hashes.TryGetValue(file.Path, out var hash) || hash == $"{old.Sha256}";
+            }
 
             if (known.Count != files.Length || files.Length - hashes.Count > MaxHashed || !files.All(MayBeSame))
                 return false;

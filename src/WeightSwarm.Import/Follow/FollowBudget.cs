@@ -89,8 +89,12 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
     public long GetBudgetFor(long bytes) => _rule.AddReserve(UsedBytes + bytes);
 
     /// <summary>Whether a repository may use what is reserved. Further checkpoints of a training run may not.</summary>
-    private bool IsRelease(FollowedRepository repository) => !_rule.AwaitsReleases || (repository.IsNew
-        && (repository.IsCorrection || QuietTime.GetMs(repository, context) == QuietTime.GetMinMs(context)));
+    private bool IsRelease(FollowedRepository repository)
+    {
+        if (!_rule.AwaitsReleases) return true;
+        if (!repository.IsNew) return false;
+        return repository.IsCorrection || QuietTime.GetMs(repository, context) == QuietTime.GetMinMs(context);
+    }
 
     // A model keeps its share while its seeders sleep. A repair, another name or a small commit adds no weights.
     private bool NeedsBudget(FollowDecision decision) => decision.Code is FollowCode.Ready or FollowCode.NoSeeder

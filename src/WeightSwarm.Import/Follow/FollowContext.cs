@@ -98,9 +98,9 @@ public sealed class FollowContext(
     internal long? GetAddedMs(string commit) => _addedMs.Contains(commit) ? _addedMs[commit].Min() : null;
 
     /// <summary>Whether a job's revision is catalogued and, if it comes from a site, can be restored.</summary>
-    internal bool IsPreserved(StoredDownloadJob job) => Models[job.FollowKey].Any(
-        model => model.Entry.Revision == job.Revision
-            && (job is not CataloguedTorrentJob || HasSources(model.Entry.ModelId)));
+    internal bool IsPreserved(StoredDownloadJob job) => Models[job.FollowKey]
+        .Where(model => model.Entry.Revision == job.Revision)
+        .Any(model => job is not CataloguedTorrentJob || HasSources(model.Entry.ModelId));
 
     private static IEnumerable<string> ListNames(CatalogueEntry entry) =>
         entry.Aliases.Commits.Select(alias => alias.Model).Union(entry.Aliases.Names.Add(entry.Repository))

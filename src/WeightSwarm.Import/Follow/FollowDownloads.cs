@@ -103,12 +103,14 @@ public sealed class FollowDownloads(
         .. jobs.List().Where(job => job.DiscardAtMs <= clock.Now.MonotonicMs && job.Stored switch
         {
             HubDownloadJob { IsFollowed: true } hub when hub.Outcome is JobOutcome.Running or JobOutcome.Failed =>
-                store.All.Any(follower => follower.Plan?.Supersedes(hub) == true)
-                || (hub.Outcome == JobOutcome.Failed && context.Models[hub.Model].Any(model =>
-                    model.AddedMs > hub.StartedMs && model.Entry.Completeness == ModelFileSetCompleteness.Commit)),
+                store.All.Any(follower => follower.Plan?.Supersedes(hub) == true) || IsOutdatedFailure(hub, context),
             var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),
         }),
     ];
+
+    private static bool IsOutdatedFailure(HubDownloadJob job, FollowContext context) =>
+        job.Outcome == JobOutcome.Failed && context.Models[job.Model].Any(
+            model => model.AddedMs > job.StartedMs && model.Entry.Completeness == ModelFileSetCompleteness.Commit);
 
     /// <summary>
     /// Ends a superseded download. Its complete weights may exist nowhere else, so it stays as a failed job for as long

@@ -82,12 +82,15 @@ internal sealed class FollowLoop(
         if (_catchUpUntilMs == 0) return false;
         _catchUpUntilMs ??= Clock.Now.MonotonicMs + swarm.Timings.FollowMs;
         // The records of other nodes may have expired in an old image, but their addresses have not.
-        var expectsPeers = node.Values.CaughtUpAfterRestore.Get() == 0
-            || (swarm.Current is { } current && node.KnowsOtherNodes(current.Self));
+        bool KnowsAddresses() => swarm.Current is { } current && node.KnowsOtherNodes(current.Self);
+        var expectsPeers = node.Values.CaughtUpAfterRestore.Get() == 0 || KnowsAddresses();
         // The core's time does not advance while it is idle.
         swarm.Post(new CoreInput.Tick());
-        var mayBeBehind = await swarm.QueryAsync(
-            core => core is { IsSynchronised: false } && (expectsPeers || core.View?.Nodes.Count > 1), stopping);
+        var mayBeBehind = await swarm.QueryAsync(core =>
+        {
+            if (core is not { IsSynchronised: false }) return false;
+            return expectsPeers || core.View?.Nodes.Count > 1;
+        }, stopping);
         if (!mayBeBehind || Clock.Now.MonotonicMs >= _catchUpUntilMs) _catchUpUntilMs = 0;
         return _catchUpUntilMs > 0;
     }

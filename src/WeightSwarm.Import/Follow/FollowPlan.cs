@@ -74,8 +74,8 @@ public sealed class FollowPlan
     /// <summary>
     /// Whether a running download may continue. A catalogue that is still arriving is no reason to stop.
     /// </summary>
-    internal bool Wants(string key) => Decisions.Any(one =>
-        one.Repository.Keys.Contains(key) && (one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing));
+    internal bool Wants(string key) => Decisions.Where(one => one.Repository.Keys.Contains(key))
+        .Any(one => one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing);
 
     /// <summary>Whether the head has taken the place of the commit that a job downloads.</summary>
     internal bool Supersedes(HubDownloadJob job) => Decisions.Any(head => Supersedes(head, job));
@@ -101,7 +101,8 @@ public sealed class FollowPlan
     /// <summary>Lists the repositories to inspect or to download, the most urgent first.</summary>
     internal IEnumerable<FollowDecision> ListNext(bool isNew, bool mayDownload)
     {
-        if (IsSuspended || (_rule.IsMirror && _site is null)) return [];
+        var awaitsSite = _rule.IsMirror && _site is null;
+        if (IsSuspended || awaitsSite) return [];
         // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
         IEnumerable<FollowDecision> List(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
             .OrderBy(one => _site is null ? 0 : one.Repository.Failures);
@@ -112,10 +113,13 @@ public sealed class FollowPlan
     }
 
     /// <summary>Whether the owner's own options or decline rules leave a repository out.</summary>
-    internal bool IsLeftOutByOwner(FollowedRepository repository) =>
-        (FindExclusion(repository) ?? FindFilter(repository)) is not null
-        || (!_rule.Licences.Contains(FollowRule.DefaultLicences) && repository.Licence.Length > 0
-            && !_rule.Accepts(repository.Licence) && repository.Head?.InheritsLicence != true);
+    internal bool IsLeftOutByOwner(FollowedRepository repository)
+    {
+        if ((FindExclusion(repository) ?? FindFilter(repository)) is not null) return true;
+        var ownerChoseLicences = !_rule.Licences.Contains(FollowRule.DefaultLicences);
+        var hasOwnLicence = repository.Licence.Length > 0 && repository.Head?.InheritsLicence != true;
+        return ownerChoseLicences && hasOwnLicence && !_rule.Accepts(repository.Licence);
+    }
 
     private FollowDecision Decide(FollowedRepository repository)
     {
@@ -135,7 +139,8 @@ public sealed class FollowPlan
         var isLost = _context.Lost.Contains(listed.Key);
         if (!isLost && HasHead(repository, revisions))
             return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
-        if (!isLost && (repository.WasWithdrawn || _context.IsWithdrawn(repository)))
+        var isWithdrawn = repository.WasWithdrawn || _context.IsWithdrawn(repository);
+        if (!isLost && isWithdrawn)
             return Skip(new(FollowCode.Withdrawn, "withdrawn from the catalogue"));
         if (_context.IsHeadWithdrawn(repository))
             return Skip(new(FollowCode.Withdrawn, "its newest commit was withdrawn from the catalogue"));
@@ -167,9 +172,14 @@ public sealed class FollowPlan
         var (name, commit) = (repository.Listed.Name, repository.Listed.Commit);
         if (repository.Listed.IsOnSite) return revisions.Count > 0;
         var entries = revisions.SelectMany(model => model.Entry.ListCommits()).ToList();
-        var head = entries.Find(entry => entry.Completeness == ModelFileSetCompleteness.Commit
-            && ((entry.Revision == commit && (repository.IsGone || IsNamed(entry.Model)))
-                || entry.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))));
+        bool IsHead(CatalogueEntry entry)
+        {
+            if (entry.Completeness != ModelFileSetCompleteness.Commit) return false;
+            if (entry.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))) return true;
+            if (entry.Revision != commit) return false;
+            return repository.IsGone || IsNamed(entry.Model);
+        }
+        var head = entries.Find(IsHead);
         if (head is null) return false;
         var main = ModelReferenceResolver.FindByRef(entries.FindAll(entry => entry.Model == head.Model), GitRef.Main);
         return repository.IsGone || main.IsEmpty || main.Contains(head);
@@ -228,8 +238,8 @@ public sealed class FollowPlan
         // Only the inspection reads a licence file.
         var mayBeInFile = licence.Length == 0 && !listed.IsOnSite && repository.Head is null;
         if (!listed.IsServed || mayBeInFile || _rule.Accepts(licence)) return null;
-        var mayInherit = !listed.IsOnSite && repository is { Head: null, Revisions: > 0 }
-            && (_hasToken || !listed.IsGated);
+        var canInspect = _hasToken || !listed.IsGated;
+        var mayInherit = !listed.IsOnSite && repository is { Head: null, Revisions: > 0 } && canInspect;
         if (mayInherit || repository.Head?.InheritsLicence == true) return null;
         if (repository.Verdict?.Code == FollowCode.Licence) return repository.Verdict;
         return new(FollowCode.Licence, licence.Length == 0

@@ -20,8 +20,9 @@ internal static class FollowProgress
     /// <summary>Updates a rule's state, and sets its <see cref="Follower.Plan"/>.</summary>
     public static void Plan(Follower follower, FollowContext context)
     {
+        bool SharesLineage(FollowState state) => state.Lineage is not null && state.Lineage == context.Lineage;
         follower.Update(state =>
-            state.Network == context.Network || (state.Lineage is not null && state.Lineage == context.Lineage)
+            state.Network == context.Network || SharesLineage(state)
                 ? (state with { Network = context.Network, Lineage = context.Lineage })
                     .Change(one => Reconcile(FollowBudget.Recharge(one, state.Unrecorded, context), context))
                 : state);
@@ -60,8 +61,13 @@ internal static class FollowProgress
         var revisions = context.GetRevisions(repository);
         if (MayHaveOtherLicence(repository, revisions)) repository = repository with { Head = null, Verdict = null };
         // The verdict came from a comparison with the catalogued revisions.
-        var isStale = (repository.Verdict?.Code == FollowCode.Ready && revisions.Count != repository.Revisions)
-            || (repository.Verdict?.Code == FollowCode.Unchanged && revisions.Count < repository.Revisions);
+        var isStale = repository.Verdict?.Code switch
+        {
+            FollowCode.Ready => revisions.Count != repository.Revisions,
+            FollowCode.Unchanged => revisions.Count < repository.Revisions,
+            _ => false,
+        };
+        var staysWithdrawn = repository.WasWithdrawn && revisions.Count == 0;
         var all = context.GetJobs(repository).Select(one => one.Stored).ToList();
         var job = all.Find(one => one is { IsFollowed: true, Outcome: JobOutcome.Running })
             ?? all.FindLast(one => one.Revision == repository.JobRevision);
@@ -71,7 +77,7 @@ internal static class FollowProgress
             IsNew = repository.IsNew || context.Lost.Contains(repository.Key),
             NewOwner = CheckOwner(repository, revisions, context),
             WasCatalogued = repository.WasCatalogued || revisions.Count > 0,
-            WasWithdrawn = context.IsWithdrawn(repository) || (repository.WasWithdrawn && revisions.Count == 0),
+            WasWithdrawn = context.IsWithdrawn(repository) || staysWithdrawn,
             JobRevision = job is { Outcome: JobOutcome.Running } ? job.Revision : null,
             Verdict = isStale ? null : repository.Verdict,
         };
@@ -79,8 +85,8 @@ internal static class FollowProgress
         if (job is null && repository.JobRevision is not null && !IsCatalogued(repository, revisions))
             return updated with { Verdict = _cancelled };
         var isSite = repository.Listed.IsOnSite;
-        var isOfHead = isSite
-            || (job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit);
+        var isOfListedCommit = job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
+        var isOfHead = isSite || isOfListedCommit;
         if (job is not { IsFinished: true } || !isOfHead) return updated;
         if (job.Outcome == JobOutcome.Failed) return Fail(updated, job.GetError(), context.NowMs, context.CheckMs);
         // On a site the verdict expires, because the model may have to be repaired.
@@ -93,15 +99,20 @@ internal static class FollowProgress
     }
 
     /// <summary>Whether a curator may have decided the licence since the inspection, or this version would.</summary>
-    private static bool MayHaveOtherLicence(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
-        repository is { Head: { } head, JobRevision: null, Verdict.Code: FollowCode.Ready or FollowCode.Licence }
-        && (revisions.Count != repository.Revisions
-            || (head.InheritsLicence is null && head.Licence != repository.Listed.Licence)
-            || head is { InheritsLicence: null, Licence: "" });
+    private static bool MayHaveOtherLicence(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
+    {
+        if (repository is not { Head: { } head, JobRevision: null }) return false;
+        if (repository.Verdict?.Code is not (FollowCode.Ready or FollowCode.Licence)) return false;
+        if (revisions.Count != repository.Revisions) return true;
+        var hasListedLicence = head.Licence is not "" && head.Licence == repository.Listed.Licence;
+        return head.InheritsLicence is null && !hasListedLicence;
+    }
 
-    private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions) =>
-        !repository.Listed.IsOnSite
-        && (repository.Verdict?.Code == FollowCode.Unchanged || FollowPlan.HasHead(repository, revisions));
+    private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
+    {
+        if (repository.Listed.IsOnSite) return false;
+        return repository.Verdict?.Code == FollowCode.Unchanged || FollowPlan.HasHead(repository, revisions);
+    }
 
     /// <summary>Notices a new owner, and its acceptance. The rule decides only if the catalogue has no id.</summary>
     private static OwnerChange? CheckOwner(

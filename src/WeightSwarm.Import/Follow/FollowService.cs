@@ -140,9 +140,9 @@ public sealed class FollowService(
         var hubUrl = store.All.Where(one => !one.Rule.IsMirror).Select(one => one.Rule.Hub)
             .FirstOrDefault(url => text.StartsWith(url, StringComparison.Ordinal));
         var site = SiteAddress.IsUrl(text) ? FollowRule.Create(SiteAddress.Parse(text)) : null;
-        var source = site is not null
-            && (store.Find(site) is not null || FollowSource.ParseSite(text, hubUrl ?? "") is (not null, false))
-            ? site.Source : FollowSource.Parse(text, hubUrl ?? "").Source;
+        bool MeansSite(FollowRule rule) =>
+            store.Find(rule) is not null || FollowSource.ParseSite(text, hubUrl ?? "") is (not null, false);
+        var source = site is not null && MeansSite(site) ? site.Source : FollowSource.Parse(text, hubUrl ?? "").Source;
         var named = store.All.Where(one => one.Rule.Source.Equals(source, StringComparison.OrdinalIgnoreCase)).ToList();
         _draft = null;
         return named.Count > 0 ? downloads.ChangeRulesAsync(() => named.ForEach(store.Remove), cancellation)

@@ -10,8 +10,13 @@ public static partial class FollowSource
     internal const string CollectionPrefix = "collections/";
 
     /// <summary>Whether an argument of <c>add</c> names several models: ORG/GLOB or a collection.</summary>
-    public static bool IsGroup(string text, string hub) => Split(text, hub).Source is var source
-        && SourceRegex().IsMatch(source) && (source.AsSpan().ContainsAny('*', '?') || source.Count('/') == 2);
+    public static bool IsGroup(string text, string hub)
+    {
+        var source = Split(text, hub).Source;
+        if (!SourceRegex().IsMatch(source)) return false;
+        var isCollection = source.Count('/') == 2;
+        return isCollection || source.AsSpan().ContainsAny('*', '?');
+    }
 
     /// <summary>
     /// Returns ORG, ORG/GLOB or collections/OWNER/SLUG, and the server's URL with a slash if the text has one.

@@ -48,8 +48,11 @@ internal sealed class ListingMerger
             .RemoveRange(removed.Select(known => known.Key));
     }
 
-    private bool KeepsItsName(ListedRepository listed) => _state.Repositories.TryGetValue(listed.Key, out var known)
-        && (!listed.HasId || !known.Listed.HasId || known.Listed.Id == listed.Id);
+    private bool KeepsItsName(ListedRepository listed)
+    {
+        if (!_state.Repositories.TryGetValue(listed.Key, out var known)) return false;
+        return !listed.HasId || !known.Listed.HasId || known.Listed.Id == listed.Id;
+    }
 
     private FollowedRepository DropTakenNames(FollowedRepository repository) =>
         repository with { FormerNames = repository.FormerNames.RemoveAll(_listedKeys.Contains) };
@@ -74,10 +77,11 @@ internal sealed class ListingMerger
     private FollowedRepository Continue(FollowedRepository known, ListedRepository listed)
     {
         var before = known.Listed;
+        var isNoLongerGated = before.IsGated && !listed.IsGated;
         var merged = known with
         {
             Listed = listed.HasId ? listed : listed with { Id = before.Id },
-            IsNew = known.IsNew || (before.IsGated && !listed.IsGated),
+            IsNew = known.IsNew || isNoLongerGated,
             IsGone = false,
             GoneMs = 0,
         };
@@ -102,7 +106,8 @@ internal sealed class ListingMerger
     private FollowedRepository Replace(FollowedRepository previous, FollowedRepository repository)
     {
         var change = previous.NewOwner;
-        if (change is null && (previous.WasCatalogued || previous.WasCharged))
+        var wasInUse = previous.WasCatalogued || previous.WasCharged;
+        if (change is null && wasInUse)
             change = new(_nowMs, previous.Listed.Id);
         if (change is not null)
             repository = repository with { NewOwner = change.FormerId == repository.Listed.Id ? null : change };

@@ -16,8 +16,9 @@ internal static class MirroredNames
         var isSameRevision = IsTaken($"{entry.Model}@{entry.Revision.Split('+')[0]}");
         // A proof shows that files belong to a commit, but not that none is missing.
         var isSubset = named.Any(other => other.Revision == entry.Revision && other.Bytes > entry.Bytes);
-        if (named.Any(other => other.Repository != entry.Repository) || isSubset
-            || (isSameRevision && entry.ProofHash is null))
+        var isOtherRepository = named.Any(other => other.Repository != entry.Repository);
+        var isUnprovenRival = isSameRevision && entry.ProofHash is null;
+        if (isOtherRepository || isSubset || isUnprovenRival)
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.Rejected,
                 $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");

@@ -57,7 +57,8 @@ internal static class MissedReleases
     private static FollowVerdict? Find(FollowDecision decision, FollowRule rule, FollowPlan plan, FollowContext context)
     {
         var repository = decision.Repository;
-        if (decision.Status == FollowStatus.Preserved || (!repository.IsNew && repository.NewOwner is null)
+        var isOldRelease = !repository.IsNew && repository.NewOwner is null;
+        if (decision.Status == FollowStatus.Preserved || isOldRelease
             || decision.Code is FollowCode.Withdrawn or FollowCode.Cancelled or FollowCode.Missing
             || plan.IsLeftOutByOwner(repository)) return null;
         if (repository.IsGone && decision.Status == FollowStatus.Skipped)

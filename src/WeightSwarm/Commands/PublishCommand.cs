@@ -60,8 +60,9 @@ internal static class PublishCommand
     {
         var writes = request.Folder.Length > 0;
         if (writes && request.Stop) throw CliException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
-        if (!writes && (request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0
-            || request.Gateways.Count > 0))
+        var hasSiteOptions = request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0
+            || request.Gateways.Count > 0;
+        if (!writes && hasSiteOptions)
             throw CliException.Usage(
                 "--url, --gateway, --seeder, --invite and --keep require DIR, the folder for the site");
         session.AfterInterrupt = "run the same command again to finish the update";

@@ -187,9 +187,9 @@ internal static class RestoreCommand
                 RestoreInDaemonAsync(daemon, request, report));
         var writer = RestoreTargetPermissions.Choose(request.Folder, request.Verify, session);
         // The daemon must not follow a user's links with its own rights, nor write as root where a user can add links.
-        if (writer.IsDenied && !request.Verify
-            && (writer.HasUserLink || (daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly)))
-            throw writer.CreateDeniedError();
+        var wouldWriteAsRoot = daemonUser == 0 && CliSession.IsRoot && !writer.IsRootOnly;
+        var isUnsafeForDaemon = writer.HasUserLink || wouldWriteAsRoot;
+        if (writer.IsDenied && !request.Verify && isUnsafeForDaemon) throw writer.CreateDeniedError();
         var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
         try
         {

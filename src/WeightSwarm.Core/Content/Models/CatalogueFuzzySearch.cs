@@ -76,9 +76,12 @@ internal static class CatalogueFuzzySearch
             .Concat(entry.Attachments.Select(one => one.Revision))
             .Any(revision => revision.StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
-    private static bool HasSource(CatalogueEntry entry, string name) =>
-        (name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name)))
-        || entry.Aliases.Torrents.Contains(name, StringComparer.OrdinalIgnoreCase);
+    private static bool HasSource(CatalogueEntry entry, string name)
+    {
+        if (entry.Aliases.Torrents.Contains(name, StringComparer.OrdinalIgnoreCase)) return true;
+        if (!name.Contains('/', StringComparison.Ordinal)) return false;
+        return RefersTo(entry.Source, name) || RefersTo(entry.Origin, name);
+    }
 
     /// <summary>Whether a URL refers to exactly this model name, not just one that starts with it.</summary>
     private static bool RefersTo(string address, string name) =>

@@ -12,9 +12,10 @@ public static class CommitEntryRanking
         // Outside a commit, an entry gives way only to the one that adds its hidden files.
         var completed = entries.Where(entry => entry.KeepsHiddenFiles && !ModelName.IsCommit(GetKey(entry).Revision))
             .ToLookup(entry => (entry.Model, entry.Revision));
-        return entries.RemoveAll(entry => byCommit[GetKey(entry)].Any(other => Supersedes(other, entry))
-            || (!entry.KeepsHiddenFiles
-                && completed[(entry.Model, entry.Revision)].Any(one => one.Files > entry.Files)));
+        bool IsSuperseded(CatalogueEntry entry) => byCommit[GetKey(entry)].Any(other => Supersedes(other, entry));
+        bool LacksHiddenFiles(CatalogueEntry entry) =>
+            !entry.KeepsHiddenFiles && completed[(entry.Model, entry.Revision)].Any(one => one.Files > entry.Files);
+        return entries.RemoveAll(entry => IsSuperseded(entry) || LacksHiddenFiles(entry));
     }
 
     /// <summary>
@@ -34,10 +35,12 @@ public static class CommitEntryRanking
     /// Whether the revision with these entries must not stand in for main. An entry that was added by commit id does
     /// not decide that alone, because it may only complete an older entry that answers for main.
     /// </summary>
-    public static bool IsOffMain(IReadOnlyCollection<CatalogueEntry> entries) =>
-        entries.All(entry => entry.Aliases.FindRef(GitRef.Main) is null)
-        && (entries.All(entry => entry.Aliases.IsOffMain)
-            || entries.Any(entry => entry.Aliases is { IsOffMain: true, Refs.IsEmpty: false }));
+    public static bool IsOffMain(IReadOnlyCollection<CatalogueEntry> entries)
+    {
+        if (entries.Any(entry => entry.Aliases.FindRef(GitRef.Main) is not null)) return false;
+        var isOnOtherRef = entries.Any(entry => entry.Aliases is { IsOffMain: true, Refs.IsEmpty: false });
+        return isOnOtherRef || entries.All(entry => entry.Aliases.IsOffMain);
+    }
 
     /// <summary>Returns a key that the entries of one commit share. Any other entry has a key of its own.</summary>
     public static (string Model, string Revision) GetKey(CatalogueEntry entry) => (entry.Model,

@@ -54,7 +54,8 @@ public sealed class CommitList
         {
             var own = Find(other);
             // The higher round also wins in copies that have merged the other statement already.
-            if (own is not null && (own.Round != other.Round || own.IsWithdrawn)) return own.AtLeast(other.Round);
+            var mayBeAmended = own is { IsWithdrawn: false } && own.Round == other.Round;
+            if (own is not null && !mayBeAmended) return own.AtLeast(other.Round);
             // Its description of the files stands, so only names, labels and a missing proof are taken.
             if (own is not null)
                 return own with

@@ -57,9 +57,9 @@ public sealed class LicenceExpression
     /// </summary>
     private static bool Matches(string pattern, string term)
     {
+        if (FileGlob.MatchesName(pattern, term)) return true;
         var exception = term.IndexOf(' ', StringComparison.Ordinal);
-        return FileGlob.MatchesName(pattern, term) ||
-            (exception > 0 && FileGlob.MatchesName(pattern, term[..exception]));
+        return exception > 0 && FileGlob.MatchesName(pattern, term[..exception]);
     }
 
     private static List<string> JoinExceptions(string[] words)
@@ -90,7 +90,7 @@ public sealed class LicenceExpression
             else if (!IsOperator(word)) terms.Add(word);
             else
             {
-                while (operators.Count > 0 && operators.Peek() is var top && (top == And || (top == Or && word == Or)))
+                while (operators.TryPeek(out var top) && IsAppliedBefore(top, word))
                     terms.Add(operators.Pop());
                 operators.Push(word);
             }
@@ -102,6 +102,8 @@ public sealed class LicenceExpression
         }
         return isValid;
     }
+
+    private static bool IsAppliedBefore(string left, string right) => left == And || (left == Or && right == Or);
 
     /// <summary>Whether the terms form exactly one expression in reverse Polish notation.</summary>
     private static bool IsWellFormed(List<string> terms)

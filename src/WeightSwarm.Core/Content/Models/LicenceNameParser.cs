@@ -108,8 +108,9 @@ public static partial class LicenceNameParser
     /// </summary>
     public static LicenceParseResult ParseCard(IReadOnlyList<string> licences, string name)
     {
-        var isOther = licences is [var only] && (only.Equals("other", StringComparison.OrdinalIgnoreCase) ||
-            only.Equals("unknown", StringComparison.OrdinalIgnoreCase));
+        static bool IsPlaceholder(string licence) => licence.Equals("other", StringComparison.OrdinalIgnoreCase)
+            || licence.Equals("unknown", StringComparison.OrdinalIgnoreCase);
+        var isOther = licences is [var only] && IsPlaceholder(only);
         if (isOther && name.Length > 0) return ParseCustomName(name);
         var read = licences.Select(Parse).ToList();
         if (read.Find(result => result.Licence is null) is { } invalid) return invalid;

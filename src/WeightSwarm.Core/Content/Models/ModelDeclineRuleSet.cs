@@ -42,11 +42,12 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
     private bool Applies(int at, ModelFilterAttributes model)
     {
         var rule = Rules[at];
-        return (rule.ModelPrefix == 0 || rule.ModelPrefix == model.Prefix) &&
-            !rule.IsEmpty && (rule.LargerThan == 0 || model.Bytes > rule.LargerThan) &&
-            (rule.Hazard.Length == 0 || model.Hazards.Contains(rule.Hazard, StringComparer.Ordinal)) &&
-            (_licences[at].Length == 0 || model.Licence.RequiresLicence(_licences[at])) &&
-            (_names[at] is not { } name || name.Matches(model.Name));
+        if (rule.ModelPrefix != 0 && rule.ModelPrefix != model.Prefix) return false;
+        if (rule.IsEmpty) return false;
+        if (rule.LargerThan != 0 && model.Bytes <= rule.LargerThan) return false;
+        if (rule.Hazard.Length > 0 && !model.Hazards.Contains(rule.Hazard, StringComparer.Ordinal)) return false;
+        if (_licences[at].Length > 0 && !model.Licence.RequiresLicence(_licences[at])) return false;
+        return _names[at] is not { } name || name.Matches(model.Name);
     }
 }
 

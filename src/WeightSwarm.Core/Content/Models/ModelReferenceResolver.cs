@@ -36,8 +36,10 @@ public static class ModelReferenceResolver
         address = address with { Name = DatasetName.ToCatalogueName(address.Name) };
         var named = FindByName(address.Name, entries);
         var found = FilterByRevision(named, address.Revision);
-        if (named.Count == 0 || (address.Revision.Length > 0 && GitRef.Shorten(address.Revision) != GitRef.Main
-            && found.All(entry => entry.Completeness == ModelFileSetCompleteness.Selection)))
+        var namesOtherRevision = address.Revision.Length > 0 && GitRef.Shorten(address.Revision) != GitRef.Main;
+        var lacksWholeRevision = namesOtherRevision
+            && found.All(entry => entry.Completeness == ModelFileSetCompleteness.Selection);
+        if (named.Count == 0 || lacksWholeRevision)
         {
             var wanted = named.Count == 0 ? address : address with { Name = named[0].Model };
             found = [.. found.Union(ofAnyKind.Where(entry => FindCommitAlias(entry, wanted) is not null))];
@@ -155,8 +157,12 @@ public static class ModelReferenceResolver
 
     private static bool MatchesExactly(CatalogueEntry entry, string text)
     {
-        if (text.StartsWith(entry.Model, StringComparison.Ordinal) && text.AsSpan(entry.Model.Length) is var rest
-            && (rest.IsEmpty || (rest[0] == '@' && rest[1..].SequenceEqual(entry.Revision)))) return true;
+        if (text.StartsWith(entry.Model, StringComparison.Ordinal))
+        {
+            var rest = text.AsSpan(entry.Model.Length);
+            var namesRevision = rest is ['@', ..] && rest[1..].SequenceEqual(entry.Revision);
+            if (rest.IsEmpty || namesRevision) return true;
+        }
         // An info-hash alone means exactly the files of its torrent.
         if (entry.Attachment is not null)
             return text.EndsWith(entry.Revision, StringComparison.Ordinal) && text == FormatExact(entry);

@@ -24,7 +24,8 @@ internal sealed record SignedCommits(NodeId Founder, ImmutableArray<SignedCommit
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, IEnumerable<SignedCommit> recorded, NodeId founder,
         CuratorStorageBudgetChecker curation, Charter? charter)
     {
-        var inEntries = entries.Where(e => e.Author == founder || (e.Entry.Active && curation.IsWithinBudget(e)))
+        bool IsInForce(AuthoredCatalogueEntry curated) => curated.Entry.Active && curation.IsWithinBudget(curated);
+        var inEntries = entries.Where(e => e.Author == founder || IsInForce(e))
             .SelectMany(e => e.Entry.Commits.All, (e, commit) => new SignedCommit(e.Author, commit, SignedMs: null));
         return new(founder, [.. recorded.Concat(inEntries).Where(one => one.Author == founder || IsPermitted(one))]);
 

@@ -47,7 +47,8 @@ public static class SpdxLicenceValidator
     {
         var isOperator = _operators.Contains(word, StringComparer.OrdinalIgnoreCase);
         var opens = word == "(";
-        if (state.ExpectsLicence != (opens || (!isOperator && word != ")")))
+        var startsOperand = !isOperator && word != ")";
+        if (state.ExpectsLicence != startsOperand)
             return Fail($"found '{word}' where {(state.ExpectsLicence ? "a licence" : "AND, OR or WITH")} is expected");
         if (opens && state.ExpectsException) return Fail("found '(' where an SPDX exception is expected");
         state.Depth += opens ? 1 : word == ")" ? -1 : 0;

@@ -155,7 +155,8 @@ internal sealed class AuditRunner(
     {
         var (copy, timings) = (audit.Copy, view.Policy.Timings);
         var isTurn = audit.Cause == AuditCause.Routine;
-        if (!view.IsAdvertised(copy) || (isTurn && HasPassed(copy, view, now))) return;
+        if (!view.IsAdvertised(copy)) return;
+        if (isTurn && HasPassed(copy, view, now)) return;
         // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
@@ -221,9 +222,13 @@ internal sealed class AuditRunner(
         var timings = view.Policy.Timings;
         var oldestMs = now.UnixMs - Math.Max(timings.LostMs, 4 * timings.AuditMs);
         var outdatedMs = Tracker.Copies.Count > MaxHistories ? now.UnixMs - AuditReportCodec.GetFreshMs(timings) : 0;
-        bool IsUnused(ReplicaKey copy, ReplicaAuditHistory history) => history.RestartMs < oldestMs
-            && ((history is { HasCredit: true, DeniedMs: 0 } && history.PassedMs < outdatedMs)
-                || (Math.Max(history.PassedMs, history.FailedMs) < oldestMs && !view.IsAdvertised(copy)));
+        bool IsUnused(ReplicaKey copy, ReplicaAuditHistory history)
+        {
+            if (history.RestartMs >= oldestMs) return false;
+            var isOutdatedPass = history is { HasCredit: true, DeniedMs: 0 } && history.PassedMs < outdatedMs;
+            if (isOutdatedPass) return true;
+            return Math.Max(history.PassedMs, history.FailedMs) < oldestMs && !view.IsAdvertised(copy);
+        }
         foreach (var (copy, _) in Tracker.Copies.Where(copy => IsUnused(copy.Key, copy.Value)).ToList())
         {
             _unsaved.Remove(copy);

@@ -72,7 +72,8 @@ internal sealed class AuditSchedule(SwarmView view, Instant now)
         for (var node = 0; node < _nodes.Count; node++)
         {
             var score = RendezvousHashing.Draw(order, _nodes.Digests[node]);
-            if (score > own || (score == own && node >= self) || !MayAudit(node, holder)) continue;
+            var ranksAhead = score == own ? node < self : score < own;
+            if (!ranksAhead || !MayAudit(node, holder)) continue;
             // Sixteen nodes rank higher. Most nodes reach this early exit quickly.
             if (count == MaxConsidered - 1) return -1;
             count = Insert(node, order, ahead, count);
@@ -111,8 +112,9 @@ internal sealed class AuditSchedule(SwarmView view, Instant now)
         return true;
     }
 
-    private bool MayAudit(int node, int holder) =>
-        node != holder && (!_nodes.Young[node] || node == _nodes.Self) && !ShareDomain(node, holder);
+    private bool MayAudit(int node, int holder) => node != holder && IsTrusted(node) && !ShareDomain(node, holder);
+
+    private bool IsTrusted(int node) => !_nodes.Young[node] || node == _nodes.Self;
 
     private bool ShareDomain(int one, int other)
     {

@@ -134,7 +134,8 @@ internal sealed class DueAuditFinder(
         {
             (long StartedMs, bool IsAbsent) state = (node.StartedMs, node.AbsentSinceMs is not null);
             var isKnown = _members.TryGetValue(id, out var before);
-            if (id == self || (isKnown && state == before)) continue;
+            var isUnchanged = isKnown && state == before;
+            if (id == self || isUnchanged) continue;
             _members[id] = state;
             // An earlier start time also means a restart: the clock was wrong at one of the two starts.
             if (isKnown && state.StartedMs != before.StartedMs) OnHolderRestarted(view, id, now);

@@ -152,15 +152,19 @@ internal sealed class RoutineAuditPlanner(
         foreach (var slice in holder.Verified.Slices)
         {
             var copy = new ReplicaKey(holder.Node, model, slice);
+            var history = tracker.Get(copy);
             // A failed replica is retried on a schedule of its own.
-            if (tracker.Get(copy) is var history && (!history.HasCredit || history.PassedMs >= sufficientMs)) continue;
+            if (!history.HasCredit || history.PassedMs >= sufficientMs) continue;
             var epoch = GetEpoch(copy, now.UnixMs, view.Policy.Timings);
             var rank = schedule.GetAuditorRank(self, copy, epoch);
             if (rank < 0) continue;
-            // In a window all ranks run at once, so an overdue replica is left to its first auditor that is online.
-            if (rank <= plan.MaxRank || ((plan.StepMs > 0 || AreOffline(view, schedule.GetAuditors(copy, epoch), rank))
-                && freshness.IsOverdue(copy)))
-                turns.Add(new RoutineAudit(copy, rank, history.PassedMs));
+            if (rank > plan.MaxRank)
+            {
+                // In a window all ranks run at once, so an overdue replica is left to its first online auditor.
+                var mayStandIn = plan.StepMs > 0 || AreOffline(view, schedule.GetAuditors(copy, epoch), rank);
+                if (!mayStandIn || !freshness.IsOverdue(copy)) continue;
+            }
+            turns.Add(new RoutineAudit(copy, rank, history.PassedMs));
         }
         turns.Sort((a, b) => (a.PassedMs, a.Copy.Slice).CompareTo((b.PassedMs, b.Copy.Slice)));
         return turns;

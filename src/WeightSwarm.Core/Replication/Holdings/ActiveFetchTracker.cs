@@ -170,8 +170,9 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
         foreach (var (key, fetch) in _fetching.ToList())
         {
             var (grown, ageMs) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
-            if ((grown >= ProgressStepPercent && ageMs >= timings.HoldingGapMs)
-                || (grown > 0 && ageMs >= timings.LastCopy.ClaimTtlMs / 2))
+            var isStepDue = grown >= ProgressStepPercent && ageMs >= timings.HoldingGapMs;
+            var isRenewalDue = grown > 0 && ageMs >= timings.LastCopy.ClaimTtlMs / 2;
+            if (isStepDue || isRenewalDue)
                 _fetching[key] = PublishClaim(fetch, cancelled: false, timings, now);
         }
     }

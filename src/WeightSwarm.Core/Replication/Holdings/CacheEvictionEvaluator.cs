@@ -49,8 +49,9 @@ internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState re
         var (tally, nodes) = (_counter.TallySlice(model, slice), _counter.Nodes);
         // Without another source, even a replica that does not count lets other nodes repair the slice.
         if (tally.Sources == 0) return tally.NeedBeforeClaims > 0 ? tally.UrgencyBeforeClaims : RepairUrgency.None;
-        var wouldCount = !replication.Draining && replication.Declines.FindMatchingRule(model.Entry) is null
-            && (nodes.Self < 0 || nodes.FindOccupiedConflict(nodes.Self, out _) < 0);
+        var acceptsModel = !replication.Draining && replication.Declines.FindMatchingRule(model.Entry) is null;
+        if (!acceptsModel) return RepairUrgency.None;
+        var wouldCount = nodes.Self < 0 || nodes.FindOccupiedConflict(nodes.Self, out _) < 0;
         return tally.Need > 0 && wouldCount ? tally.Urgency : RepairUrgency.None;
     }
 }

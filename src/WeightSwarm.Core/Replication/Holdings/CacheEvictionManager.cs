@@ -48,8 +48,8 @@ internal sealed class CacheEvictionManager(
     {
         _unprovenMs.RemoveWhere((key, _) => !Cache.IsMarked(key.Model, key.Slice));
         var cached = Cache.Stored.IsEmpty ? [] : new CacheEvictionEvaluator(view, replication, now).List();
-        var needed = cached.Where(slice => knowsNetwork && slice.Need != RepairUrgency.None
-            && (!replication.CircuitBreakerOpen || slice.Need <= RepairUrgency.FewCopies));
+        bool MayRepair(RepairUrgency need) => !replication.CircuitBreakerOpen || need <= RepairUrgency.FewCopies;
+        var needed = cached.Where(slice => knowsNetwork && slice.Need != RepairUrgency.None && MayRepair(slice.Need));
         foreach (var model in needed.GroupBy(slice => slice.Model, slice => slice.Slice))
             replication.Promote(model.Key, model);
         // A claim that has to be cancelled delays other nodes, so the planner retries much later than a reader.
@@ -146,7 +146,9 @@ internal sealed class CacheEvictionManager(
 
     private void StartRound(SwarmView view, Instant now)
     {
-        if (IsRoundRunning || (_waiting.Count == 0 && (_demands.IsEmpty || Cache.Stored.IsEmpty))) return;
+        if (IsRoundRunning) return;
+        var canServeDemand = !_demands.IsEmpty && !Cache.Stored.IsEmpty;
+        if (_waiting.Count == 0 && !canServeDemand) return;
         var spare = ListSpare(view, now);
         List<CachedSlice> chosen = [];
         foreach (var demand in _demands) chosen.AddRange(ChooseForDemand(demand, spare, now));

@@ -47,8 +47,9 @@ internal sealed class FetchPaceMeter
     {
         var timings = view.Policy.Timings;
         _failed.ExceptWith(running);
-        _samples.RemoveWhere((model, sample) => !running.Contains(model)
-            && (_failed.Contains(model) || now.MonotonicMs - sample.DataMs > timings.SilentFetchMs));
+        bool HasEnded(Hash256 model, long dataMs) =>
+            _failed.Contains(model) || now.MonotonicMs - dataMs > timings.SilentFetchMs;
+        _samples.RemoveWhere((model, sample) => !running.Contains(model) && HasEnded(model, sample.DataMs));
         var paces = ImmutableSortedDictionary.CreateBuilder<Hash256, FetchPace>();
         foreach (var (model, sample) in _samples) paces[model] = Measure(sample, view, now.MonotonicMs);
         foreach (var model in _failed) paces[model] = FetchPace.Silent;

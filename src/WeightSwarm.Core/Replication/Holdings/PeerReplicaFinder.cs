@@ -30,8 +30,8 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     public static SwarmView AssumeSleepersOnline(SwarmView view, Instant now) => view with
     {
         Nodes = view.Nodes.SetItems(view.Nodes.Values
-            .Where(node => node.AbsentSinceMs is not null
-                && (node.IsAwayAsUsual(now) || node.GetAbsentMs(now) <= view.Policy.Timings.OnlineMs))
+            .Where(node => node.AbsentSinceMs is not null)
+            .Where(node => node.IsAwayAsUsual(now) || node.GetAbsentMs(now) <= view.Policy.Timings.OnlineMs)
             .Select(node => KeyValuePair.Create(node.Id, node with { AbsentSinceMs = null }))),
     };
 
@@ -70,9 +70,11 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
     }
 
     // A target that a curator has lowered keeps its margin, because the curator's key may have been stolen.
-    private bool IsFragment(ModelView model) =>
-        (model.IsFounderEntry || model.GetCataloguedTarget(view.Policy) >= view.Policy.Copies)
-        && GetOrder(model).IsFragment(self);
+    private bool IsFragment(ModelView model)
+    {
+        var isLoweredByCurator = !model.IsFounderEntry && model.GetCataloguedTarget(view.Policy) < view.Policy.Copies;
+        return !isLoweredByCurator && GetOrder(model).IsFragment(self);
+    }
 
     private ReplicaRetentionRanking GetOrder(ModelView model) =>
         _orders.TryGetValue(model.Entry.ModelId, out var order) ? order

@@ -142,7 +142,8 @@ internal sealed class ReleaseManager(
     {
         PublishWithdrawals(view.Policy.Timings);
         if (_releases.Count == 0) pacer.Clear();
-        if (_releases.Count == 0 || (!planned && Pending == 0)) return;
+        if (_releases.Count == 0) return;
+        if (!planned && Pending == 0) return;
         var finder = _selector.CreateFinder(view, now);
         if (Pending > MaxPending) StartDueChallenges(finder, conditions, now);
         var next = _collecting.Concat(_announced.Take(conditions == _conditions ? MaxPending : int.MaxValue))
@@ -206,11 +207,12 @@ internal sealed class ReleaseManager(
     {
         var candidate = _selector.Find(attempt.Model, attempt.Slice);
         var known = input ?? new ReleaseInput { Target = 1, Holders = [] };
+        // A pin takes effect at once, not at the next planner pass.
+        var isKeptByPin = candidate is { IsOwnerRequested: false } && replication.Pinned.Contains(attempt.Model);
         return known with
         {
-            // A pin takes effect at once, not at the next planner pass.
             Wanted = candidate is not null && replication.GetReleasable(attempt.Model).Contains(attempt.Slice)
-                && (candidate.IsOwnerRequested || !replication.Pinned.Contains(attempt.Model)),
+                && !isKeptByPin,
             DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
             && now.UnixMs >= deadline,
             BlockedReason = conditions.BlockedReason ?? (input is null ? UnknownModelReason : candidate?.BlockedReason),

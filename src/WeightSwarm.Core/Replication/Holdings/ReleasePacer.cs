@@ -24,8 +24,12 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
 
     /// <summary>Whether the holders can cope with one more announced release.</summary>
     public bool MayAnnounce(ReleaseInput input, TimingProfile timings, long nowMs) =>
-        _intents.Has(GetRate(timings), 1, nowMs) && ListLoads(input).All(load => load.ProofBytes < MaxOpenProofBytes
-            && (scalesLimits(load.Node) || (load.Proofs.Count == 0 && load.HasFixedToken(nowMs))));
+        _intents.Has(GetRate(timings), 1, nowMs) && ListLoads(input).All(load =>
+        {
+            if (load.ProofBytes >= MaxOpenProofBytes) return false;
+            if (scalesLimits(load.Node)) return true;
+            return load.Proofs.Count == 0 && load.HasFixedToken(nowMs);
+        });
 
     public void OnAnnounced(ReleaseInput input, TimingProfile timings, long nowMs)
     {

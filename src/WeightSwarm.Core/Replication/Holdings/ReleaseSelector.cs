@@ -130,10 +130,11 @@ internal sealed class ReleaseSelector(
     private long GetCachedBytes(FreeUpSpaceRequest demand, PeerReplicaFinder finder)
     {
         var (cache, bytes) = (replication.Cache, 0L);
+        bool IsCached(Hash256 model, int slice) =>
+            cache.GetStored(model).Contains(slice) || cache.Erasing.ContainsKey((model, slice));
         foreach (var (model, slices) in demand.From)
             if (finder.FindModel(model)?.Entry is { } entry)
-                bytes += slices.Slices.Where(slice => slice < entry.Slices
-                        && (cache.GetStored(model).Contains(slice) || cache.Erasing.ContainsKey((model, slice))))
+                bytes += slices.Slices.Where(slice => slice < entry.Slices && IsCached(model, slice))
                     .Sum(entry.GetSliceBytes);
         return bytes;
     }

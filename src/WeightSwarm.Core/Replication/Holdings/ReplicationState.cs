@@ -58,7 +58,9 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         public bool IsPublishedEmpty { get; set; }
 
         /// <summary>Whether a change may skip the gap between holdings, because peers know of no slice yet.</summary>
-        public bool IsFirstReport => PublishedMs == long.MinValue || (IsPublishedEmpty && !Slices.IsEmpty);
+        public bool IsFirstReport => PublishedMs == long.MinValue || HasGainedFirstSlice;
+
+        private bool HasGainedFirstSlice => IsPublishedEmpty && !Slices.IsEmpty;
     }
 
     public ReplicationPlan Plan { get; private set; } = ReplicationPlan.Empty;
@@ -122,7 +124,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
     {
-        HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || (Space.IsPaused && !space.IsPaused);
+        var hasResumed = Space.IsPaused && !space.IsPaused;
+        HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || hasResumed;
         Space = space;
     }
 
@@ -395,8 +398,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         {
             var isPublished = held.PublishedMs != long.MinValue;
             if (!isPublished && !(isRecovering && held.IsAwaitingRecovery)) continue;
-            if (publisher.Find(RecordKind.Holding, model.ToArray()) is { } record &&
-                (!isPublished || record.Id == held.PublishedId))
+            bool IsCurrent(Record found) => !isPublished || found.Id == held.PublishedId;
+            if (publisher.Find(RecordKind.Holding, model.ToArray()) is { } record && IsCurrent(record))
                 current.Add(record);
             else (held.Dirty, _idleUntilMs) = (true, long.MinValue);
         }
@@ -406,8 +409,11 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         return [.. current.Take(max)];
     }
 
-    private static bool IsDue(StoredSlicesOfModel held, Instant now) =>
-        held.Dirty && (held.IsFirstReport || now.MonotonicMs >= held.NextChangeMs);
+    private static bool IsDue(StoredSlicesOfModel held, Instant now)
+    {
+        if (!held.Dirty) return false;
+        return held.IsFirstReport || now.MonotonicMs >= held.NextChangeMs;
+    }
 
     private LocalPlannerInput CreatePlannerInput(SwarmView view, bool quiet, Instant now)
     {

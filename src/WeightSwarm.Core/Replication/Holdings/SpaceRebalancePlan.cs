@@ -72,8 +72,9 @@ internal sealed record SpaceRebalancePlan(
             {
                 var input = finder.Read(entry.ModelId, slice)!;
                 var others = ReleaseProcedure.CountAvailable(input);
-                if (others >= floor || (view.Policy.RescuesSingleCopies && RescueFloor
-                    <= ReleaseProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor })))
+                bool IsSpareForRescue() => view.Policy.RescuesSingleCopies
+                    && ReleaseProcedure.CountAvailable(input with { CopiesToLeave = RescueFloor }) >= RescueFloor;
+                if (others >= floor || IsSpareForRescue())
                     spare.Add(
                         (new DeletableReplica(entry.ModelId, slice, entry.GetSliceBytes(slice), others, floor),
                             heldBytes, isShared));

@@ -146,9 +146,9 @@ internal sealed class SpaceRebalancer(
     {
         var slices = round.Exchange.Fetches.Select(slice => slice.Slice).ToList();
         var held = slices.Count(replication.GetReleasable(round.Model).Contains);
-        if (held < slices.Count && (!HasExpired(round, timings, now)
-            || slices.Exists(replication.FetchingSlices.GetValueOrDefault(round.Model, SliceSet.Empty).Contains)))
-            return;
+        bool MayStillArrive() => !HasExpired(round, timings, now)
+            || slices.Exists(replication.FetchingSlices.GetValueOrDefault(round.Model, SliceSet.Empty).Contains);
+        if (held < slices.Count && MayStillArrive()) return;
         // If releasing gained nothing, the cause may be local, such as files that share their blocks.
         if (held == 0) _startMs = now.MonotonicMs + timings.SurplusMs;
         End(round, retryInMs: held == 0 ? timings.SurplusMs : 0, now);

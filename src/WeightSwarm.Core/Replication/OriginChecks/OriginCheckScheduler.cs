@@ -73,7 +73,8 @@ public sealed class OriginCheckScheduler
         {
             var (watch, own) = (_watches[model.Entry.ModelId], FindOwnResult(view, model));
             var isCheck = checks > 0 && GetCheckDueMs(view, model, watch, own, now) <= now.MonotonicMs;
-            if (!isCheck && (own is null || GetReportDueMs(watch, timings) > now.MonotonicMs)) continue;
+            var isReportDue = own is not null && GetReportDueMs(watch, timings) <= now.MonotonicMs;
+            if (!isCheck && !isReportDue) continue;
             watch.ReportedMs = now.MonotonicMs;
             if (isCheck) (watch.NotBeforeMs, checks) = (now.MonotonicMs + timings.OriginStepMs, checks - 1);
             tasks.Add(new(model, OriginLocation.FromEntry(model.Entry, view.Policy)!, own, isCheck));
@@ -109,7 +110,8 @@ public sealed class OriginCheckScheduler
         OriginCheckTask task, OriginStatus state, string detail, TimingProfile timings, Instant now)
     {
         // An unreachable origin does not override an earlier finding such as a deletion.
-        if (state == OriginStatus.Unknown || (state == OriginStatus.Unreachable && task.Own?.State > state))
+        var keepsEarlierFinding = state == OriginStatus.Unreachable && task.Own?.State > state;
+        if (state == OriginStatus.Unknown || keepsEarlierFinding)
         {
             if (_watches.TryGetValue(task.Model.Entry.ModelId, out var watch))
                 watch.NotBeforeMs = now.MonotonicMs + GetRetryDelayMs(timings);
@@ -138,10 +140,13 @@ public sealed class OriginCheckScheduler
                 new ModelCheckSchedule(OriginAvailabilityVerdict.ComputeScore(entry.ModelId, view.Self));
         if (!ReferenceEquals(watch.Origin.Entry, entry) || !ReferenceEquals(watch.Origin.Policy, view.Policy))
             watch.Origin = (entry, view.Policy, OriginLocation.FromEntry(entry, view.Policy) is not null);
-        if (watch.Origin.Exists && (watchers.Length < OriginAvailabilityVerdict.MaxWatchers
-            || FindOwnResult(view, model) is not null
-            || watch.Score.CompareTo(OriginAvailabilityVerdict.ComputeScore(entry.ModelId, watchers[^1].Node)) <= 0))
-            return watch;
+        if (watch.Origin.Exists)
+        {
+            var hasVacancy = watchers.Length < OriginAvailabilityVerdict.MaxWatchers;
+            if (hasVacancy || FindOwnResult(view, model) is not null) return watch;
+            var lastWatcherScore = OriginAvailabilityVerdict.ComputeScore(entry.ModelId, watchers[^1].Node);
+            if (watch.Score.CompareTo(lastWatcherScore) <= 0) return watch;
+        }
         watch.NotBeforeMs = watch.ReportedMs = null;
         return null;
     }

@@ -33,9 +33,12 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
     }
 
     /// <summary>Whether an entry has the name and the revision of a commit on Hugging Face.</summary>
-    public static bool NamesHubCommit(CatalogueEntry entry) =>
-        (entry.Source.Length == 0 || entry.IsDataset) && ModelName.IsCommit(entry.Revision.Split('+')[0])
-        && ModelName.Parse(entry.Model, out _) is not null;
+    public static bool NamesHubCommit(CatalogueEntry entry)
+    {
+        var mayBeFromHub = entry.Source.Length == 0 || entry.IsDataset;
+        return mayBeFromHub && ModelName.IsCommit(entry.Revision.Split('+')[0])
+            && ModelName.Parse(entry.Model, out _) is not null;
+    }
 
     /// <summary>
     /// Infers the Hugging Face URL of a model that has a Git commit but no source URL, as when it was added from a

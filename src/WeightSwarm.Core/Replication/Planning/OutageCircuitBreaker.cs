@@ -65,12 +65,16 @@ internal sealed class OutageCircuitBreaker(TimingProfile timings)
         var isCutOff = monitored - reached >= MinMissingNodes && 2 * reached < monitored;
         var missing = _average - ((Int128)seen << FractionBits);
         var few = ((Int128)seen << FractionBits) * 100 < _average * SeenPercent;
-        return isCutOff || (few && missing >= (Int128)MinMissingNodes << FractionBits);
+        var isMassOutage = few && missing >= (Int128)MinMissingNodes << FractionBits;
+        return isCutOff || isMassOutage;
     }
 
-    private static bool IsRecentlySeen(SwarmView view, NodeView node, Instant now) => node.Id == view.Self
-        || (IsTrusted(node, now)
-            && node.GetAbsentMs(now) <= Math.Max(view.Policy.Timings.RecentMs, node.UsualAbsenceMs));
+    private static bool IsRecentlySeen(SwarmView view, NodeView node, Instant now)
+    {
+        if (node.Id == view.Self) return true;
+        var toleratedMs = Math.Max(view.Policy.Timings.RecentMs, node.UsualAbsenceMs);
+        return IsTrusted(node, now) && node.GetAbsentMs(now) <= toleratedMs;
+    }
 
     // A member may be unconfirmed only because its witnesses are in the outage.
     private static bool IsTrusted(NodeView node, Instant now) =>

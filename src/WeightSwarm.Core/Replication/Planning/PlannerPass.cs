@@ -127,9 +127,14 @@ internal sealed class PlannerPass
             && deficit.Bytes > freeBytes && deficit.Bytes <= freeBytes + releasedBytes
             && !_own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId))
             .Select(deficit => deficit.Urgency).DefaultIfEmpty(RepairUrgency.None).Min();
+        bool MustGiveWay(FetchPace pace, bool blocksBetterFetch)
+        {
+            if (lacksSpace == RepairUrgency.LastCopy) return true;
+            var blocksAnother = lacksSpace != RepairUrgency.None || blocksBetterFetch;
+            return pace == FetchPace.Stalled && blocksAnother;
+        }
         foreach (var (index, pace, fetch) in _silent)
-            if (lacksSpace == RepairUrgency.LastCopy || (pace == FetchPace.Stalled
-                && (lacksSpace != RepairUrgency.None || fetch.BlocksBetterFetch)))
+            if (MustGiveWay(pace, fetch.BlocksBetterFetch))
                 _fetches[index] = _fetches[index] with
                 {
                     Action = ReplicationPlanAction.Cancel,

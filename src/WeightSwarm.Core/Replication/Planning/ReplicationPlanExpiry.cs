@@ -47,9 +47,11 @@ internal static class ReplicationPlanExpiry
         var timings = view.Policy.Timings;
         var (next, soonest) = (timings.PlanMs, timings.LastCopy.StepMs / 2);
         foreach (var step in plan.Steps)
-            if ((step.Action == ReplicationPlanAction.Wait && step.Urgency <= RepairUrgency.FewCopies)
-                || (step.Action == ReplicationPlanAction.Cancel && view.IsSmall))
-                next = Math.Min(next, Math.Max(step.DueInMs, soonest));
+        {
+            var isUrgentWait = step.Action == ReplicationPlanAction.Wait && step.Urgency <= RepairUrgency.FewCopies;
+            var freesSpace = step.Action == ReplicationPlanAction.Cancel && view.IsSmall;
+            if (isUrgentWait || freesSpace) next = Math.Min(next, Math.Max(step.DueInMs, soonest));
+        }
         foreach (var node in view.Nodes.Values)
             if (node.AbsentSinceMs + timings.RecentMs + 1 - now.MonotonicMs is > 0 and var inMs)
                 next = Math.Min(next, Math.Max(inMs, soonest));

@@ -69,8 +69,9 @@ public sealed class UploadPacer
         _seenBytes = sample.DeliveredBytes;
         var isDraining = _rate is not null && nowMs % DrainPeriodMs < DrainMs;
         if (sample.HasBacklog) _sentAtMs = nowMs;
+        var isLargeSample = bytes >= MinSampleBytes && busyUs > TargetUs;
         if (isDraining) _last = sample;
-        else if (busyUs >= Second || (bytes >= MinSampleBytes && busyUs > TargetUs))
+        else if (busyUs >= Second || isLargeSample)
         {
             _last = sample;
             var delivered = Math.Max(0, bytes) * Second / busyUs;

@@ -65,8 +65,7 @@ public sealed class OfferPlan
                 // A renewal that crossed with the rejection makes the proposal look open to curators.
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
-            // Becoming a curator does not automatically accept the node's own open proposals.
-            else if (isFounder || (proposal is null && entry.Bytes <= budget && MayCurate(core, entry)))
+            else if (isFounder || MayAddAsCurator(core, entry, proposal, budget))
             {
                 plan._catalogue.Add(entry);
                 budget -= entry.Bytes;
@@ -76,6 +75,10 @@ public sealed class OfferPlan
         plan.ChooseProposals(open, live, core.Now.UnixMs);
         return plan;
     }
+
+    // Becoming a curator does not automatically accept the node's own open proposals.
+    private static bool MayAddAsCurator(SwarmCore core, CatalogueEntry entry, Record? proposal, long budgetBytes) =>
+        proposal is null && entry.Bytes <= budgetBytes && MayCurate(core, entry);
 
     /// <summary>Whether a model that this node submitted is withdrawn, or catalogued with its commits.</summary>
     public static bool IsDecided(SwarmCore core, PendingOffer submission) =>
@@ -117,11 +120,14 @@ public sealed class OfferPlan
         _propose.AddRange(added.Select(submission => submission.Entry));
     }
 
-    private static bool IsOutdated(Record proposal, PendingOffer submission, long nowMs) =>
-        proposal.IssuedMs + proposal.TtlMs - nowMs < GossipRecordSet.ProposalTtlMs / 2
-        || (proposal.IssuedMs < submission.OverridesMs && submission.OverridesMs <= nowMs)
-        || !RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry)
-            .Equals(RecordBodyCodec.MapBoundedEntry(submission.Entry));
+    private static bool IsOutdated(Record proposal, PendingOffer submission, long nowMs)
+    {
+        var expiresSoon = proposal.IssuedMs + proposal.TtlMs - nowMs < GossipRecordSet.ProposalTtlMs / 2;
+        var predatesOverride = proposal.IssuedMs < submission.OverridesMs && submission.OverridesMs <= nowMs;
+        if (expiresSoon || predatesOverride) return true;
+        var proposed = RecordBodyCodec.MapEntry(RecordBodyCodec.MapProposal(proposal).Entry);
+        return !proposed.Equals(RecordBodyCodec.MapBoundedEntry(submission.Entry));
+    }
 
     private static bool MayCurate(SwarmCore core, CatalogueEntry entry) =>
         entry.ListCommits().All(commit => core.Charter!.IsCurator(core.Self, commit.Model, core.Now.UnixMs))

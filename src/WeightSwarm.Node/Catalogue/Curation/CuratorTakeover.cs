@@ -65,9 +65,12 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
         }
 
         // The commits of a withdrawal do not count, so the statements above lack those that version 0.5 listed.
-        bool IsKeptWithEntry(AuthoredCatalogueEntry old, CommitAttachment commit) =>
-            !old.Entry.Active && commit.Model.StartsWith(curator.Scope, StringComparison.Ordinal)
-            && (sinceMs == 0 || commit.AddedMs < sinceMs);
+        bool IsKeptWithEntry(AuthoredCatalogueEntry old, CommitAttachment commit)
+        {
+            var isInScope = commit.Model.StartsWith(curator.Scope, StringComparison.Ordinal);
+            var isBeforeCutoff = sinceMs == 0 || commit.AddedMs < sinceMs;
+            return !old.Entry.Active && isInScope && isBeforeCutoff;
+        }
 
         async Task<bool> HasFounderEntryAsync(AuthoredCatalogueEntry old) =>
             (await swarm.GetEntriesByAuthorAsync(old.Entry.ModelId, cancellation)).ContainsKey(founder.Author.Id);

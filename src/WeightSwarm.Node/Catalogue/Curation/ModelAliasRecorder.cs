@@ -25,7 +25,9 @@ public sealed class ModelAliasRecorder(
         if (!isRequested) unknown = null;
         using var key = keys.FindForModel(entry.Model);
         var isAuthor = key is not null && await catalogue.IsAuthorAsync(key, entry, cancellation);
-        if (key is null || (!isAuthor && (key.Curator is not null || unknown is null)))
+        var founderTakesOver = key is { Curator: null } && unknown is not null;
+        var maySign = isAuthor || founderTakesOver;
+        if (key is null || !maySign)
             return (entry, unknown is null ? "" : FormatNote(unknown));
         if (key.Curator is { } curator && seen.Commits.Except(seen.LimitToScope(curator.Scope).Commits).Any())
             return (entry, unknown is null ? "" : FormatNote(unknown));
@@ -82,7 +84,7 @@ public sealed class ModelAliasRecorder(
             is { } main && CommitEntryRanking.GetKey(main) == CommitEntryRanking.GetKey(current);
         var unknown = refs.FirstOrDefault(one => !(isImplicitMain && one.Name == GitRef.Main));
         if (name is not null) return (true, name);
-        return (!refs.IsEmpty || (seen.IsOffMain && !current.Aliases.IsOffMain),
-            unknown is null ? null : $"{current.Model}@{unknown.Name}");
+        var leavesMain = seen.IsOffMain && !current.Aliases.IsOffMain;
+        return (!refs.IsEmpty || leavesMain, unknown is null ? null : $"{current.Model}@{unknown.Name}");
     }
 }

@@ -59,10 +59,12 @@ public sealed class ModelDeclineRuleService(
     public int DeclineHash(ModelDeclineRule rule, DeclinedHash hash)
     {
         var (hex, isFile) = (hash.InfoHash + hash.FileHash, hash.FileHash.Length > 0);
-        if (!rule.IsEmpty || (isFile && hash.InfoHash.Length > 0))
+        var hasBothHashes = isFile && hash.InfoHash.Length > 0;
+        if (!rule.IsEmpty || hasBothHashes)
             throw CommandException.Usage(
                 ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
-        if (!hex.All(char.IsAsciiHexDigitLower) || (hex.Length != 64 && (isFile || hex.Length != 40)))
+        var hasValidLength = isFile ? hex.Length == 64 : hex.Length is 40 or 64;
+        if (!hex.All(char.IsAsciiHexDigitLower) || !hasValidLength)
             throw CommandException.Usage(ErrorCode.BadHash, isFile
                 ? $"--file-hash '{hex}' is not a SHA-256 of 64 hex digits; `sha256sum FILE` prints one"
                 : $"--info-hash '{hex}' does not have 40 or 64 hex digits; `weightswarm show MODEL` prints it as ID");

@@ -47,9 +47,10 @@ public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningK
         swarm.Current is not null && Match(model, await swarm.ListProposalsAsync(cancellation)).Exists(proposal =>
         {
             using var key = keys.FindForModel(proposal.Entry.Model);
-            return (key is not null && proposal.RejectionReason is null)
-                || (model.Length >= ModelReferenceResolver.MinPrefixLength
-                    && $"{proposal.Entry.ModelId}".StartsWith(model, StringComparison.OrdinalIgnoreCase));
+            var mayAccept = key is not null && proposal.RejectionReason is null;
+            var isNamedById = model.Length >= ModelReferenceResolver.MinPrefixLength
+                && $"{proposal.Entry.ModelId}".StartsWith(model, StringComparison.OrdinalIgnoreCase);
+            return mayAccept || isNamedById;
         });
 
     /// <summary>Whether the owner last reviewed, or else listed, something different under this id or name.</summary>

@@ -29,8 +29,10 @@ internal static class RuleChanges
     {
         if (charter.FindCurator(GetCurator(change)) is not { } old || change.SinceMs > 0) return false;
         if (change.Removes) return !change.IsExpiry || old.ExpiresMs == change.ExpiresMs;
-        return !old.Scope.StartsWith(change.Scope, StringComparison.Ordinal)
-            || (change.BudgetBytes > 0 && (old.BudgetBytes == 0 || change.BudgetBytes < old.BudgetBytes));
+        var losesScope = !old.Scope.StartsWith(change.Scope, StringComparison.Ordinal);
+        var hadLargerBudget = old.BudgetBytes == 0 || change.BudgetBytes < old.BudgetBytes;
+        var losesBudget = change.BudgetBytes > 0 && hadLargerBudget;
+        return losesScope || losesBudget;
     }
 
     public static MemberList ApplyToMembers(MemberList list, RuleChange change)

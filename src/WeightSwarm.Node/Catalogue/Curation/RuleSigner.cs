@@ -124,8 +124,12 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
             await Task.Delay(TimeSpan.FromMilliseconds(CatchUpPollMs), clock.Time, cancellation);
         }
 
-        bool IsBehind(SwarmCore core) => (core.Peers.Any() && core.Network != Created && !core.IsSynchronised)
-            || core.Peers.Any(peer => curators.Contains(peer.Peer) && !core.HasRecordsOf(peer.Peer));
+        bool IsBehind(SwarmCore core)
+        {
+            var isCatchingUp = core.Peers.Any() && core.Network != Created && !core.IsSynchronised;
+            if (isCatchingUp) return true;
+            return core.Peers.Any(peer => curators.Contains(peer.Peer) && !core.HasRecordsOf(peer.Peer));
+        }
     }
 
     /// <summary>Returns copies of the changes that still apply, oldest first, and marks those that must wait.</summary>
@@ -133,9 +137,8 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
         SwarmCore core, NodeId founder, IReadOnlyList<RuleChange> stored, IReadOnlyList<RuleChange> added)
     {
         if (core.Charter is not { } charter || core.Network.Hash != founder.Hash) throw SwarmHandle.NoNetwork();
-        var changes = stored
-            .Where(change => change.Curator is { IsDeferred: true }
-                || (GetSeq(change) <= change.UntilSeq && !IsOverruled(core, founder, change)))
+        bool StillApplies(RuleChange one) => GetSeq(one) <= one.UntilSeq && !IsOverruled(core, founder, one);
+        var changes = stored.Where(change => change.Curator is { IsDeferred: true } || StillApplies(change))
             .Select(change => change.Clone()).ToList();
         foreach (var change in added)
         {
@@ -174,9 +177,9 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
     {
         if (swarm.Network == Created) return ByClock;
         // The first peers that a restored node meets may have been away, and have missed the same rules.
-        if (store.Values.CaughtUpAfterRestore.Get() is { } sinceMs
-            && (sinceMs == 0 || clock.Now.UnixMs - sinceMs < swarm.Timings.LostMs))
-            return isSynchronised ? RestoredWithPeer : RestoredAlone;
+        var caughtUpMs = store.Values.CaughtUpAfterRestore.Get();
+        var isRecentlyRestored = caughtUpMs == 0 || clock.Now.UnixMs - caughtUpMs < swarm.Timings.LostMs;
+        if (isRecentlyRestored) return isSynchronised ? RestoredWithPeer : RestoredAlone;
         return isSynchronised ? ByClock : Alone;
     }
 
@@ -194,7 +197,8 @@ public sealed class RuleSigner(CatalogueService catalogue, NodeStore store, Swar
             result = default;
             var id = RuleChanges.GetCurator(change.Curator);
             var isNew = change.Step == 0;
-            if (before.FindCurator(id) is not { } old || (old == after.FindCurator(id) && !isNew)) continue;
+            if (before.FindCurator(id) is not { } old) continue;
+            if (old == after.FindCurator(id) && !isNew) continue;
             var final = RuleChanges.ApplyInFull(after, change.Curator);
             result = await _takeover.RunAsync(founder, old, final, change.Curator.SinceMs, cancellation);
             // Approvals have no dates, so none of a stolen key's are kept.

@@ -25,7 +25,9 @@ public sealed record CommitProofPolicy(string Reference = "")
     public void Enforce(CatalogueEntry commit, CommitProofResult result)
     {
         var isInvalid = result is { IsRejected: true, Proof: null };
-        if ((IsFromStranger && result.Problem.Length > 0) || (IsFromSite && isInvalid))
+        var failsStrangerCheck = IsFromStranger && result.Problem.Length > 0;
+        var failsSiteCheck = IsFromSite && isInvalid;
+        if (failsStrangerCheck || failsSiteCheck)
             throw CreateError($"{commit.Model}: {result.Problem}; no file was restored");
         if (!result.Compared.Mismatches.IsEmpty && !IsId(commit))
             throw CreateError(DescribeRefusal(commit, result.Problem));

@@ -69,9 +69,10 @@ public sealed class CommitReporter : PeriodicLoop
         var last = _models.GetValueOrDefault(entry.ModelId);
         var isUnchanged = ReferenceEquals(last?.Stored, stored) && last.Model.Entry.Attachments == entry.Attachments;
         var report = isUnchanged ? last!.Report : HeldCommitsCodec.Write(entry, stored.Complete);
-        var isAdvertised = snapshot.Held.ContainsKey(entry.ModelId) || model.Holders.Any(one => one.Node == view.Self)
-            || (view.HasNeededSpare(model, stored.Complete, Clock.Now)
-                && snapshot.Declines.FindMatchingRule(entry) is null);
+        var isHolder = snapshot.Held.ContainsKey(entry.ModelId) || model.Holders.Any(one => one.Node == view.Self);
+        bool OffersSpare() =>
+            view.HasNeededSpare(model, stored.Complete, Clock.Now) && snapshot.Declines.FindMatchingRule(entry) is null;
+        var isAdvertised = isHolder || OffersSpare();
         var wanted = isAdvertised ? report : ByteString.Empty;
         // While a model is loading, the core has the last report but has yet to publish it.
         var isNew = last is not null && last.Report != report;

@@ -31,11 +31,13 @@ public sealed class GitCommitProofBuilder(ContentAddressedStore store)
             return await Task.Run(
                 () => VerifyAndStore(proof, revision, manifest, getPath, isHashed, cancellation), cancellation);
         }
-        catch (Exception e) when (e is GitException || (Disk.IsError(e) && e is not VolumeNotRespondingException))
+        catch (Exception e) when (e is GitException || IsFileError(e))
         {
             return None(e.Message);
         }
     }
+
+    private static bool IsFileError(Exception e) => Disk.IsError(e) && e is not VolumeNotRespondingException;
 
     /// <summary>Creates the result for a proof that could not be built, although no mismatch was found.</summary>
     public static (Hash256? Hash, string Note) None(string reason) => (null, $"saved no Git commit proof: {reason}");

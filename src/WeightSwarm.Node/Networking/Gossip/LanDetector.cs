@@ -20,9 +20,8 @@ internal static class LanDetector
     {
         if (remote.IsIPv4MappedToIPv6) remote = remote.MapToIPv4();
         var isIPv4 = remote.AddressFamily == AddressFamily.InterNetwork;
-        if (IPAddress.IsLoopback(remote) || remote.Equals(IPAddress.Any) || remote.IsIPv6LinkLocal
-            || (isIPv4 && (IpAddressPrefix.IsPublic(remote) || _carrier.Contains(remote))))
-            return null;
+        if (IPAddress.IsLoopback(remote) || remote.Equals(IPAddress.Any) || remote.IsIPv6LinkLocal) return null;
+        if (isIPv4 && (IpAddressPrefix.IsPublic(remote) || _carrier.Contains(remote))) return null;
         var links = readInterfaces().Where(link => link.Addresses.Any(IsOnLink)).ToList();
         // A VPN's range may lie within the LAN's, and a proxy on this machine calls from its own address.
         if (links.Exists(link => !link.IsEthernet || link.Addresses.Any(own => own.Ip.Equals(remote)))) return null;

@@ -88,12 +88,14 @@ internal sealed class DonatedSpaceReclaimer(
             var demand = _lowSpace.Apply(donation.Id, GetDemand(status, isDraining), timings, status.UnfreedBytes);
             var wantsAll = demand?.Bytes == long.MaxValue;
             var isKnown = wantsAll || _measured.Contains(donation.Id);
-            var forPeers = demand is not null && (isKnown || isNewDeadline)
+            var mayPlan = isKnown || isNewDeadline;
+            var forPeers = demand is not null && mayPlan
                 ? planner.Plan(status, demand, useOtherDonations: !isDraining) : null;
             if (knowsValues) _alert.Update(donation, forPeers, values);
             if (forPeers is null) continue;
 
-            var mayErase = wantsAll || (isKnown && knowsValues);
+            var canChooseSlices = isKnown && knowsValues;
+            var mayErase = wantsAll || canChooseSlices;
             all.AddRange(deadlines.Apply(status, forPeers).SelectMany(each => plan.Resolve(donation, each))
                 .Select(each => mayErase ? each : each with { DeadlineUnixMs = null }));
         }

@@ -110,10 +110,12 @@ internal sealed partial class DonationRetirer(
             .All(m => view?.Find(m.Key.Model) is null);
     }
 
-    private bool IsHandedOver(LocalModelFolder local) => local.Verified.IsEmpty
-        && (table.Find(local.Key) is not var (replica, folder)
-            || (!folder.Scan.IsPending
-            && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains)));
+    private bool IsHandedOver(LocalModelFolder local)
+    {
+        if (!local.Verified.IsEmpty) return false;
+        if (table.Find(local.Key) is not var (replica, folder)) return true;
+        return !folder.Scan.IsPending && replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains);
+    }
 
     /// <summary>Finds a replica in the user's own files that has every slice of <paramref name="local"/>.</summary>
     private LocalReplica? FindServedElsewhere(LocalModelFolder local) =>
@@ -132,9 +134,8 @@ internal sealed partial class DonationRetirer(
         if (replica.IsBusy || folder.Scan.IsPending || !replica.Moving.IsEmpty) return true;
         if (replica.GetSlicesIn(folder, replica.Stored).Slices.All(replica.Trash.Contains))
             return store.Trash.ListSlices(local.Key).Count > 0;
-        return donation.DeadlineMs is not null
-            || (replica.Listing != ListingState.Local
-            && store.Models.Flags.Has(local.Key, ModelFolderStateKey.Handover));
+        if (donation.DeadlineMs is not null) return true;
+        return replica.Listing != ListingState.Local && store.Models.Flags.Has(local.Key, ModelFolderStateKey.Handover);
     }
 
     /// <summary>Removes a model's folder from the database and the torrent engine. No files are touched.</summary>

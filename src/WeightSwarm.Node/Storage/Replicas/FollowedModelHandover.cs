@@ -36,8 +36,8 @@ internal sealed class FollowedModelHandover(
         _dueMs = clock.Now.MonotonicMs + timings.PlanMs / UpdatesPerPlan;
         Demands.Clear();
         HandoverObstacle? obstacle = null;
-        if ((MayHandOver || !_intake.Requests.IsEmpty)
-            && await swarm.GetSnapshotAsync(stopping) is { View: { } view } snapshot
+        var mayNeedRoom = MayHandOver || !_intake.Requests.IsEmpty;
+        if (mayNeedRoom && await swarm.GetSnapshotAsync(stopping) is { View: { } view } snapshot
             && ErasureEvidence.KnowsPeers(snapshot, timings))
             foreach (var status in ledger.GetStatus().Where(status => status.AcceptsSlices))
                 obstacle = await MakeRoomAsync(status, view, snapshot.Now, stopping) ?? obstacle;

@@ -79,7 +79,8 @@ internal sealed partial class ReplicaReconciler(
         var (key, donation, _, files) = local;
         var loaded = table.Models.GetValueOrDefault(key.Model);
         // A model is served either from the user's files or from donated folders.
-        if (loaded is not null && (loaded.InPlace || donation is null)) return;
+        var addsDonatedFolder = loaded is { InPlace: false } && donation is not null;
+        if (loaded is not null && !addsDonatedFolder) return;
         var disk = donation is { } id ? ledger.GetStatus(id)?.Donation.Path : key.Folder;
         if (store.Models.Find(key) is not null || disk is null
             || !Disk.Of(disk).RunOr(false, () => DiskFiles.FolderExists(key.Folder))) return;
@@ -127,12 +128,13 @@ internal sealed partial class ReplicaReconciler(
     private async Task ReconcileAsync(Hash256 model, ModelListing listing, CancellationToken stopping)
     {
         var stored = store.Entries.Get(model);
-        var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
-            && last.WasAccountedFor == IsAccountedFor(model)
-            && (!last.LackedMetadata || LacksMetadata(model))
-            && (last.Listing.State, last.Listing.IsPrivate) == (listing.State, listing.IsPrivate)
-            && LocalCatalogueEntryStore.AreEqual(last.Listing.Entry, listing.Entry)
-            && (!table.Models.TryGetValue(model, out var replica) || replica.Listing == listing.State);
+        var wasApplied = _applied.TryGetValue(model, out var last);
+        bool HasMetadataArrived() => last.LackedMetadata && !LacksMetadata(model);
+        bool IsSameListing() => (last.Listing.State, last.Listing.IsPrivate) == (listing.State, listing.IsPrivate)
+            && LocalCatalogueEntryStore.AreEqual(last.Listing.Entry, listing.Entry);
+        bool IsReplicaStale() => table.Models.TryGetValue(model, out var replica) && replica.Listing != listing.State;
+        var isSame = wasApplied && ReferenceEquals(last.Stored, stored) && last.WasAccountedFor == IsAccountedFor(model)
+            && !HasMetadataArrived() && IsSameListing() && !IsReplicaStale();
         if (isSame && clock.Now.MonotonicMs < last.RetryAtMs)
         {
             // With the newest instance of the entry, the next comparison is by reference.
@@ -146,8 +148,11 @@ internal sealed partial class ReplicaReconciler(
             isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff, !isDone && LacksMetadata(model));
     }
 
-    private bool LacksMetadata(Hash256 model) => store.Entries.Get(model) is { } entry
-        && (store.Content.GetSize(entry.MetainfoHash) is null || store.Content.GetSize(entry.ManifestHash) is null);
+    private bool LacksMetadata(Hash256 model)
+    {
+        if (store.Entries.Get(model) is not { } entry) return false;
+        return store.Content.GetSize(entry.MetainfoHash) is null || store.Content.GetSize(entry.ManifestHash) is null;
+    }
 
     private bool IsAccountedFor(Hash256 model) =>
         table.Models.ContainsKey(model) || table.Unavailable.ContainsKey(model);
@@ -167,8 +172,8 @@ internal sealed partial class ReplicaReconciler(
         var isShared = listing.CanSeed(content.Entry);
         var isResliced = (replica?.Entry ?? store.Entries.Get(model)) is { } old
             && !LocalCatalogueEntryStore.HaveSameSlices(old, content.Entry);
-        if (replica is not null && !isResliced && replica.IsShared == isShared
-            && (!isShared || replica.IsPrivate == listing.IsPrivate))
+        var changesPrivacy = isShared && replica?.IsPrivate != listing.IsPrivate;
+        if (replica is not null && !isResliced && replica.IsShared == isShared && !changesPrivacy)
         {
             store.Entries.Replace(content.Entry);
             (replica.Content, replica.Listing) = (content.Detach(store.Content), listing.State);

@@ -75,8 +75,8 @@ internal sealed class TorrentEngineEventHandler(
     {
         if (await host.Engine.GetPiecesAsync(replica.Key, stopping) is not { } pieces) return;
         replica.Pieces.ApplyScan(pieces);
-        if ((replica.InPlace || !replica.Held.Slices.All(replica.Pieces.IsComplete))
-            && await benignFaults.IsBenignAsync(replica, file: null, mayBeDenied: false, stopping)) return;
+        var mayHaveFault = replica.InPlace || !replica.Held.Slices.All(replica.Pieces.IsComplete);
+        if (mayHaveFault && await benignFaults.IsBenignAsync(replica, file: null, mayBeDenied: false, stopping)) return;
         foreach (var slice in replica.Held.Slices.Where(slice => !replica.Pieces.IsComplete(slice)))
             tracker.MarkSuspect(replica, slice, $"data is missing from {replica.GetFolder(slice).Key.Folder}");
         // The engine raises no event for the pieces that it was given as verified.

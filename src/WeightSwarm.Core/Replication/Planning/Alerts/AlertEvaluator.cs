@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -141,19 +142,23 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// Whether a copy has failed: its holder is overdue but still counted, reports its disk as unavailable, or failed
     /// an audit.
     /// </summary>
-    public bool HasFailedCopy(ModelView model) => model.Holders.Any(holder =>
-        !holder.Verified.IsEmpty && (!holder.Unavailable.IsEmpty
-            || (reach.View.Nodes.TryGetValue(holder.Node, out var node) && IsOverdue(node)
-                && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs)
-            || (!reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
-                slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice))))));
+    public bool HasFailedCopy(ModelView model) => model.Holders.Where(holder => !holder.Verified.IsEmpty)
+        .Any(holder => !holder.Unavailable.IsEmpty || IsOverdueButCounted(holder.Node) || FailedAudit(model, holder));
+
+    private bool IsOverdueButCounted(NodeId id) => reach.View.Nodes.TryGetValue(id, out var node) && IsOverdue(node)
+        && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs;
+
+    private bool FailedAudit(ModelView model, ModelSlicesOnNode holder) =>
+        !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(
+            slice => reach.View.FailedAudits.ContainsKey(new(holder.Node, model.Entry.ModelId, slice)));
 
     /// <summary>Counts a commit's copies once some nodes have returned, and have fetched or supplied it.</summary>
     private int CountAfterReturn(CommitHealth commit, PeerReachability later, PlannerNodeTable nodes)
     {
         var sources = commit.Group.Confirmed;
         var sourceReturns = !sources.Any(reach.IsOnline) && sources.Any(later.IsOnline);
-        var fetchers = commit.Awaited.Where(node => later.IsOnline(node) && (sourceReturns || !reach.IsOnline(node)))
+        bool GetsNewChance(NodeId node) => sourceReturns || !reach.IsOnline(node);
+        var fetchers = commit.Awaited.Where(node => later.IsOnline(node) && GetsNewChance(node))
             .Where(node => reach.View.FindMember(node) is { IsBeforeVersion06: false });
         var group = commit.Group with { Confirmed = [.. sources.Concat(fetchers).Order()] };
         return CommitHealth.Rate(later, nodes, commit.Model, group).Expected;
@@ -167,6 +172,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     {
         var dialable = reach.View.Nodes.Values.Where(node => node.IsDialable).ToList();
         var isCutOff = dialable.TrueForAll(node => node.AbsentSinceMs is not null) && !dialable.TrueForAll(IsOverdue);
-        return reach.WithReturned(node => !IsOverdue(node) || (isCutOff && !node.IsDialable));
+        bool CannotBeSeen(NodeView node) => isCutOff && !node.IsDialable;
+        return reach.WithReturned(node => !IsOverdue(node) || CannotBeSeen(node));
     }
 }

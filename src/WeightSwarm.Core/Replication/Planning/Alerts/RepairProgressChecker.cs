@@ -30,8 +30,9 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
             var enough = acceptsSingleCopy ? Math.Clamp(tally.Counts.Durable, 1, needed) : needed;
             if (result.Progress == RepairProgress.Blocked || copies.Expected >= enough) continue;
             var (obstacle, isFetching) = (_placement.Find(model, slice), tally.Counts.Claims > 0);
-            if (copies.Online + tally.Sources == 0 || obstacle is { LacksPath: true }
-                || (!isFetching && !_placement.HasCandidate(model, slice)))
+            var lacksSource = copies.Online + tally.Sources == 0 || obstacle is { LacksPath: true };
+            bool LacksDestination() => !isFetching && !_placement.HasCandidate(model, slice);
+            if (lacksSource || LacksDestination())
                 result = (RepairProgress.Blocked, obstacle);
             // A node fetches a few slices at a time, so the others wait their turn.
             else if (isFetching || _next.IsQueued(model, slice)) result.Progress = RepairProgress.Running;

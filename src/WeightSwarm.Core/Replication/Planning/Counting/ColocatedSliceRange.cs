@@ -29,10 +29,13 @@ public readonly record struct ColocatedSliceRange(int First, int Count)
     {
         if (model.Entry.SliceLeaves[slice] != model.Entry.SliceLeaves[slice - 1]) return false;
         foreach (var holder in model.Holders)
-            if (Differs(holder.Verified) || Differs(holder.Releasing) || Differs(holder.Trash)
-                || Differs(holder.Unavailable)
-                || (!view.FailedAudits.IsEmpty && (HasFailed(holder, slice) || HasFailed(holder, slice - 1))))
-                return false;
+        {
+            var stateDiffers = Differs(holder.Verified) || Differs(holder.Releasing) || Differs(holder.Trash)
+                || Differs(holder.Unavailable);
+            if (stateDiffers) return false;
+            if (view.FailedAudits.IsEmpty) continue;
+            if (HasFailed(holder, slice) || HasFailed(holder, slice - 1)) return false;
+        }
         return true;
 
         bool Differs(SliceSet slices) => slices.Contains(slice) != slices.Contains(slice - 1);

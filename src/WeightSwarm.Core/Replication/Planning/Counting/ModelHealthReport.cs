@@ -106,8 +106,9 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             var tally = counter.Count(slice, withOwnClaim: true);
             var counts = tally.Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
-            var level = tally.IsLost && (reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
-                || reach.View.FindChecker(model.Entry.ModelId) is not null) ? ModelLossRisk.Checking : GetRisk(tally);
+            bool AwaitsDiskCheck() => reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
+                || reach.View.FindChecker(model.Entry.ModelId) is not null;
+            var level = tally.IsLost && AwaitsDiskCheck() ? ModelLossRisk.Checking : GetRisk(tally);
             if (level > risk) risk = level;
             staying = Math.Min(staying, counts.StayingDurable);
             if (counts.StayingDurable < target) below += slices;
@@ -119,8 +120,9 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         }
         var (needed, unreachable) = (Math.Min(2, target), reach.Check(model));
         var lacksPath = usable < needed && expected >= needed;
+        var isUnreachable = unreachable.Slices > 0 || lacksPath;
         // The worse levels already call for action, and say how few copies are left.
-        if (risk <= ModelLossRisk.Thin && (unreachable.Slices > 0 || lacksPath)) risk = ModelLossRisk.Unreachable;
+        if (risk <= ModelLossRisk.Thin && isUnreachable) risk = ModelLossRisk.Unreachable;
         else if (risk < ModelLossRisk.Critical && expected < needed) risk = ModelLossRisk.Critical;
         return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, risk)
         {

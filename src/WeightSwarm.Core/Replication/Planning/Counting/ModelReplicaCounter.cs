@@ -265,9 +265,11 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>Whether a replica is to be deleted. It counts as durable until then, but needs replacing.</summary>
-    public bool IsLeaving(int holder, int slice) =>
-        (_nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining) ||
-        Model.Holders[holder].Releasing.Contains(slice);
+    public bool IsLeaving(int holder, int slice)
+    {
+        var isDraining = _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining;
+        return isDraining || Model.Holders[holder].Releasing.Contains(slice);
+    }
 
     private ReplicaCountingDecision EvaluateCopy(int holder, int slice)
     {

@@ -80,12 +80,10 @@ public static class OtherHolderLookup
     public static int CountLastOnlineCopies(
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0)
     {
-        var count = 0;
-        foreach (var model in view.Models)
-            if ((held.TryGetValue(model.Entry.ModelId, out var own) && HasLastOnlineCopy(view, model, own, others))
-                || (!model.Entry.Attachments.IsEmpty && view.ListLastCommits(model).Any()))
-                count++;
-        return count;
+        bool HasLastSlice(ModelView model) =>
+            held.TryGetValue(model.Entry.ModelId, out var own) && HasLastOnlineCopy(view, model, own, others);
+        bool HasLastCommit(ModelView model) => !model.Entry.Attachments.IsEmpty && view.ListLastCommits(model).Any();
+        return view.Models.Count(model => HasLastSlice(model) || HasLastCommit(model));
     }
 
     private static bool HasLastOnlineCopy(SwarmView view, ModelView model, SliceSet own, int others)

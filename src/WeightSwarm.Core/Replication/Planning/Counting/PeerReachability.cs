@@ -98,9 +98,10 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         }
         if (holders.Count == 0) return UnreachableModelReplicas.None;
         var reachable = model.Holders.Where(holder => Check(holder.Node) is null).ToList();
+        bool Serves(ModelSlicesOnNode holder, int slice) => IsIntact(holder, slice) && IsOnline(holder, slice);
+        bool HasSource(int slice) => reachable.Exists(holder => Serves(holder, slice) || holder.Trash.Contains(slice));
         return new UnreachableModelReplicas(holders, ColocatedSliceRange.Split(model, view)
-            .Where(run => model.Holders.Any(holder => IsIntact(holder, run.First)) && !reachable.Exists(holder =>
-                (IsIntact(holder, run.First) && IsOnline(holder, run.First)) || holder.Trash.Contains(run.First)))
+            .Where(run => model.Holders.Any(holder => IsIntact(holder, run.First)) && !HasSource(run.First))
             .Sum(run => run.Count));
 
         bool IsIntact(ModelSlicesOnNode holder, int slice) => holder.Verified.Contains(slice)

@@ -227,8 +227,10 @@ internal sealed class PlannerNodeTable
     // A located replica proves a location that an unlocated one in the same domain does not.
     private bool Excludes(int occupant, int node) => !Nodes[occupant].IsUnlocated || Nodes[node].IsUnlocated;
 
-    private bool PreventsFetch(int occupant, int node) => Excludes(occupant, node)
-        && (!Nodes[occupant].CountsLast || Nodes[node].CountsLast || Nodes[node].IsUnlocated);
+    private bool PreventsFetch(int occupant, int node) => Excludes(occupant, node) && !YieldsTo(occupant, node);
+
+    private bool YieldsTo(int occupant, int node) =>
+        Nodes[occupant].CountsLast && !Nodes[node].CountsLast && !Nodes[node].IsUnlocated;
 
     private void Mark(int node, int[] marks, int[] by)
     {

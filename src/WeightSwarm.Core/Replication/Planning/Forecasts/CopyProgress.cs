@@ -24,12 +24,12 @@ public readonly record struct CopyProgress(long BytesDone, long BytesLeft, long 
         var model = counter?.Nodes.View.Find(entry.ModelId);
         if (model?.Entry.Slices != entry.Slices) model = null;
         var (done, started, queued) = (0L, 0L, 0L);
+        bool IsNeeded(int slice) => model is { IsWatched: true } && NeedsCopy(counter!.Count(model, slice));
         for (var slice = 0; slice < entry.Slices; slice++)
         {
             var bytes = entry.GetSliceBytes(slice);
             if (getPercent(slice) is { } percent) (done, started) = (done + bytes * percent / 100, started + bytes);
-            else if (isPinned || (model is { IsWatched: true } && NeedsCopy(counter!.Count(model, slice))))
-                queued += bytes;
+            else if (isPinned || IsNeeded(slice)) queued += bytes;
         }
         var rate = 0L;
         if (model is not null && counter?.Nodes is { View: var view, Now: var now })

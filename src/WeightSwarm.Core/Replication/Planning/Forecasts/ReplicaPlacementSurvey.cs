@@ -60,9 +60,9 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
         {
             var held = model.Holders.BinarySearch(node.Id) is { } holder
                 ? ModelFetchProgress.GetBytes(model.Entry, holder.Verified.Slices) : 0;
-            return node.AcceptsNothingNew || node.Declines.FindMatchingRule(model.Entry) is not null
-                || (held == 0 && !connectivity.CanConnect(node.Id, paths))
-                ? held : Math.Min(size, held + (claimed?[node.Id].Sum() ?? 0) + Math.Min(size, node.FreeBytes));
+            if (node.AcceptsNothingNew || node.Declines.FindMatchingRule(model.Entry) is not null) return held;
+            if (held == 0 && !connectivity.CanConnect(node.Id, paths)) return 0;
+            return Math.Min(size, held + (claimed?[node.Id].Sum() ?? 0) + Math.Min(size, node.FreeBytes));
         }
     }
 

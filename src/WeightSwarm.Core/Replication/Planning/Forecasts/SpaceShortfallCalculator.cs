@@ -26,14 +26,16 @@ public static class SpaceShortfallCalculator
             foreach (var (slice, slices) in ColocatedSliceRange.Split(model, view))
             {
                 var tally = counter.TallySlice(model, slice);
-                var isUnlisted = model.Entry.ModelId == justAdded && (nodes.Self < 0 || !nodes.IsHolding(nodes.Self));
+                var isHeldHere = nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
+                var isUnlisted = model.Entry.ModelId == justAdded && !isHeldHere;
                 var need = tally.Counts.Target - tally.Copies - (isUnlisted ? 1 : 0);
-                if (need <= 0 || (tally.Holders == 0 && !isUnlisted)) continue;
+                var hasSource = tally.Holders > 0 || isUnlisted;
+                if (need <= 0 || !hasSource) continue;
                 var (bytes, takers) = (model.Entry.GetSliceBytes(slice), 0);
                 for (var node = 0; node < nodes.Count; node++)
                 {
-                    if ((isUnlisted && node == nodes.Self) || room[node] < bytes || !MayStore(nodes, node, model.Entry))
-                        continue;
+                    var hasUnlistedCopy = isUnlisted && node == nodes.Self;
+                    if (hasUnlistedCopy || room[node] < bytes || !MayStore(nodes, node, model.Entry)) continue;
                     usable[node] = Math.Min(room[node], usable[node] + slices * bytes);
                     takers++;
                 }

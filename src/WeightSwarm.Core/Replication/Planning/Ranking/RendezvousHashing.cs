@@ -101,8 +101,11 @@ internal static class RendezvousHashing
     {
         var rank = 0;
         for (var i = 0; i < scores.Length; i++)
-            if (eligible[i] && (scores[i] < ownScore || (scores[i] == ownScore && indexes[i] < ownIndex)))
-                rank++;
+        {
+            if (!eligible[i]) continue;
+            var winsTie = scores[i] == ownScore && indexes[i] < ownIndex;
+            if (scores[i] < ownScore || winsTie) rank++;
+        }
         return rank;
     }
 

@@ -42,10 +42,13 @@ internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlace
         {
             if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
             // A challenged claim stays selected, so that a later proof makes it count again.
-            if (claim.IsSuspect
-                || (IsDue(claim, counter, ttl) && (isNext ??= mayTake() && IsNext(counter, slice, tally))))
-                _found.Add(
-                    new PeerDownloadToVerify(new ReplicaKey(claim.Node, counter.Model.Entry.ModelId, slice), ttl));
+            if (!claim.IsSuspect)
+            {
+                if (!IsDue(claim, counter, ttl)) continue;
+                isNext ??= mayTake() && IsNext(counter, slice, tally);
+                if (!isNext.Value) continue;
+            }
+            _found.Add(new PeerDownloadToVerify(new ReplicaKey(claim.Node, counter.Model.Entry.ModelId, slice), ttl));
         }
     }
 

@@ -58,6 +58,9 @@ internal sealed class FetchSpaceReservations
     }
 
     // No space is kept for a model whose sources have stopped sending, as none is if they are offline.
-    private static bool IsOpen(ReplicaDeficit deficit) => deficit.Obstacle is null
-        && deficit.Workers.GetTimeoutFactor(deficit.Tally) == 0 && (!deficit.IsStarted || deficit.Stall == default);
+    private static bool IsOpen(ReplicaDeficit deficit)
+    {
+        var hasStalled = deficit.IsStarted && deficit.Stall != default;
+        return deficit.Obstacle is null && deficit.Workers.GetTimeoutFactor(deficit.Tally) == 0 && !hasStalled;
+    }
 }

@@ -171,9 +171,10 @@ internal sealed class ReplicaPlacementRanker
     {
         var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
         // In a new network every node is on probation, and none has a place in line.
-        var ahead = Order.Sharers.Keys.Where(node => (rank.Others == 0 || IsCandidate(node))
-            && _nodes.FreeBytes[node] >= bytes && MayTake(node)
-            && (GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0).ToList();
+        bool IsInLine(int node) => rank.Others == 0 || IsCandidate(node);
+        bool CanStore(int node) => _nodes.FreeBytes[node] >= bytes && MayTake(node);
+        bool RanksAhead(int node) => (GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
+        var ahead = Order.Sharers.Keys.Where(node => IsInLine(node) && CanStore(node) && RanksAhead(node)).ToList();
         return rank with { SharersAhead = ahead.Count(Order.Shares), ModelSharersAhead = ahead.Count };
     }
 
@@ -219,11 +220,13 @@ internal sealed class ReplicaPlacementRanker
             || _nodes.Now.MonotonicMs - since > FetchCandidateRank.PassesToBeSeen * _nodes.Timings.PlanMs)
             return false;
         var own = (GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
-        var rivals = Order.Progress.Where(rival => rival.Key != _nodes.Self && IsCandidate(rival.Key)
-            && Order.CanFinish(rival.Key) && !Order.MayYield(rival.Key, to: _nodes.Self)
-            && (GetCrowding(rival.Key), Order.GetKey(rival.Key), rival.Key).CompareTo(own) < 0
-            && (counter.ValidClaims.Any(claim => claim.Node == rival.Key)
-                || WillContinue(rival.Key, rival.Value, rank.UrgencyBeforeClaims, bytes))).ToList();
+        bool IsRival(int node) => node != _nodes.Self && IsCandidate(node) && Order.CanFinish(node)
+            && !Order.MayYield(node, to: _nodes.Self);
+        bool RanksAhead(int node) => (GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
+        bool HasClaim(int node) => counter.ValidClaims.Any(claim => claim.Node == node);
+        var rivals = Order.Progress.Where(one => IsRival(one.Key) && RanksAhead(one.Key))
+            .Where(one => HasClaim(one.Key) || WillContinue(one.Key, one.Value, rank.UrgencyBeforeClaims, bytes))
+            .ToList();
         var wanted = Math.Max(
             rank.NeedBeforeClaims, rank.UrgencyBeforeClaims == RepairUrgency.LastCopy ? GetMinForLastCopy(counter) : 1);
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);

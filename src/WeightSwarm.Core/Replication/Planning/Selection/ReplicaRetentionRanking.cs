@@ -31,8 +31,8 @@ internal sealed class ReplicaRetentionRanking
         {
             if (holder.Slices == model.Entry.Slices) _whole.Add(holder.Node.Id);
             var isYoung = holder.Node.IsOnProbation(now);
-            if (_keepers < target && (!isYoung || onProbation < target / 3) && MayKeepAll(holder, view, model)
-                && TryOccupy(holder))
+            var fitsProbationLimit = !isYoung || onProbation < target / 3;
+            if (_keepers < target && fitsProbationLimit && MayKeepAll(holder, view, model) && TryOccupy(holder))
             {
                 _order.Add(holder.Node.Id);
                 _keepers++;
@@ -63,9 +63,10 @@ internal sealed class ReplicaRetentionRanking
     {
         var digest = PlacementOrder.ComputeDigest(view.EpochSalt, model.Entry);
         List<RankedNode> holders = [];
+        bool IsWithinGrace(NodeView one) => one.Id == view.Self || one.GetAbsentMs(now) <= view.Policy.Timings.GraceMs;
         foreach (var holding in model.Holders)
             if (view.Nodes.TryGetValue(holding.Node, out var node) && !holding.Verified.IsEmpty && !node.Draining
-                && node.IsCounted && (node.Id == view.Self || node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs))
+                && node.IsCounted && IsWithinGrace(node))
                 holders.Add(new RankedNode(holding, node, holding.Verified.Count, RendezvousHashing.ComputeScore(
                     digest, RendezvousHashing.ComputeNodeDigest(node.Id),
                     RendezvousHashing.GetWeight(node.DonatedBytes))));

@@ -28,8 +28,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
     /// </summary>
     public void Add(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
     {
-        var isHere = tally.Sources > 0 || (nodes.Self >= 0 && nodes.IsHolding(nodes.Self));
-        if (tally.Need > 0 && isHere)
+        var isHeldHere = nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
+        var hasSource = tally.Sources > 0 || isHeldHere;
+        if (tally.Need > 0 && hasSource)
             _needs.Add(new(counter, slice, RepairPriority.Compute(nodes, counter.Model, tally, GetUrgency(tally))));
     }
 

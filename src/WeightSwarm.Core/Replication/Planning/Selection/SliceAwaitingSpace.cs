@@ -9,11 +9,14 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal sealed record SliceAwaitingSpace(Hash256 Model, int Slice, long Bytes, int Copies)
 {
     /// <summary>Creates an instance for an under-replicated slice; null if lack of space is not the cause.</summary>
-    public static SliceAwaitingSpace? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own) =>
+    public static SliceAwaitingSpace? FromDeficit(ReplicaDeficit deficit, LocalPlannerInput own)
+    {
         // A new donor is not a candidate during its probation, but shows up as a worker once it is copying.
-        deficit is { Obstacle: null, Candidates.Others: 0, Workers.Count: 0, Tally.Sources: > 0 }
+        if (deficit is not { Obstacle: null, Candidates.Others: 0, Workers.Count: 0, Tally.Sources: > 0 }) return null;
         // Nothing is deleted for a slice that lacks only evidence of where its replicas are.
-        && (deficit.Tally.Unlocated == 0 || deficit.Copies < deficit.Tally.Counts.Target)
-        && own.FreeBytes < deficit.Bytes && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId)
+        var lacksCopies = deficit.Tally.Unlocated == 0 || deficit.Copies < deficit.Tally.Counts.Target;
+        var lacksSpace = own.FreeBytes < deficit.Bytes && !own.FreeBytesByModel.ContainsKey(deficit.Model.ModelId);
+        return lacksCopies && lacksSpace
             ? new SliceAwaitingSpace(deficit.Model.ModelId, deficit.Slice, deficit.Bytes, deficit.Copies) : null;
+    }
 }

@@ -126,9 +126,12 @@ internal sealed class SliceFetchScheduler(
     }
 
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
-    private static bool MayUseIntakeSpace(ReplicaDeficit deficit) =>
-        deficit.NewBytes == 0
-        || (deficit.Tally.Placed.IsExposed && (deficit.Candidates.Others == 0 || !IsFirstCopying(deficit)));
+    private static bool MayUseIntakeSpace(ReplicaDeficit deficit)
+    {
+        if (deficit.NewBytes == 0) return true;
+        if (!deficit.Tally.Placed.IsExposed) return false;
+        return deficit.Candidates.Others == 0 || !IsFirstCopying(deficit);
+    }
 
     private long GetFreeBytes(ReplicaDeficit deficit) =>
         own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
@@ -172,7 +175,8 @@ internal sealed class SliceFetchScheduler(
         // Any jitter costs the wait for another pass, and those first in line for a new model have no rivals.
         if (turn > 0 || !nodes.View.IsSmall || !IsFirstCopying(deficit)) due += deficit.JitterMs;
         // If space is scarce, the workers may well fill up before they reach the slice.
-        if (slot <= LastReservingSlot && (_spaceIsScarce || now >= leftUntil)) _reservedInLevel += deficit.NewBytes;
+        var mayFallToThisNode = _spaceIsScarce || now >= leftUntil;
+        if (slot <= LastReservingSlot && mayFallToThisNode) _reservedInLevel += deficit.NewBytes;
         if (now < leftUntil)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
                 "other nodes are copying this model: this node takes over if they stop or are too slow");
@@ -193,8 +197,9 @@ internal sealed class SliceFetchScheduler(
         if (delays.ConfirmMs > 0 && IsFirstCopying(deficit)) delays = delays with { ConfirmMs = 0 };
         // When a member that others connect through returns, the holders behind it need time to redial. In a
         // small network that may be all of them, which looks like a correlated failure and so like a last copy.
-        if (deficit.Tally.Placed is { IsExposed: true } c && c.Durable >= c.Target
-            && (deficit.Urgency == RepairUrgency.FewCopies || nodes.View.IsSmall))
+        var isExposedByAbsence = deficit.Tally.Placed is { IsExposed: true } placed && placed.Durable >= placed.Target;
+        var mayAwaitRedial = deficit.Urgency == RepairUrgency.FewCopies || nodes.View.IsSmall;
+        if (isExposedByAbsence && mayAwaitRedial)
             delays = delays with { ConfirmMs = _timings.StartupQuietMs };
         // A home's uplink needs longer for one slice than LastCopy allows, and more workers do not make it faster.
         if (deficit.Urgency == RepairUrgency.LastCopy && nodes.View.IsSmall && IsFirstCopying(deficit))
@@ -224,9 +229,11 @@ internal sealed class SliceFetchScheduler(
     /// step for each pass, at the risk of a surplus replica. A large network that is short of space cannot afford that:
     /// its nodes would fill up with the same slices.</para>
     /// </summary>
-    private int GetStepsToYield(int passes, RepairUrgency urgency, ReplicaFetchDelays delays) =>
-        urgency == RepairUrgency.LastCopy && (nodes.View.IsSmall || !_spaceIsScarce)
-            ? passes : GetSteps(passes, delays);
+    private int GetStepsToYield(int passes, RepairUrgency urgency, ReplicaFetchDelays delays)
+    {
+        var canAffordSurplus = nodes.View.IsSmall || !_spaceIsScarce;
+        return urgency == RepairUrgency.LastCopy && canAffordSurplus ? passes : GetSteps(passes, delays);
+    }
 
     private int GetSteps(int passes, ReplicaFetchDelays delays) =>
         (int)((passes * _timings.PlanMs + delays.StepMs - 1) / delays.StepMs);
@@ -247,8 +254,9 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
                 "free space is reserved for parts with fewer copies");
-        if (_freeBytes - _reservations.GetReservedBytes(deficit) < deficit.NewBytes
-            || (!deficit.IsMostlyLinkable && _freeBytes - GetLinkBytes(deficit) < deficit.Bytes))
+        var takesReservedSpace = _freeBytes - _reservations.GetReservedBytes(deficit) < deficit.NewBytes;
+        bool TakesSpaceForLinks() => !deficit.IsMostlyLinkable && _freeBytes - GetLinkBytes(deficit) < deficit.Bytes;
+        if (takesReservedSpace || TakesSpaceForLinks())
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "space is reserved for partly fetched models");
         if (!limiter.TryOpen(deficit.Bytes, deficit.Urgency, deficit.Source))

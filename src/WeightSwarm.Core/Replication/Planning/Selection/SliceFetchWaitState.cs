@@ -93,7 +93,8 @@ internal readonly record struct SliceFetchWaitState
     /// </summary>
     public SliceFetchWaitState WithObservation(RepairUrgency urgency, int slot, int copies, long nowMs)
     {
-        var restarts = IsQueued && (slot < Slot || copies > Copies);
+        var hasLineMoved = slot < Slot || copies > Copies;
+        var restarts = IsQueued && hasLineMoved;
         var seen = this with
         {
             Slot = slot,

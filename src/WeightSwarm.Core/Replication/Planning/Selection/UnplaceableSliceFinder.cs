@@ -42,9 +42,11 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     public PlacementFailure? Find(ModelView model, int slice)
     {
         var tally = _counter.TallySlice(model, slice);
-        var hasSource = tally.Sources > 0 || (Nodes.Self >= 0 && Nodes.IsHolding(Nodes.Self));
+        var isHeldHere = Nodes.Self >= 0 && Nodes.IsHolding(Nodes.Self);
+        var hasSource = tally.Sources > 0 || isHeldHere;
         var awaitsFetch = tally.Counts.Claims > 0 && tally.Counts.Durable < model.GetTarget(Nodes.View.Policy);
-        if ((tally.Need == 0 && !awaitsFetch) || !hasSource) return null;
+        var isPlaced = tally.Need == 0 && !awaitsFetch;
+        if (isPlaced || !hasSource) return null;
         var obstacles = new IneligibleNodeCounts(_connectivity, GetSourcePaths(model, slice));
         foreach (var claim in model.Claims)
             if (claim.Slice == slice && Nodes.Find(claim.Node) is >= 0 and var claimant && Nodes.IsHolding(claimant)

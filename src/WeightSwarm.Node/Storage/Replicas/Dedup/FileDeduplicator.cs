@@ -76,5 +76,7 @@ internal sealed class FileDeduplicator(
 
     /// <summary>Whether a donated folder may still have duplicate files that will soon become hard links.</summary>
     public bool IsPending(Guid donation) => !gate.Fetches.IsPaused && table.ListFolders(donation).Exists(
-        each => _isComparing || _candidates.Count > 0 || (!each.Replica.IsBusy && !each.Replica.IsDeduplicated));
+        each => _isComparing || _candidates.Count > 0 || AwaitsDeduplication(each.Replica));
+
+    private static bool AwaitsDeduplication(LocalReplica replica) => !replica.IsBusy && !replica.IsDeduplicated;
 }

@@ -130,7 +130,8 @@ internal sealed class DonatedModelFolders(
         if (!status.IsPool) return ModelDiskLayout.Open(content, perSlice, key.Folder);
         // A pool cannot merge a folder of slices with a whole file of the same name on a disk that returns.
         var wasSplit = store.Models.Flags.Has(key, ModelFolderStateKey.Split);
-        var files = ModelDiskLayout.Open(content, wasSplit || (perSlice && store.Models.Find(key) is null), key.Folder);
+        var startsSplit = !wasSplit && perSlice && store.Models.Find(key) is null;
+        var files = ModelDiskLayout.Open(content, wasSplit || startsSplit, key.Folder);
         if (files.SlicePieces > 0 && !wasSplit) store.Models.Flags.Set(key, ModelFolderStateKey.Split);
         return files;
     }

@@ -69,9 +69,10 @@ internal sealed partial class DonatedReplicaLoader(
     /// </summary>
     public async Task<bool> ReloadIfUnavailableAsync(LocalReplica replica, bool mayBeDenied, CancellationToken stopping)
     {
+        async Task<bool> IsDeniedAsync(ReplicaFolder folder) =>
+            mayBeDenied && await DonatedReplicaOpener.FindUnreadableAsync(replica.Content, folder) is not null;
         foreach (var folder in replica.Folders.Where(folder => folder.Donation is not null))
-            if (await MissingPoolFiles.HasNewAsync(replica, folder)
-                || (mayBeDenied && await DonatedReplicaOpener.FindUnreadableAsync(replica.Content, folder) is not null))
+            if (await MissingPoolFiles.HasNewAsync(replica, folder) || await IsDeniedAsync(folder))
             {
                 await ReloadAsync(replica.Entry.ModelId, stopping);
                 return true;

@@ -32,8 +32,8 @@ internal sealed class ErasureEvidence(
     {
         var view = await swarm.GetViewAsync(stopping);
         bool IsSampled(int slice) => view is not null && proofs.IsSampled(view, replica.Entry, slice);
-        var asksPeers = reason == ErasureReason.CopiesElsewhere
-            || (reason == ErasureReason.Evicted && !slices.Slices.All(IsSampled));
+        var evictsUnsampled = reason == ErasureReason.Evicted && !slices.Slices.All(IsSampled);
+        var asksPeers = reason == ErasureReason.CopiesElsewhere || evictsUnsampled;
         var proved = asksPeers ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
         var listing = await FindListingAsync(folder.Key.Model, stopping);
         if (GetStatus(folder) is not { } status) return [];
@@ -42,8 +42,8 @@ internal sealed class ErasureEvidence(
         var otherFolders = replica.Folders.RemoveAll(other => other == folder || GetStatus(other) is null);
         var isSeparate = reason is ErasureReason.LocalDuplicate or ErasureReason.Unverified
             && await IsSeparateAsync(replica, folder);
-        var isCovered = deadlines.Covers(folder.Key, status)
-            && (listing is { IsWithdrawn: true } || !deadlines.IsOutsidePreview(folder.Key));
+        bool IsExempt() => listing is not { IsWithdrawn: true } && deadlines.IsOutsidePreview(folder.Key);
+        var isCovered = deadlines.Covers(folder.Key, status) && !IsExempt();
         var expiredMs = store.Deadlines.Read() - swarm.Timings.TrashMs;
         return slices.Slices.ToDictionary(slice => slice, slice =>
         {

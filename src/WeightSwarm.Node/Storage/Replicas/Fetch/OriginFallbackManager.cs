@@ -48,9 +48,10 @@ internal sealed class OriginFallbackManager(
         replica.Origin ??= new WebSeedAttacher(origins, proxy, host.Engine);
         var snapshot = await swarm.GetSnapshotAsync(stopping);
         var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
+        bool HoldersFallShort() => replica.Wanted.Any(sourceless.Contains)
+            || replica.HeadStart.AreHoldersSlow(CountDoneBytes(replica), nowMs, swarm.Timings);
         var wanted = !replica.Stopped && ModelSourceFinder.UsesOrigin(snapshot, replica.Entry.ModelId, replica.Wanted)
-            && (replica.Wanted.Any(sourceless.Contains)
-                || replica.HeadStart.AreHoldersSlow(CountDoneBytes(replica), nowMs, swarm.Timings));
+            && HoldersFallShort();
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
@@ -61,8 +62,10 @@ internal sealed class OriginFallbackManager(
         replica.Held.Union(replica.Flushing).Slices.Sum(replica.Entry.GetSliceBytes)
         + replica.Wanted.Sum(slice => replica.Entry.GetSliceBytes(slice) * replica.Pieces.GetPercent(slice) / 100);
 
-    private static bool HaveSameEntries(
-        ImmutableArray<ModelView> now, ImmutableArray<ModelView> before) =>
-        now == before || (!before.IsDefault && now.Length == before.Length
-        && now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry)));
+    private static bool HaveSameEntries(ImmutableArray<ModelView> now, ImmutableArray<ModelView> before)
+    {
+        if (now == before) return true;
+        if (before.IsDefault || now.Length != before.Length) return false;
+        return now.Zip(before).All(pair => ReferenceEquals(pair.First.Entry, pair.Second.Entry));
+    }
 }

@@ -107,6 +107,10 @@ internal sealed class SliceFolderSelector(
     }
 
     // A slice with a file of its own cannot hide another.
-    private static async Task<bool> CanWriteAsync(LocalReplica replica, ReplicaFolder folder) =>
-        folder.IsWritable && (folder.Files.SlicePieces > 0 || !await MissingPoolFiles.HasNewAsync(replica, folder));
+    private static async Task<bool> CanWriteAsync(LocalReplica replica, ReplicaFolder folder)
+    {
+        if (!folder.IsWritable) return false;
+        var hasFilePerSlice = folder.Files.SlicePieces > 0;
+        return hasFilePerSlice || !await MissingPoolFiles.HasNewAsync(replica, folder);
+    }
 }

@@ -70,9 +70,13 @@ internal sealed partial class SliceTrashBin(
     /// Restores a model slice from the trash. Returns false if it is not there. Also returns false if its donated
     /// folder is being emptied and no other donated folder has space for it.
     /// </summary>
-    public bool Restore(LocalReplica replica, int slice) => replica[slice] == SliceState.Trash
-        && (IsPresent(replica.GetFolder(slice)) || ledger.Choose(replica.Entry.GetSliceBytes(slice)) is not null)
-        && RestoreInPlace(replica, slice);
+    public bool Restore(LocalReplica replica, int slice)
+    {
+        if (replica[slice] != SliceState.Trash) return false;
+        var hasPlace =
+            IsPresent(replica.GetFolder(slice)) || ledger.Choose(replica.Entry.GetSliceBytes(slice)) is not null;
+        return hasPlace && RestoreInPlace(replica, slice);
+    }
 
     /// <summary>
     /// Restores the slices that were trashed while the node was handing off its data (draining), and returns their
@@ -117,8 +121,9 @@ internal sealed partial class SliceTrashBin(
             var items = model.Except(refetched).ToList();
 
             var needed = TakeBytes(replica, items, wanted);
+            bool IsDue(TrashedSlice item) => item.Emptying || item.TrashedMs <= expiredMs;
             // Let a fetch of the same model finish first, unless the space is needed now.
-            var expired = items.Where(item => !replica.IsBusy && (item.Emptying || item.TrashedMs <= expiredMs));
+            var expired = items.Where(item => !replica.IsBusy && IsDue(item));
             var erased = await EraseAsync(replica, folder, needed.Union(ToSet(expired)), stopping);
             shortage[folder.Donation.Value] -= erased.Slices.Sum(replica.Entry.GetSliceBytes);
             items.RemoveAll(item => erased.Contains(item.Slice));
@@ -213,14 +218,17 @@ internal sealed partial class SliceTrashBin(
         if (!replica.IsLoadedFrom(folder)) return;
         List<TrashedSlice> last = [];
         if (replica.Listing != ListingState.Catalogued)
-            last = items.FindAll(item => item.Unproven || (network is not null && needed.Contains(item.Slice)));
+        {
+            bool CannotWait(int slice) => network is not null && needed.Contains(slice);
+            last = items.FindAll(item => item.Unproven || CannotWait(item.Slice));
+        }
         else if (network?.View is { } view && view.Find(folder.Key.Model) is { IsWatched: true } model)
         {
             var onlyHere = ErasureRule.FindLastCopies(view, model, network.Now);
             bool MustStay(int slice) =>
                 proofs.IsUnprovable(view, replica.Entry, slice) || view.GuardsCommit(model, slice);
-            last = items.FindAll(
-                item => onlyHere.Contains(item.Slice) || (needed.Contains(item.Slice) && MustStay(item.Slice)));
+            bool BlocksNeededSpace(int slice) => needed.Contains(slice) && MustStay(slice);
+            last = items.FindAll(item => onlyHere.Contains(item.Slice) || BlocksNeededSpace(item.Slice));
         }
         if (last.Count == 0) return;
 

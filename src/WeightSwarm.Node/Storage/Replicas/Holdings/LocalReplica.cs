@@ -229,8 +229,13 @@ internal sealed class LocalReplica(
     /// Whether a slice's byte range in a folder is unused: the slice is not stored there, and no fetch or move may be
     /// writing it. Outside <see cref="LocalReplicaEventLoop"/>, hold <see cref="WriteLock"/>.
     /// </summary>
-    public bool IsUnwritten(ReplicaFolder folder, int slice) => !(folder == MoveTarget && Moving.Contains(slice))
-        && (GetFolder(slice) != folder || (this[slice] == SliceState.Missing && !slices[slice].WasFetched));
+    public bool IsUnwritten(ReplicaFolder folder, int slice)
+    {
+        var isMovingIn = folder == MoveTarget && Moving.Contains(slice);
+        if (isMovingIn) return false;
+        if (GetFolder(slice) != folder) return true;
+        return this[slice] == SliceState.Missing && !slices[slice].WasFetched;
+    }
 
     /// <summary>Whether a slice is missing and has no pieces that a later fetch could reuse.</summary>
     public bool HasNoKnownData(int slice) => this[slice] == SliceState.Missing && Pieces.GetPercent(slice) == 0
@@ -321,8 +326,12 @@ internal sealed class LocalReplica(
     /// Whether the engine should have a slice's pieces. Repairs wait while any slice is suspect, because the model is
     /// re-added to the engine after each of those is verified, which drops in-flight pieces.
     /// </summary>
-    public bool NeedsPieces(LocalSlice slice) => slice.State is SliceState.Held or SliceState.Flushing
-        || (slice.State == SliceState.Fetching && (Suspect.IsEmpty || !slice.IsRepairing));
+    public bool NeedsPieces(LocalSlice slice) => slice.State switch
+    {
+        SliceState.Held or SliceState.Flushing => true,
+        SliceState.Fetching => Suspect.IsEmpty || !slice.IsRepairing,
+        _ => false,
+    };
 
     /// <summary>Returns the BitTorrent download priority of each piece: 1 if it is needed, otherwise 0.</summary>
     public byte[] GetPriorities() => MapPieces(slice => NeedsPieces(slices[slice]) ? (byte)1 : (byte)0);

@@ -38,7 +38,8 @@ internal sealed class ReplicaReporter(
         var isNew = replica is not null && replica != known.Source;
         if (isNew) known.Advertisements++;
 
-        if (isNew || (replica is { InPlace: true } && !added.IsEmpty))
+        var hasGrownInPlace = replica is { InPlace: true } && !added.IsEmpty;
+        if (isNew || hasGrownInPlace)
             swarm.Post(new CoreInput.HeldSlicesReported(model, held, replica!.InPlace));
         else
             foreach (var slice in added.Slices) swarm.Post(new CoreInput.SliceVerified(model, slice));

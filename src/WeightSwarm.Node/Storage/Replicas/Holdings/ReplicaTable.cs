@@ -149,11 +149,12 @@ internal sealed class ReplicaTable : IReadOnlyReplicaTable
 
     /// <summary>Returns the bytes of a donated folder's trash and of its cancelled fetches.</summary>
     public long GetReclaimableBytes(Guid donation) =>
-        FindFolders((replica, folder) =>
-                (!replica.Trash.IsEmpty || !replica.Dropped.IsEmpty) && folder.Donation == donation)
+        FindFolders((replica, folder) => HasReclaimableData(replica) && folder.Donation == donation)
             .Sum(each => each.Replica.GetDroppedBytes(each.Folder)
                 + each.Replica.GetSlicesIn(each.Folder, each.Replica.Trash).Slices
                     .Sum(each.Replica.Entry.GetSliceBytes));
+
+    private static bool HasReclaimableData(LocalReplica replica) => !replica.Trash.IsEmpty || !replica.Dropped.IsEmpty;
 
     /// <summary>
     /// Returns the model slices stored in a donated folder, by model id. <paramref name="withDuplicates"/> includes

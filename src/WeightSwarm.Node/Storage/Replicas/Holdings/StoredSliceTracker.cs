@@ -49,9 +49,9 @@ internal sealed partial class StoredSliceTracker(
         if (held.Reservation is not { } reservation) return;
         // Data left by an earlier fetch of this slice is already counted, and so is data that was on disk during a
         // measurement. Counting it twice must not make the folder seem too full.
-        if (held.IsPartlyCounted || (ledger.GetStatus(reservation.Donation) is { } status
-            && status.UsedBytes + status.ReservedBytes > status.Donation.QuotaBytes))
-            replica.EndReservation(held);
+        bool IsOverQuota() => ledger.GetStatus(reservation.Donation) is { } status
+            && status.UsedBytes + status.ReservedBytes > status.Donation.QuotaBytes;
+        if (held.IsPartlyCounted || IsOverQuota()) replica.EndReservation(held);
         else reservation.Complete();
         (held.Reservation, held.IsPartlyCounted) = (null, false);
     }

@@ -96,8 +96,9 @@ public static class InPlaceModelFiles
         if (DiskFiles.ReadStamp(path) is not { Kind: FileKind.File } now) return null;
         var stamp = UserFileFingerprint.FromStamp(file.Path, now);
         if (stamp == file) return null;
-        var isSame = stamp == file with { Inode = stamp.Inode } || (stamp.Bytes == file.Bytes && IsNamedByHash(path));
-        return isSame ? stamp : null;
+        var onlyInodeDiffers = stamp == file with { Inode = stamp.Inode };
+        if (onlyInodeDiffers) return stamp;
+        return stamp.Bytes == file.Bytes && IsNamedByHash(path) ? stamp : null;
     }
 
     private static bool IsNamedByHash(string path) =>
@@ -114,8 +115,9 @@ public static class InPlaceModelFiles
                 file.Path, $"{(DiskFiles.ReadLink(path) is ['/', ..] target ? target : path)} is gone");
         if (now.Bytes != file.Bytes)
             return new FileChange(file.Path, $"{path} is {now.Bytes} bytes, but was {file.Bytes}");
+        var hasOtherStamp = now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode;
         // A recreated empty file counts as unchanged.
-        return now.Bytes > 0 && (now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode)
+        return now.Bytes > 0 && hasOtherStamp
             ? new FileChange(file.Path, $"{path} was changed or replaced")
             {
                 SameSizeStamp = UserFileFingerprint.FromStamp(file.Path, now),

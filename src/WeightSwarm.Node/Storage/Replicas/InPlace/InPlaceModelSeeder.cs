@@ -108,7 +108,8 @@ internal sealed partial class InPlaceModelSeeder(
     /// <summary>Checks the files of one model (null: all), and re-reads those that failed verification.</summary>
     public async Task RecheckAsync(Hash256? only, CancellationToken stopping)
     {
-        foreach (var local in store.Models.List().Where(m => m.InPlace && (only is null || m.Key.Model == only)))
+        bool IsSelected(Hash256 model) => only is null || model == only;
+        foreach (var local in store.Models.List().Where(m => m.InPlace && IsSelected(m.Key.Model)))
         {
             verifier.Reset(local.Key);
             await CheckAsync(local.Key, rereadsDamaged: true, stopping);

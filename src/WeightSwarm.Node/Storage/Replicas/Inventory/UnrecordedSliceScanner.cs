@@ -76,9 +76,12 @@ internal sealed partial class UnrecordedSliceScanner(
         (state.IsRunning, state.IsRunningOnRequest) = (true, isRequested);
         var id = folder.Donation ?? Guid.Empty;
         var disk = _disks.GetValueOrDefault(id) ?? (_disks[id] = new DiskScanQueue(clock));
-        var task = ListAsync(
-            disk.LastListing, scan, now => isRequested || (now == seen && !(now, scan.Stored).Equals(scanned)),
-            stopping);
+        var task = ListAsync(disk.LastListing, scan, now =>
+        {
+            if (isRequested) return true;
+            var hasSettled = now == seen;
+            return hasSettled && !(now, scan.Stored).Equals(scanned);
+        }, stopping);
         var requests = isRequested ? 1 : 0;
         disk.LastListing = task;
         disk.RequestedListings += requests;

@@ -52,8 +52,8 @@ internal sealed class SliceMovePlanner(
         var left = folders.ToDictionary(
             each => each.Folder.Key.Model, each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Held));
         // Another folder on the same volume does not relieve that volume.
-        var targets = donations.Where(d => useOtherDonations && d.AcceptsSlices && d != source
-            && (demand.Reason != ReleaseReason.LowSpace || d.Volume != source.Volume)).ToList();
+        bool Relieves(DonationStatus other) => demand.Reason != ReleaseReason.LowSpace || other.Volume != source.Volume;
+        var targets = donations.Where(d => useOtherDonations && d.AcceptsSlices && d != source && Relieves(d)).ToList();
         // The most valuable slices move first, because the rest may be erased, or fail with the disk.
         var byValue =
             from each in usable
@@ -101,9 +101,10 @@ internal sealed class SliceMovePlanner(
             long GetBytes(Guid target) => replica.Entry.GetSliceBytes(slice) - files
                 .Where(each => GetWholeFiles(target).Contains((each.PiecesRoot, each.Bytes)))
                 .Sum(each => LocalCopyValues.GetOverlapBytes(replica.Entry, each, slice));
+            bool IsMovingTo(ReplicaFolder each) => each == replica.MoveTarget && replica.Moving.Contains(slice);
             // The space of a running or interrupted move is taken already.
-            var started = replica.Folders.FirstOrDefault(each => order.Contains(each.Donation!.Value)
-                && (each.Duplicates.Contains(slice) || (each == replica.MoveTarget && replica.Moving.Contains(slice))));
+            var started = replica.Folders.Where(each => order.Contains(each.Donation!.Value))
+                .FirstOrDefault(each => each.Duplicates.Contains(slice) || IsMovingTo(each));
             var target = started?.Donation
                 ?? order.Where(id => _freeBytes[id] >= GetBytes(id)).OrderBy(GetBytes).Cast<Guid?>().FirstOrDefault();
             if (target is not { } id) continue;

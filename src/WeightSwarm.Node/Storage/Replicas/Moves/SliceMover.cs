@@ -113,7 +113,8 @@ internal sealed partial class SliceMover(
             var space = bytes == 0 ? null : ledger.TryReserve(move.Target, bytes);
             // The target's trash is waiting for proofs. Postponing the move would expose its slices to a deadline.
             if (slices.Count == 0 && selector.HasTrash(move.Target)) return null;
-            if (slices.Count == 0 || (bytes > 0 && space is null)) return Postpone(move);
+            var lacksReservation = bytes > 0 && space is null;
+            if (slices.Count == 0 || lacksReservation) return Postpone(move);
             // A rollback of the target to an earlier snapshot is then noticed before the source is deleted.
             ledger.Rollbacks.MarkChanged(move.Target);
             replica.SetMoving(SliceSet.Create(slices), target);

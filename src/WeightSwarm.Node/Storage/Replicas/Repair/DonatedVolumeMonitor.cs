@@ -54,7 +54,8 @@ internal sealed partial class DonatedVolumeMonitor(
             return true;
         if (status.State == DonationState.Away) return folder.UnreadablePath is not null || folder.Missing is not null;
         if (folder.Missing is { } missing) return status.Donation.Disk.RunOr(false, missing.HasReturned);
-        return (folder.UnreadablePath is null && status.IsWritable) || status.Donation.Disk.RunOr(
+        if (folder.UnreadablePath is null && status.IsWritable) return true;
+        return status.Donation.Disk.RunOr(
             false, () => folder.UnreadablePath is { } path
                 ? !DiskFiles.IsReadDenied(path) : DiskFiles.FolderExists(key.Folder));
     }

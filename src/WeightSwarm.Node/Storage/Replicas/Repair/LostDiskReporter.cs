@@ -29,7 +29,8 @@ internal sealed class LostDiskReporter(
         foreach (var folder in table.UnavailableFolders.ToList())
         {
             var key = folder.Key;
-            if ((freeBytes <= 0 && folder.Missing is null) || reporter.GetUnavailable(key.Model).IsEmpty
+            var hasNowhereToFetch = freeBytes <= 0 && folder.Missing is null;
+            if (hasNowhereToFetch || reporter.GetUnavailable(key.Model).IsEmpty
                 || store.Models.Find(key) is not { } local || store.Entries.Get(key.Model) is not { } entry) continue;
             var snapshot = await swarm.GetSnapshotAsync(stopping);
             var sinceMs = snapshot?.View?.Find(key.Model)?.Holders.FirstOrDefault(h => h.Node == snapshot.Self)

@@ -134,9 +134,10 @@ internal sealed partial class SliceRepair(
         replica.NeedsReload |= pieces is null || !replica.Pieces.Matches(pieces, slice);
         var folder = replica.GetFolder(slice);
         // Never write to a disk that has read errors, or to the user's files.
-        var willFetch = folder.IsWritable && store.Writability.IsWritable
-            && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
-            && (replica.IsShared || finding.Bad.IsEmpty) && await TryReserveAsync(replica, finding, stopping);
+        var mayWrite = folder.IsWritable && store.Writability.IsWritable
+            && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable);
+        var canComplete = replica.IsShared || finding.Bad.IsEmpty;
+        var willFetch = mayWrite && canComplete && await TryReserveAsync(replica, finding, stopping);
         if (willFetch)
         {
             ExportedFileWriteProtector.Unprotect(replica, slice);

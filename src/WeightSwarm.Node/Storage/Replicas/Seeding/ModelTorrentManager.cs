@@ -110,8 +110,8 @@ internal sealed partial class ModelTorrentManager(
     public async Task UpdateV1Async(LocalReplica replica, CancellationToken stopping)
     {
         // While slices keep arriving, wait and recreate them once at the end.
-        if (replica.V1Held.Equals(replica.Held) || (replica.IsBusy && replica.Held.Count > replica.V1Held.Count))
-            return;
+        var isGrowing = replica.IsBusy && replica.Held.Count > replica.V1Held.Count;
+        if (replica.V1Held.Equals(replica.Held) || isGrowing) return;
         await RemoveV1Async(replica, stopping);
         if (replica.Held.IsEmpty || !replica.Content.Metainfo.IsHybrid) return;
         replica.V1Held = replica.Held;

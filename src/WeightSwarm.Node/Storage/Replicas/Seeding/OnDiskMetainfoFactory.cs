@@ -37,9 +37,11 @@ internal static class OnDiskMetainfoFactory
         try
         {
             return replica.Folders.All(folder => folder.Disk.Run(() => folder.Files.All.All(file =>
-                GetNeededBytes(replica, folder, file) is not { } needed
-                || (DiskFiles.ReadStamp(Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path))
-                    is { Kind: FileKind.File } found && found.Bytes >= needed))));
+            {
+                if (GetNeededBytes(replica, folder, file) is not { } needed) return true;
+                var path = Path.Combine(folder.SaveFolder, replica.Content.Metainfo.Name, file.Path);
+                return DiskFiles.ReadStamp(path) is { Kind: FileKind.File } found && found.Bytes >= needed;
+            })));
         }
         catch (Exception e) when (Disk.IsError(e))
         {
