@@ -45,12 +45,26 @@ print_checksums() (
   cd "$1" && list_files . | LC_ALL=C sort -z | xargs -0 sha256sum
 )
 
+# `add --dry-run` lists at most this many of the paths that it leaves out.
+max_left_out=1000
+
+# Without the whole list, each restored file must equal its original, and there must be as many as `add` announced.
+expect_by_count() {
+  local announced count
+  announced=$(jq '.models[0].files' "$temporary/preview.json")
+  count=$(wc -l <"$temporary/found")
+  [ "$count" -eq "$announced" ] || fail "$count files were restored instead of $announced"
+  mv "$temporary/expected" "$temporary/all"
+  grep --fixed-strings --line-regexp --file "$temporary/found" "$temporary/all" >"$temporary/expected" || true
+}
+
 # Reads both folders instead of trusting the catalogue, so that a file that `add` dropped silently is noticed.
 compare_files() {
   local left_out
   mapfile -d '' left_out < <(jq --join-output '.models[0].left_out[].path + "\u0000"' "$temporary/preview.json")
   print_checksums "$folder" "${left_out[@]}" >"$temporary/expected"
   print_checksums "$restored" >"$temporary/found"
+  [ ${#left_out[@]} -lt $max_left_out ] || expect_by_count
   if ! diff "$temporary/expected" "$temporary/found" >"$temporary/difference"; then
     head -n 20 "$temporary/difference" >&2
     fail "the restored files are not the original ones ('<' was expected, '>' was found)"

@@ -61,8 +61,11 @@ measure_model() {
   title "Reading the model's folder"
   # --force accepts any folder; the notes list its broken weight files.
   add_arguments=("$folder" --name $model --licence LicenseRef-try --force)
-  while IFS= read -r link; do add_arguments+=("--include=$link"); done < <(list_cache_links "$folder")
-  cli 1 add "${add_arguments[@]}" --dry-run >"$temporary/preview.json" 2>"$temporary/error.json" || reject_folder
+  if ! preview_add; then
+    has_outside_link || reject_folder
+    while IFS= read -r link; do add_arguments+=("--include=$link"); done < <(list_cache_links "$folder")
+    preview_add || reject_folder
+  fi
   bytes=$(field '.models[0].bytes' <"$temporary/preview.json")
   files=$(field '.models[0].files' <"$temporary/preview.json")
   echo "$folder: $files files, $(human_bytes "$bytes")"
@@ -70,12 +73,15 @@ measure_model() {
   timeout=$((60 + bytes / 10000000))
 }
 
+preview_add() { cli 1 add "${add_arguments[@]}" --dry-run >"$temporary/preview.json" 2>"$temporary/error.json"; }
+has_outside_link() { [ "$(field .error.code <"$temporary/error.json")" = outside-link ]; }
+
 reject_folder() {
   local message
   message=$(field .error.message <"$temporary/error.json") || fail "$(cat "$temporary/error.json")"
   shows_logs=no
   # The usual remedy names options of `add`, which this script does not have.
-  if [ "$(field .error.code <"$temporary/error.json")" = outside-link ]; then
+  if has_outside_link; then
     message="${message%. Nothing was published*}: delete the link, or replace it with a copy of its target"
   fi
   fail "$message"
