@@ -3,7 +3,7 @@
 
 # Stages without a function here are the script tests/packaging/STAGE.
 release_stages=(simulations daemons versions clients comparison chaos defaults service packages debian readme container
-  nas archive arm64 kernels source)
+  nas archive arm64 toolchain kernels source)
 
 stage_simulations() { start_simulations 'takes=long'; }
 
@@ -35,6 +35,7 @@ stage_comparison() { run Comparison "$integration" 'takes=long&FullyQualifiedNam
 
 stage_chaos() { run_script chaos --program "$PROGRAM_UNDER_TEST" --seeds 1-2; }
 stage_service() { run_script packaging/service "$packaged"; }
+stage_toolchain() { run_script toolchain; }
 stage_source() { run_script packaging/source; }
 stage_arm64() { run_script packaging/arm64 --only-arm64; }
 
