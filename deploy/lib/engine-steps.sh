@@ -7,10 +7,11 @@ libtorrent_version=2.0.11
 libtorrent_sha256=78ab1f98874be1a10438734f7870d8bc3bd5289e1af527d68170ed055c1f56b2
 
 libtorrent_archive=$build_cache/libtorrent-rasterbar_$libtorrent_version.orig.tar.xz
-libtorrent_patch=$root/deploy/engine/libtorrent-$libtorrent_version.patch
+libtorrent_patches=("$root"/deploy/engine/{backports,patches}/*.patch)
 libtorrent_cmake=$root/deploy/engine/libtorrent.cmake
-# Checkouts share the cache, and one must never get the library of another's patch.
-libtorrent_name=$libtorrent_version-$(cat "$libtorrent_patch" "$libtorrent_cmake" | sha256sum | cut -c 1-8)
+# Checkouts share the cache, and one must never get the library of another's patches. Their descriptions do not count.
+libtorrent_name=$libtorrent_version-$(sed --separate --quiet '/^--- /,$p' "${libtorrent_patches[@]}" |
+  cat - "$libtorrent_cmake" | sha256sum | cut -c 1-8)
 libtorrent_source=$build_cache/$libtorrent_name/source
 
 # logged COMMAND...: shows the command's output only if it fails.
@@ -37,13 +38,15 @@ download_libtorrent() {
 
 # Unpacks and patches the source, once.
 unpack_libtorrent() {
-  local fresh=$libtorrent_source.new
+  local file fresh=$libtorrent_source.new
   [ ! -d "$libtorrent_source" ] || return 0
   rm -rf "$fresh"
   mkdir -p "$fresh"
   tar --extract --file "$libtorrent_archive" --directory "$fresh" --strip-components 1 --no-same-owner
-  logged patch --directory "$fresh" --strip 1 --fuzz 0 --force --input "$libtorrent_patch" ||
-    fail "$libtorrent_patch does not apply"
+  for file in "${libtorrent_patches[@]}"; do
+    logged patch --directory "$fresh" --strip 1 --fuzz 0 --force --no-backup-if-mismatch --input "$file" ||
+      fail "$file does not apply"
+  done
   cp "$libtorrent_cmake" "$fresh/weightswarm.cmake"
   mv "$fresh" "$libtorrent_source"
 }
@@ -72,7 +75,8 @@ build_libtorrent() {
   download_libtorrent
   unpack_libtorrent
   # Upgraded packages have old file times, so make would not notice them.
-  versions=$("${tools}g++" --version | cat - "$toolchain/include/boost/version.hpp" | sha256sum)
+  versions=$("${tools}g++" --version |
+    cat - "$toolchain/include/boost/version.hpp" "$target_libraries/include/openssl/opensslv.h" | sha256sum)
   folder=$build_cache/$libtorrent_name/$architecture-${versions:0:8}
   with_progress "Compiling libtorrent $libtorrent_version for $architecture; the result is kept in $build_cache" \
     build_with_cmake "$libtorrent_source" "$folder" -DCMAKE_CXX_STANDARD=17 -Dlogging=OFF \

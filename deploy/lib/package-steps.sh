@@ -55,7 +55,7 @@ write_docs() {
       /usr/share/common-licenses/GPL-3 >>"$1/library-notices.txt"
   fi
   printf '%s\n' "libtorrent $libtorrent_version, built from Debian's source package libtorrent-rasterbar." \
-    "Any changes are in deploy/engine/libtorrent-VERSION.patch in WeightSwarm's source." '' |
+    "The changes are the patches in deploy/engine of WeightSwarm's source." '' |
     cat - "$libtorrent_source"/{LICENSE,deps/try_signal/LICENSE} >"$1/libtorrent-copyright.txt"
 }
 

@@ -37,11 +37,11 @@ need_micromamba() {
 
 select_system_toolchain() {
   "$root/deploy/packages" --engine
-  tools='' cmake_options=() toolchain=/usr sysroot=''
+  tools='' cmake_options=() toolchain=/usr target_libraries=/usr sysroot=''
 }
 
 # Selects conda-forge's toolchain if micromamba is installed, and otherwise the system's. Sets $tools, the prefix of
-# g++ and strip, $cmake_options and $toolchain. For conda-forge's, it also sets $sysroot and $target_libraries.
+# g++ and strip, $cmake_options, $toolchain and $target_libraries. For conda-forge's, it also sets $sysroot.
 select_toolchain() {
   if is_cross_build; then need_micromamba "a build for $architecture"; fi
   if ! command -v micromamba >/dev/null; then
@@ -61,6 +61,21 @@ select_toolchain() {
     -DCMAKE_C_COMPILER="${tools}gcc" -DCMAKE_CXX_COMPILER="${tools}g++" -DCMAKE_FIND_ROOT_PATH="$build_cache"
     -DCMAKE_FIND_ROOT_PATH_MODE_{PROGRAM=NEVER,LIBRARY=ONLY,INCLUDE=ONLY,PACKAGE=ONLY}
     -DOPENSSL_ROOT_DIR="$target_libraries" -DBoost_INCLUDE_DIR="$toolchain/include"
+  )
+}
+
+# Selects conda-forge's newest compiler, Boost and OpenSSL, to find what the next distributions will break.
+select_newest_toolchain() {
+  need_micromamba "a build with the newest toolchain"
+  "$root/deploy/packages" --source
+  toolchain=$build_cache/toolchain-newest target_libraries=$build_cache/toolchain-newest sysroot=''
+  tools=$toolchain/bin/$machine-conda-linux-gnu-
+  # An earlier download may no longer be the newest.
+  rm -f "$toolchain/installed"
+  install_from_conda "$toolchain" "gxx_impl_$conda_platform" libboost-headers openssl
+  cmake_options=(
+    -DCMAKE_C_COMPILER="${tools}gcc" -DCMAKE_CXX_COMPILER="${tools}g++"
+    -DOPENSSL_ROOT_DIR="$toolchain" -DBoost_INCLUDE_DIR="$toolchain/include" -DBoost_NO_BOOST_CMAKE=ON
   )
 }
 

@@ -47,7 +47,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public static string Version => Marshal.PtrToStringUTF8(NativeMethods.ws_libtorrent_version())!;
 
     /// <summary>
-    /// Whether the loaded libtorrent is the pinned one with our patch. Only <c>dotnet build</c> uses the system's.
+    /// Whether the loaded libtorrent is the pinned one with our patches. Only <c>dotnet build</c> uses the system's.
     /// </summary>
     public static bool IsPatched => NativeTorrentSession.IsLibtorrentPatched();
 

@@ -13,7 +13,7 @@ if(LibtorrentRasterbar_VERSION VERSION_LESS 2.0.8 OR LibtorrentRasterbar_VERSION
 endif()
 
 add_library(weightswarm_torrent SHARED
-  alerts.cpp binding.cpp cut_files.cpp dht.cpp error.cpp linger.cpp magnet.cpp merkle_trees.cpp metainfo.cpp
+  alerts.cpp binding.cpp cut_files.cpp dht.cpp error.cpp linger.cpp magnet.cpp metainfo.cpp
   metainfo_create.cpp on_demand.cpp outsiders.cpp read_ahead.cpp reconnect.cpp save_folders.cpp session.cpp settings.cpp
   spanning_disk.cpp torrent_add.cpp torrent_calls.cpp torrent_state.cpp)
 target_link_libraries(weightswarm_torrent PRIVATE LibtorrentRasterbar::torrent-rasterbar)
@@ -30,5 +30,3 @@ set_target_properties(weightswarm_torrent PROPERTIES
   LINK_OPTIONS "-Wl,--no-undefined")
 # Their classes have members of file-local types, which compilers reject in an included file.
 set_source_files_properties(read_ahead.cpp spanning_disk.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-set_source_files_properties(merkle_trees.cpp PROPERTIES
-  SKIP_UNITY_BUILD_INCLUSION ON COMPILE_OPTIONS -fno-access-control)

@@ -121,10 +121,9 @@ ws_buffer to_buffer(void const* data, std::size_t length);
 ws_endpoint to_endpoint(lt::tcp::endpoint const& endpoint) noexcept;
 lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
-void add_merkle_tree_plugin(lt::session_handle session);
 void add_reconnect_plugin(lt::session_handle session);
-// Dials a peer that was just added to a torrent, without waiting for libtorrent's next round of dials.
-void hasten_dial(lt::session_handle session, lt::torrent_handle torrent, lt::tcp::endpoint peer);
+// Dials a torrent's new peers without waiting for libtorrent's next round. Does nothing with the system's libtorrent.
+void hasten_dial(lt::session_handle session, lt::torrent_handle torrent);
 
 // Puts every peer in the members' class, until ws_session_set_members is called.
 std::shared_ptr<peer_classes> add_peer_classes(ws_session& owner);

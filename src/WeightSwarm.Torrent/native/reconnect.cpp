@@ -8,33 +8,35 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
-#include <libtorrent/aux_/lsd.hpp>
 #include <libtorrent/bdecode.hpp>
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
-#include <libtorrent/torrent.hpp>
 #include <libtorrent/torrent_status.hpp>
+#include <libtorrent/version.hpp>
 
 namespace ws {
 
-// A finished torrent does not count peers that only upload among those it could dial. It recounts when it dials, which
-// it never does while the count is zero. Runs on the network thread, so nothing else sees the temporary values.
-static void recount_dialable_peers(lt::session_handle session, lt::torrent_handle const& torrent)
+// Runs a step on the network thread, after libtorrent has finished the current one. Errors are ignored, because the
+// torrent may have been removed by then.
+static void post_step(lt::session_handle session, std::function<void()> step)
 {
-    auto const status = torrent.status({});
-    if (status.connect_candidates > 0 || status.list_peers == 0)
+    if (!session.is_valid())
         return;
-    // A change of this setting forces a recount. Unlike clear_peers, it keeps bans and connections.
-    int const failures = session.get_settings().get_int(lt::settings_pack::max_failcount);
-    for (int const value : {failures - 1, failures}) {
-        lt::settings_pack settings;
-        settings.set_int(lt::settings_pack::max_failcount, value);
-        session.apply_settings(std::move(settings));
-    }
-    // A change of this limit makes the torrent act on the new count. "No limit" is the highest value.
-    int const connections = torrent.max_connections();
-    torrent.set_max_connections(connections < 0xffff ? connections + 1 : connections - 1);
-    torrent.set_max_connections(connections);
+    boost::asio::post(session.get_context(), [step = std::move(step)] {
+        guarded(nullptr, [&] {
+            step();
+            return 0;
+        });
+    });
+}
+
+// Replaces a torrent's list of peers. That closes its connections and lifts its bans.
+static void replace_peers(lt::torrent_handle torrent, std::set<lt::tcp::endpoint> const& peers)
+{
+    torrent.clear_peers();
+    for (auto const& peer : peers)
+        torrent.connect_peer(peer, {}, lt::pex_encryption);
+    torrent.force_dht_announce();
 }
 
 // libtorrent waits half a minute before it dials a peer again, and forgets that only with the whole list of peers. The
@@ -44,10 +46,7 @@ static void dial_at_once(lt::torrent_handle torrent, std::set<lt::tcp::endpoint>
     auto const status = torrent.status({});
     if (peers.empty() || status.num_connections > 0 || status.total_payload_download > 0)
         return;
-    torrent.clear_peers();
-    for (auto const& peer : peers)
-        torrent.connect_peer(peer, {}, lt::pex_encryption);
-    torrent.force_dht_announce();
+    replace_peers(torrent, peers);
 }
 
 // The peers that a torrent has dialled and lost while it wanted no piece.
@@ -93,17 +92,10 @@ public:
     void on_state(lt::torrent_status::state_t state) override
     {
         unneeded_->is_finished = state == lt::torrent_status::finished;
-        if (state != lt::torrent_status::downloading || !session_.is_valid())
+        if (state != lt::torrent_status::downloading)
             return;
-        // libtorrent has not finished the change of state yet. By then, the torrent may have been removed.
         auto const peers = std::exchange(unneeded_->endpoints, {});
-        boost::asio::post(session_.get_context(), [session = session_, torrent = torrent_, peers] {
-            guarded(nullptr, [&] {
-                dial_at_once(torrent, peers);
-                recount_dialable_peers(session, torrent);
-                return 0;
-            });
-        });
+        post_step(session_, [torrent = torrent_, peers] { dial_at_once(torrent, peers); });
     }
 
 private:
@@ -184,17 +176,9 @@ private:
         torrent_.force_dht_announce();
     }
 
-    // Runs a step after libtorrent has finished the current one. By then, the torrent may have been removed.
     void post(void (redial_stopper::*step)())
     {
-        if (!session_.is_valid())
-            return;
-        boost::asio::post(session_.get_context(), [self = shared_from_this(), step] {
-            guarded(nullptr, [&] {
-                ((*self).*step)();
-                return 0;
-            });
-        });
+        post_step(session_, [self = shared_from_this(), step] { ((*self).*step)(); });
     }
 
     lt::session_handle session_;
@@ -254,25 +238,91 @@ private:
     std::list<lt::peer_connection_handle> dials_;
 };
 
-// libtorrent dials once a second, but at once if it has discovered the peer itself. The callback of local discovery is
-// the only way into that code. Bans, connection limits and the wait before a second attempt still apply.
-void hasten_dial(lt::session_handle session, lt::torrent_handle torrent, lt::tcp::endpoint peer)
+#ifdef LIBTORRENT_WEIGHTSWARM_PATCH
+
+void hasten_dial(lt::session_handle session, lt::torrent_handle torrent)
 {
-    boost::asio::post(session.get_context(), [session, torrent, peer] {
-        guarded(nullptr, [&] {
-            auto const status = torrent.status({});
-            if (status.state != lt::torrent_status::downloading || status.connect_candidates == 0)
-                return 0;
-            // Hole punching is timed for the regular rounds.
-            if (session.get_settings().get_bool(lt::settings_pack::enable_outgoing_utp))
-                return 0;
-            auto const& hashes = status.info_hashes;
-            if (auto* const discovery = dynamic_cast<lt::aux::lsd_callback*>(&torrent.native_handle()->session()))
-                discovery->on_lsd_peer(peer, hashes.has_v1() ? hashes.v1 : hashes.get_best());
-            return 0;
-        });
+    post_step(session, [session, torrent] {
+        auto const status = torrent.status({});
+        if (status.state != lt::torrent_status::downloading || status.connect_candidates == 0)
+            return;
+        // Hole punching is timed for the regular rounds.
+        if (!session.get_settings().get_bool(lt::settings_pack::enable_outgoing_utp))
+            torrent.dial_now();
     });
 }
+
+#else
+
+void hasten_dial(lt::session_handle, lt::torrent_handle) {}
+
+// Without recount-peers.patch, a torrent that was finished ignores known seeds until it dials some other peer. If it
+// has no other, this adds its peers again, so that they are no longer known as seeds.
+class seed_redialler final : public lt::torrent_plugin, public std::enable_shared_from_this<seed_redialler> {
+public:
+    seed_redialler(lt::session_handle session, lt::torrent_handle torrent)
+        : session_(std::move(session)), torrent_(std::move(torrent))
+    {
+    }
+
+    void on_add_peer(lt::tcp::endpoint const& peer, lt::peer_source_flags_t, lt::add_peer_flags_t) override
+    {
+        if (peers_.size() < max_peers)
+            peers_.insert(peer);
+    }
+
+    std::shared_ptr<lt::peer_plugin> new_connection(lt::peer_connection_handle const& peer) override
+    {
+        if (peer.type() != lt::connection_type::bittorrent)
+            return nullptr;
+        if (peer.is_outgoing() && is_downloading_)
+            may_ignore_seeds_ = false;
+        return std::make_shared<watched_peer>(shared_from_this());
+    }
+
+    void on_state(lt::torrent_status::state_t state) override
+    {
+        is_downloading_ = state == lt::torrent_status::downloading;
+        if (state == lt::torrent_status::finished || state == lt::torrent_status::seeding)
+            may_ignore_seeds_ = true;
+        schedule_check();
+    }
+
+private:
+    static constexpr std::size_t max_peers = 64;
+
+    struct watched_peer final : lt::peer_plugin {
+        explicit watched_peer(std::shared_ptr<seed_redialler> owner) : redialler(std::move(owner)) {}
+
+        void on_disconnect(lt::error_code const&) override { redialler->schedule_check(); }
+
+        std::shared_ptr<seed_redialler> redialler;
+    };
+
+    void schedule_check()
+    {
+        post_step(session_, [self = shared_from_this()] { self->redial_ignored_seeds(); });
+    }
+
+    void redial_ignored_seeds()
+    {
+        if (!is_downloading_ || !may_ignore_seeds_)
+            return;
+        auto const status = torrent_.status({});
+        bool const lacks_its_seeds = status.list_seeds > 0 && status.num_seeds == 0;
+        if (!lacks_its_seeds || status.connect_candidates > 0)
+            return;
+        may_ignore_seeds_ = false;
+        replace_peers(torrent_, std::exchange(peers_, {}));
+    }
+
+    lt::session_handle session_;
+    lt::torrent_handle torrent_;
+    std::set<lt::tcp::endpoint> peers_;
+    bool is_downloading_ = false, may_ignore_seeds_ = false;
+};
+
+#endif
 
 void add_reconnect_plugin(lt::session_handle session)
 {
@@ -285,6 +335,11 @@ void add_reconnect_plugin(lt::session_handle session)
     session.add_extension([session](lt::torrent_handle const& torrent, lt::client_data_t) {
         return std::make_shared<redial_stopper>(session, torrent);
     });
+#ifndef LIBTORRENT_WEIGHTSWARM_PATCH
+    session.add_extension([session](lt::torrent_handle const& torrent, lt::client_data_t) {
+        return std::make_shared<seed_redialler>(session, torrent);
+    });
+#endif
 }
 
 } // namespace ws

@@ -19,7 +19,6 @@ void add_extensions(lt::session& session, bool plain_peers)
     // Always enabled, because magnet links need it.
     session.add_extension(&lt::create_ut_metadata_plugin);
     session.add_extension(&ws::create_linger_plugin);
-    ws::add_merkle_tree_plugin(session);
     ws::add_reconnect_plugin(session);
     if (!plain_peers)
         session.add_extension(&lt::create_ut_pex_plugin);

@@ -24,7 +24,7 @@ int32_t ws_torrent_connect(ws_session* session, uint64_t tag, ws_endpoint const*
         // pex_utp is omitted because it would mark the peer as supporting uTP at every call, even after uTP has failed.
         // libtorrent assumes uTP for a new peer anyway, and falls back to TCP.
         torrent.connect_peer(ws::from_endpoint(*peer), {}, lt::pex_encryption);
-        ws::hasten_dial(*session->session, torrent, ws::from_endpoint(*peer));
+        ws::hasten_dial(*session->session, torrent);
     });
 }
 

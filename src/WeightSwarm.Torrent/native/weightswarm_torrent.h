@@ -174,7 +174,7 @@ typedef struct ws_new_file {
 WS_API int32_t ws_abi_version(void) WS_NOEXCEPT;
 /* The version of the loaded libtorrent, such as "2.0.11.0", in static storage. */
 WS_API char const* ws_libtorrent_version(void) WS_NOEXCEPT;
-/* 1 if this library was built for the pinned libtorrent with our patch, and 0 if for the system's. */
+/* 1 if this library was built for the pinned libtorrent with our patches, and 0 if for the system's. */
 WS_API int32_t ws_libtorrent_is_patched(void) WS_NOEXCEPT;
 WS_API void ws_buffer_free(ws_buffer* buffer) WS_NOEXCEPT;
 
