@@ -1,4 +1,5 @@
 """One daemon: its process, its clock and its command line."""
+import hashlib
 import json
 import os
 import signal
@@ -52,6 +53,7 @@ class Node:
         self.paused = False
         self.draining = False
         self._program = program
+        self._starts = 0
         self._process: subprocess.Popen[bytes] | None = None
         self.home.mkdir()
         os.chown(self.home, self.uid, self.uid)
@@ -68,6 +70,7 @@ class Node:
         return self.running and not self.asleep
 
     def start(self) -> None:
+        self._starts += 1
         with self.log.open("ab") as log:
             self._process = self._spawn(log)
         deadline = time.monotonic() + PROCESS_TIMEOUT
@@ -160,8 +163,10 @@ class Node:
 
     def _as_user(self, variables: dict[str, str]) -> dict[str, Any]:
         inherited = {name: os.environ[name] for name in ("PATH", "DOTNET_ROOT") if name in os.environ}
+        # Each start has its own, so that a node that has lost its key gets another.
+        seed = hashlib.sha256(f"{os.environ['WEIGHTSWARM_SEED']} {self.name} {self._starts}".encode()).hexdigest()
         return {"user": self.uid, "group": self.uid, "extra_groups": [], "cwd": ROOT, "stdin": subprocess.DEVNULL,
-                "env": {**inherited, "HOME": str(self.home), **variables}}
+                "env": {**inherited, "HOME": str(self.home), "WEIGHTSWARM_TEST_SEED": seed, **variables}}
 
 
 @contextmanager
