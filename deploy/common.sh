@@ -54,6 +54,8 @@ need_dotnet() {
   # The SDK aborts on a system without ICU, which this project does not use.
   if [[ $(dotnet --version 2>&1) == *libicu* ]]; then
     export DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 DOTNET_SYSTEM_GLOBALIZATION_PREDEFINED_CULTURES_ONLY=0
+    # Otherwise it warns about the locale names of translated packages.
+    export SatelliteResourceLanguages=en
   fi
   (cd "$root" && dotnet --version >/dev/null 2>&1) ||
     fail "the .NET SDK here ($(cd / && dotnet --version)) does not satisfy $root/global.json: install version $wanted"
