@@ -128,7 +128,7 @@ internal sealed partial class AuditSender(
         var copy = request.Copy;
         var outcome = await challenger.ChallengeAsync(
             copy.Holder, new TimedAuditChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans),
-            TimeSpan.FromMilliseconds(request.TimeoutMs), stopping);
+            GetAuditTimeout(request.TimeoutMs), stopping);
         if (outcome == TimedAuditOutcome.Different)
             LogDifferent(copy.Holder.ShortId, store.Entries.Get(copy.Model)?.Model ?? $"{copy.Model}", copy.Slice);
         return new CoreInput.TimedAuditEnded(copy, request.Nonce, outcome);
