@@ -56,7 +56,13 @@ public sealed class ReconnectTests : EngineContract<LibtorrentTestFactory>
             LibtorrentTestFactory.Options with { Settings = [$"min_reconnect_time={reconnectSeconds}"] }));
         await leecher.AddAndCheckAsync(Spec("leecher") with { PiecePriorities = Priorities() });
         await leecher.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
-        await WaitForUnneededConnectionToCloseAsync(leecher);
+        await Eventually.True(
+            async () =>
+            {
+                var counters = await leecher.Engine.GetCountersAsync(default);
+                return counters["ses.num_incoming_ext_handshake"] > 0 && counters["peer.num_peers_connected"] == 0;
+            },
+            TimeSpan.FromSeconds(40), () => "the unneeded connection did not close");
 
         await leecher.Engine.SetPiecePrioritiesAsync(Torrent.Key, Priorities(0, 1), default);
 
@@ -67,28 +73,20 @@ public sealed class ReconnectTests : EngineContract<LibtorrentTestFactory>
     [Fact]
     public async Task TorrentWithData_ThatWantsMorePieces_DialsAKnownSeed()
     {
-        var first = await StartSeederAsync("first");
-        var second = await StartSeederAsync("second");
+        var seeder = await StartSeederAsync();
         var leecher = await StartAsync();
         await leecher.AddAndCheckAsync(Spec("leecher") with { PiecePriorities = Priorities(0) });
-        await leecher.Engine.ConnectPeerAsync(Torrent.Key, first.Address, default);
+        await leecher.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
         await leecher.WaitForAsync<TorrentFinished>("its piece");
-        await first.Engine.RemoveAsync(Torrent.Key, default);
-        // A dial of the finished torrent makes it stop counting seeds.
-        await leecher.Engine.ConnectPeerAsync(Torrent.Key, second.Address, default);
-        await WaitForUnneededConnectionToCloseAsync(leecher, handshakes: 2);
+        await seeder.Engine.RemoveAsync(Torrent.Key, default);
+        // The finished torrent stops counting the seed when it next looks for a peer to dial.
+        await Eventually.True(
+            async () => (await leecher.Engine.GetCountersAsync(default))["peer.no_peer_connection_attempts"] > 0,
+            TimeSpan.FromSeconds(40), () => "the torrent did not look for a peer");
+        await seeder.AddAndCheckAsync(Spec("seeder") with { ReadOnly = true });
 
         await leecher.Engine.SetPiecePrioritiesAsync(Torrent.Key, Priorities(0, 1), default);
 
         await leecher.WaitForPiecesAsync(Torrent.Key, 2);
     }
-
-    private static Task WaitForUnneededConnectionToCloseAsync(EngineProbe probe, int handshakes = 1) => Eventually.True(
-        async () =>
-        {
-            var counters = await probe.Engine.GetCountersAsync(default);
-            var hasConnected = counters["ses.num_incoming_ext_handshake"] >= handshakes;
-            return hasConnected && counters["peer.num_peers_connected"] == 0;
-        },
-        TimeSpan.FromSeconds(40), () => "the unneeded connection did not close");
 }
