@@ -5,6 +5,7 @@
 #include <limits>
 #include <thread>
 
+#include <boost/asio/post.hpp>
 #include <libtorrent/alert_types.hpp>
 #include <libtorrent/bencode.hpp>
 #include <libtorrent/create_torrent.hpp>
@@ -31,13 +32,16 @@ static lt::settings_pack create_settings()
 }
 
 // Writes a file, and returns its hybrid torrent.
-static lt::add_torrent_params write_torrent(int pieces)
+static lt::add_torrent_params write_torrent(int pieces, bool has_wrong_v1_hashes = false)
 {
     std::ofstream("weights") << std::string(pieces * piece_bytes, 'w');
     lt::file_storage files;
     files.add_file("weights", pieces * piece_bytes);
     lt::create_torrent torrent(files, piece_bytes);
     lt::set_piece_hashes(torrent, ".");
+    if (has_wrong_v1_hashes)
+        for (auto const piece : files.piece_range())
+            torrent.set_hash(piece, lt::sha1_hash::max());
     std::vector<char> metainfo;
     lt::bencode(std::back_inserter(metainfo), torrent.generate());
     lt::add_torrent_params params;
@@ -63,17 +67,24 @@ static std::int64_t count_bytes_read()
     return bytes;
 }
 
-static std::vector<lt::sha256_hash> read_stored_hashes(lt::session& session, lt::torrent_handle const& torrent)
+// The result is valid until the next call.
+template <typename Alert>
+static Alert const& wait_for_alert(lt::session& session)
 {
-    torrent.save_resume_data();
     while (true) {
         std::vector<lt::alert*> alerts;
         session.wait_for_alert(lt::seconds(1));
         session.pop_alerts(&alerts);
         for (auto* const alert : alerts)
-            if (auto const* const saved = lt::alert_cast<lt::save_resume_data_alert>(alert))
-                return saved->params.merkle_trees.front();
+            if (auto const* const found = lt::alert_cast<Alert>(alert))
+                return *found;
     }
+}
+
+static std::vector<lt::sha256_hash> read_stored_hashes(lt::session& session, lt::torrent_handle const& torrent)
+{
+    torrent.save_resume_data();
+    return wait_for_alert<lt::save_resume_data_alert>(session).params.merkle_trees.front();
 }
 
 TEST(headers_are_marked_as_patched)
@@ -118,6 +129,27 @@ TEST(checked_torrent_keeps_only_piece_hashes)
 
         wait_until([&] { return read_stored_hashes(session, torrent) == piece_hashes; });
     }
+}
+
+TEST(hash_conflict_is_survived_while_other_pieces_are_hashed)
+{
+    auto const params = write_torrent(4, true);
+    CHECK(std::remove("weights") == 0);
+    auto settings = create_settings();
+    settings.set_int(lt::settings_pack::alert_mask, lt::alert_category::status);
+    lt::session session(settings);
+    auto const torrent = session.add_torrent(params);
+    wait_for_alert<lt::torrent_checked_alert>(session);
+
+    // On the network thread, so that every piece is being hashed before the first result arrives.
+    boost::asio::post(session.get_context(), [&] {
+        for (auto const piece : params.ti->piece_range())
+            torrent.add_piece(piece, std::vector<char>(piece_bytes, 'w'));
+    });
+    // The pause completes after the torrent's last disk job.
+    wait_for_alert<lt::torrent_paused_alert>(session);
+
+    CHECK(torrent.status().errc == lt::errors::torrent_inconsistent_hashes);
 }
 
 TEST(dht_sends_nothing_to_a_blocked_address)
