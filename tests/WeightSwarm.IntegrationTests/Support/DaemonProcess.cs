@@ -59,6 +59,9 @@ internal sealed record DaemonStart
 /// </summary>
 internal sealed partial class DaemonProcess : IAsyncDisposable
 {
+    // 128 plus the number of the signal.
+    private const int AbortedCode = 134, SegfaultCode = 139;
+
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _log = new();
@@ -204,7 +207,9 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (!_process.HasExited) await KillAsync();
+        var exitCode = _process.ExitCode;
         _process.Dispose();
+        Assert.False(exitCode is AbortedCode or SegfaultCode, $"{Id} crashed with exit code {exitCode}\n{LogTail}");
         BackgroundErrors.AssertNone(_log, ExpectedBackgroundError);
     }
 

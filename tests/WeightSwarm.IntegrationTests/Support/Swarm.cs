@@ -169,8 +169,8 @@ internal sealed class Swarm : IAsyncDisposable
         var report = new System.Text.StringBuilder();
         foreach (var node in _nodes)
         {
-            report.Append(
-                CultureInfo.InvariantCulture, $"\n== {node.Id} ({(node.IsRunning ? "running" : "exited")})\n");
+            var state = node.IsRunning ? "running" : $"exited with {node.ExitCode}";
+            report.Append(CultureInfo.InvariantCulture, $"\n== {node.Id} ({state})\n");
             if (node.IsRunning)
                 foreach (var command in GetReportCommands(model))
                 {

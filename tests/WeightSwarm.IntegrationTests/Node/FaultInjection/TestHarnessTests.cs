@@ -86,7 +86,7 @@ public sealed class TestHarnessTests
         await using var node = await DaemonProcess.StartAsync(
             work.Path, new DaemonStart { Wrapper = ["env", $"{TestOptions.SeedVariable}={seed}"] });
         await node.AskAsync("network", "create", "test");
-        var network = (await node.AskAsync("status")).GetProperty("network").GetProperty("id").GetString()!;
+        var network = (await node.AskAsync("status")).GetProperty("network").GetProperty("network_id").GetString()!;
         return (node.Id, network, await SettleRequest.SendAsync(node.State));
     }
 }
