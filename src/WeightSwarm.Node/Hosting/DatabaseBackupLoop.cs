@@ -24,6 +24,9 @@ internal sealed partial class DatabaseBackupLoop(
     private static readonly TimeSpan _settleDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _maxShutdownBackupTime = TimeSpan.FromSeconds(1);
 
+    // Whether the loop has taken the signal of a change, but has yet to finish an attempt to back it up.
+    private bool _isBackupDue;
+
     /// <summary>The latest backup of this run; null before the first. Thread-safe.</summary>
     public BackupContents? Latest { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
@@ -39,6 +42,7 @@ internal sealed partial class DatabaseBackupLoop(
                 while (!await store.WaitForIrreplaceableChangeAsync(ExpireRecoveryNotice(), stopping))
                     if (clock.Time.GetElapsedTime(last) >= _maxInterval)
                         break;
+                _isBackupDue = true;
                 await Task.Delay(_settleDelay + IdleFactor * elapsed, clock.Time, stopping);
                 await RetryAsync(() => Task.FromResult(elapsed = BackUp(stopping)), stopping);
             }
@@ -46,9 +50,11 @@ internal sealed partial class DatabaseBackupLoop(
         finally
         {
             // Back up last-second changes too, unless that would delay the shutdown noticeably.
-            if (stopping.IsCancellationRequested && elapsed < _maxShutdownBackupTime
-                && await store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None))
-                BackUp(CancellationToken.None);
+            if (stopping.IsCancellationRequested && elapsed < _maxShutdownBackupTime)
+            {
+                _isBackupDue |= await store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None);
+                if (_isBackupDue) BackUp(CancellationToken.None);
+            }
         }
     }
 
@@ -66,7 +72,15 @@ internal sealed partial class DatabaseBackupLoop(
     {
         var started = clock.Time.GetTimestamp();
         var contents = new BackupContents(clock.Now.UnixMs, store.Entries.Snapshot);
-        store.SaveBackup(stopping);
+        try
+        {
+            store.SaveBackup(stopping);
+        }
+        finally
+        {
+            // The shutdown repeats a backup that it has interrupted, but not one that failed.
+            _isBackupDue = stopping.IsCancellationRequested;
+        }
         Latest = contents;
         return clock.Time.GetElapsedTime(started);
     }

@@ -42,6 +42,24 @@ public sealed class CorruptDatabaseTests
         ModelFolder.AssertSame(folder, swarm.At("restored"));
     }
 
+    [Fact]
+    public async Task DonationJustBeforeAStop_IsInTheBackup()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var backup = Path.Combine(swarm[0].State, "weightswarm.db.copy");
+        // After a restart, only one backup is due.
+        await swarm[0].StopAsync();
+        File.Delete(backup);
+        await swarm[0].RestartAsync();
+        await swarm.UntilAsync(() => Task.FromResult(File.Exists(backup)), "the backup");
+
+        await swarm.DonateAsync(0, "50MB");
+        await swarm[0].StopAsync();
+        await StartDamagedAsync(swarm[0], hasBackup: true);
+
+        Assert.Single((await swarm[0].AskAsync("donations")).GetProperty("donations").EnumerateArray());
+    }
+
     private static Task WaitForSlicesAsync(Swarm swarm, int node, int slices) => swarm.UntilAsync(
         async () => await Swarm.CountSlicesAsync(swarm[node]) == slices, $"{slices} slices verified again", Model);
 
