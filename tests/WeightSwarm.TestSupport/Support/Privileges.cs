@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace WeightSwarm.Tests.Support;
 
-/// <summary>What this process may do. Being root does not decide it: a container withholds capabilities.</summary>
+/// <summary>The privileges of this process. In a container, even root may lack capabilities.</summary>
 internal static class Privileges
 {
     // Bit numbers from linux/capability.h.
