@@ -154,8 +154,8 @@ public sealed record TimingProfile
     public required long CommitRetryMs { get; init; }
     /// <summary>Delay after repeated failures to fetch a commit of a model that this node does not store.</summary>
     public required long SpareCommitRetryMs { get; init; }
-    /// <summary>Interval at which a node looks for commit proofs that it lacks.</summary>
-    public required long CommitProofPollMs { get; init; }
+    /// <summary>Interval between attempts to get the commit proofs that a node still lacks.</summary>
+    public required long CommitProofRetryMs { get; init; }
     /// <summary>Interval at which a node looks for catalogue records that it must sign or renew.</summary>
     public required long CataloguePollMs { get; init; }
     /// <summary>Interval at which a node looks for withdrawn models to delete.</summary>
@@ -269,7 +269,7 @@ public sealed record TimingProfile
         CommitRecountMs = Day,
         CommitRetryMs = 5 * Second,
         SpareCommitRetryMs = Day,
-        CommitProofPollMs = 5 * Minute,
+        CommitProofRetryMs = 5 * Minute,
         CataloguePollMs = Minute,
         WithdrawalPollMs = 5 * Minute,
         HolderHeadStartMs = 15 * Second,
@@ -340,7 +340,7 @@ public sealed record TimingProfile
         CommitRecountMs = 10 * Second,
         CommitRetryMs = Second / 2,
         SpareCommitRetryMs = 10 * Second,
-        CommitProofPollMs = 5 * Second,
+        CommitProofRetryMs = 5 * Second,
         CataloguePollMs = Second,
         WithdrawalPollMs = 5 * Second,
         HolderHeadStartMs = 5 * Second,

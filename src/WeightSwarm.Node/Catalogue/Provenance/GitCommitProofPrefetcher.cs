@@ -9,33 +9,45 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>
 /// Fetches the proofs that this node's models match their Git commits. A restore years later can then find a proof even
-/// if Hugging Face and the node that added the model are gone.
+/// if Hugging Face and the node that added the model are gone. A new model or proof does not wait for the next retry.
 /// </summary>
 internal sealed class GitCommitProofPrefetcher(
-    CommitProofProvider proofs, ModelContentProvider contents, ContentAddressedStore store, SwarmHandle swarm,
+    CommitProofProvider proofs, ModelContentProvider contents, NodeStore store, SwarmHandle swarm,
     PeerMetadataFetcher fetcher, Clock clock) : PeriodicLoop(clock)
 {
     private const int MaxSpareBytes = 64 << 10, MaxSpareAttempts = 3;
 
     private readonly Dictionary<Hash256, int> _spareAttempts = [];
+    private readonly HashSet<Hash256> _triedModels = [];
+    private object? _seenEntries;
+    private long _nextRetryMs;
 
-    protected override long IntervalMs => swarm.PollTimings.CommitProofPollMs;
+    protected override long IntervalMs => swarm.PollTimings.CommitPollMs;
 
     protected override bool WaitsFirst => true;
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        var local = store.Entries.Snapshot;
+        var isRetryDue = Clock.Now.MonotonicMs >= _nextRetryMs;
+        if (!isRetryDue && ReferenceEquals(local, _seenEntries)) return;
         if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
+        if (isRetryDue) _triedModels.Clear();
         foreach (var entry in view.Models.Select(model => model.Entry))
-            if (entry.ProofHash is { } proof && snapshot.Held.ContainsKey(entry.ModelId)
-                && store.GetSize(proof) is null && proofs.FindRejection(entry) is null)
+            if (local.ContainsKey(entry.ModelId) && LacksProof(entry) && _triedModels.Add(entry.ModelId))
                 await FetchAsync(entry, stopping);
+        _seenEntries = local;
+        if (!isRetryDue) return;
         foreach (var entry in view.Watched.Select(model => model.Entry))
             if (entry.ProofHash is { } proof && _spareAttempts.GetValueOrDefault(proof) < MaxSpareAttempts
                 && snapshot.Declines.FindMatchingRule(entry) is null
                 && ModelSourceFinder.GetHolders(snapshot, entry.ModelId) is [_, ..] holders)
                 await FetchSpareAsync(entry, proof, holders, stopping);
+        _nextRetryMs = Clock.Now.MonotonicMs + swarm.Timings.CommitProofRetryMs;
     }
+
+    private bool LacksProof(CatalogueEntry entry) =>
+        entry.ProofHash is { } proof && store.Content.GetSize(proof) is null && proofs.FindRejection(entry) is null;
 
     /// <summary>
     /// Keeps the proof of a model that other nodes store, if it is small. Should they all go, an outside seeder can
@@ -44,12 +56,10 @@ internal sealed class GitCommitProofPrefetcher(
     private async Task FetchSpareAsync(
         CatalogueEntry entry, Hash256 proof, IReadOnlyList<NodeId> holders, CancellationToken stopping)
     {
-        if (store.GetSize(proof) is null
+        if (store.Content.GetSize(proof) is null
             && await fetcher.GetAsync(entry.ManifestHash, MaxSpareBytes, holders, stopping) is { } listed
             && Manifest.Parse(listed).Manifest is { } manifest)
-            await fetcher.GetAsync(
-                proof, MaxSpareBytes, holders, stopping,
-                bytes => CommitProofProvider.Open(bytes, entry.Revision, manifest).Proof is not null);
+            await contents.SaveProofAsync(entry, manifest, MaxSpareBytes, stopping);
         // Counted last, so that a full disk uses up no attempt.
         _spareAttempts[proof] = _spareAttempts.GetValueOrDefault(proof) + 1;
     }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
@@ -48,6 +49,21 @@ public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandl
         var listed = await fetcher.GetAsync(attached.ManifestHash, MaxManifestBytes, holders, cancellation);
         return stored.Content.ForCommit(entry, listed) is { } commit ? (commit, "")
             : (null, $"no reachable node has a valid file list of the commit {entry.Revision}");
+    }
+
+    /// <summary>
+    /// Saves a model's commit proof on this node. Does nothing if no reachable node has an authentic one of at most
+    /// <paramref name="maxBytes"/>.
+    /// </summary>
+    internal async Task SaveProofAsync(
+        CatalogueEntry entry, Manifest manifest, long maxBytes, CancellationToken cancellation)
+    {
+        if (entry.ProofHash is not { } hash) return;
+        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
+        await fetcher.GetAsync(hash, maxBytes, holders, cancellation, IsAuthentic);
+
+        bool IsAuthentic(byte[] bytes) => GitCommitProof.Parse(bytes) is { } proof
+            && GitCommitProofVerifier.Match(proof, entry.Revision, manifest) is (not null, _);
     }
 
     /// <summary>Reads a model's manifest and .torrent locally only; returns null and the reason on failure.</summary>

@@ -13,7 +13,7 @@ public sealed class CommitProofEndToEndTests
     [Fact]
     public async Task HubModel_IsProvenByAnotherNode_AfterHubIsGone()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, timings: "real");
         var repository = CreateRepository(swarm);
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
@@ -23,11 +23,6 @@ public sealed class CommitProofEndToEndTests
             Assert.Contains("saved a proof", GetNotes(added), StringComparison.Ordinal);
         }
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
-        // Every holder fetches the proof automatically.
-        await swarm.UntilAsync(
-            () => Task.FromResult(Directory.EnumerateFiles(
-                Path.Combine(swarm[1].State, "content"), "*", SearchOption.AllDirectories).Count() == 3),
-            "manifest, .torrent and proof");
         await swarm[0].KillAsync();
 
         var proof = (await swarm[1].AskAsync("show", Model, "--proof")).GetProperty("proof");
@@ -41,6 +36,25 @@ public sealed class CommitProofEndToEndTests
         var restored = (await swarm[1].AskAsync("restore", Model, swarm.At("restored"))).GetProperty("proof");
         Assert.Equal(repository.Paths.Count, restored.GetProperty("files_compared").GetInt32());
         await AssertGitVerifiesProofAsync(swarm, repository);
+    }
+
+    [Fact]
+    public async Task ProofAddedLater_ReachesTheHolders_BeforeTheirNextRetry()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, timings: "real");
+        var repository = CreateRepository(swarm);
+        await using var hub = await HubUnderTest.StartAsync(repository);
+        await swarm.DonateAsync(0, "100MB");
+        await swarm.DonateAsync(1, "100MB");
+        await swarm.AddAsync(0, repository.Folder, Model, "--revision", repository.Commit);
+        await swarm.WaitUntilHeldAsync(swarm[1], Model);
+        bool HasProof() =>
+            Directory.EnumerateFiles(swarm.GetDonation(1), "commit-proof.pb", SearchOption.AllDirectories).Any();
+        Assert.False(HasProof());
+
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+
+        await swarm.UntilAsync(() => Task.FromResult(HasProof()), "the proof to reach the other node's disk");
     }
 
     [Fact]
