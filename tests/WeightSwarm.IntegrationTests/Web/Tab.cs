@@ -45,6 +45,8 @@ internal sealed class Tab : IAsyncDisposable
             ReducedMotion = ReducedMotion.Reduce,
             Permissions = ["clipboard-read", "clipboard-write"],
         });
+        // A click may wait for a live update, which the page delays by 20 times the duration of the previous one.
+        context.SetDefaultTimeout(90_000);
         return new Tab(context, await context.NewPageAsync());
     }
 

@@ -113,6 +113,7 @@ public sealed class CurationTests
         (await swarm[0].RunAsync("network", "curator", "add", "zzzzzzzzzz")).Failed(3, "no-such-node", "zzzzzzzzzz");
         (await swarm[0].RunAsync("network", "curator", "remove", swarm[0].Id)).Failed(3, "no-such-node", "curator");
 
+        await swarm.WaitForCopiesAsync(swarm[0], "org/small", 1);
         // After a one-second term the key is removed. The curator's models stay, but it cannot add more.
         await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id, "--for", "1s");
         await WaitForListAsync(swarm, 1, "curators", c => c.Count == 1);

@@ -103,8 +103,9 @@ public sealed class DeclinedModelTests
         {
             await node.KillAsync();
             await node.RestartAsync(new DaemonStart { Config = swarm.At("config.toml") });
-            await swarm.WaitForPeersAsync(node, 1);
         }
+        // Both ports have changed, and neither node may have learnt the other's new one.
+        await swarm.JoinAsync([swarm[1]]);
 
         foreach (var name in names) await swarm[0].AskAsync("withdraw", $"org/{name}");
 

@@ -41,6 +41,7 @@ public sealed class UndoWithdrawalTests
         await founder.AskAsync(undo);
         await founder.AskAsync(undo);
         await swarm.WaitForCopyCountAsync(founder, Model, 1);
+        await swarm.UntilAsync(async () => await curator.ListAsync("state") is [$"{Model} active"], "the entry");
         Assert.Null(await curator.FindProblemAsync(Problem));
         Assert.Equal(added, await curator.ListAsync("added_at"));
         Assert.Equal((1, 1), (declined, (await founder.AskAsync("declined")).GetProperty("rules").GetArrayLength()));
