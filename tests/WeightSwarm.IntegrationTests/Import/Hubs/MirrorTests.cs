@@ -106,6 +106,11 @@ public sealed class MirrorTests
         await swarm[0].RestartAsync();
         foreach (var torrent in asleep) await seeder.AddAsync(torrent, default);
         await ExpectAsync(swarm, "ok ok ok rejected");
+        // A job catalogues its model before it deletes its download folder.
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
+                .All(job => job.GetProperty("state").GetString() is "done" or "failed"),
+            "the jobs to end");
 
         var entries = MirroredSite.ReadDonation(swarm).ConvertAll(one => one.Entry);
         Assert.Equal(site.Models[..3].Select(one => one.Entry.ModelId).Order(), entries.Select(e => e.ModelId).Order());
