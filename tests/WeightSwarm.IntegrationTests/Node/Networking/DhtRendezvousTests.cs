@@ -38,8 +38,9 @@ public sealed class DhtRendezvousTests
             () => $"the model did not arrive\n{joiner.LogTail}\n{founder.LogTail}");
         // The model may arrive before the DHT round that found the peer has been counted.
         await Eventually.True(
-            async () => await GetReachCountAsync(joiner, "dht_nodes") > 0, TimeSpan.FromSeconds(60),
-            () => $"no DHT node found\n{joiner.LogTail}");
+            async () => await GetReachCountAsync(joiner, "dht_nodes") > 0
+                && await GetReachCountAsync(joiner, "dht_found") > 0,
+            TimeSpan.FromSeconds(60), () => $"no DHT node or no address found\n{joiner.LogTail}");
         Assert.InRange(await GetReachCountAsync(joiner, "dht_nodes"), 1, 2);
         Assert.InRange(await GetReachCountAsync(joiner, "dht_found"), 1, 2);
         Assert.Contains(PrivateInternet.V4(1), (await joiner.AskAsync("peers")).ToString(), StringComparison.Ordinal);

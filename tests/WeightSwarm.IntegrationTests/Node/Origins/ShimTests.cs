@@ -66,6 +66,8 @@ public sealed class ShimTests
             await request.Response.Body.FlushAsync();
             return true;
         });
+        // The backoff must outlast the test, and the drill profile's ends after two seconds.
+        rig.Tracker.Timings = rig.Tracker.Timings with { MaxOriginRetryMs = rig.Tracker.Timings.OriginDistrustMs };
         using var client = new HttpClient();
         var url = new Uri(rig.IssueShimUrl() + File);
         await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(url));
