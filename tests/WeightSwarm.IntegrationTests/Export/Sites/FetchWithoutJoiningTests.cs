@@ -181,7 +181,9 @@ public sealed class FetchWithoutJoiningTests(FetchFixture rig) : IClassFixture<F
         foreach (var file in Directory.GetFiles(bad.Files)) Damage.Flip(file, 1);
         var gone = rig.HostUrl + "gone";
 
-        (await rig.RunAsync("restore", Proved, Target, "--timeout", "2s", "--from", rig.Publish(null, false, gone).Url))
+        var onlyGone = rig.Publish(null, false, gone).Url;
+        // The timeout includes the start of the web seed proxy and its first request, which take seconds under load.
+        (await rig.RunAsync("restore", Proved, Target, "--timeout", "15s", "--from", onlyGone))
             .Failed(7, "no-seeder", "404");
         await AskAsync("restore", Proved, Target, "--from", rig.Publish(null, false, gone, bad.Url, good.Url).Url);
 
