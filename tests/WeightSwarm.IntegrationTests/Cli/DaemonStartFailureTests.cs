@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.IntegrationTests.Cli.Remedies;
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
@@ -23,6 +24,8 @@ public sealed class DaemonStartFailureTests : IDisposable
         var built = Path.GetDirectoryName(ProgramUnderTest.Path)!;
         WorldReadableFileWriter.CopyFiles(
             ProgramFileList.Read(built).Except([library]).Select(file => Path.Combine(built, file)), _folder.At("bin"));
+        // A file that is open for writing cannot be executed.
+        GeneratedRepository.WaitUntilClosed(_folder.At("bin"));
 
         var result = await DaemonProcess.RunToEndAsync(
             _folder.At("state"), new DaemonStart { Program = _folder.At("bin", "weightswarm") });

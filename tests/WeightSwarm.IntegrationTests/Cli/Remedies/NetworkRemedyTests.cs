@@ -172,7 +172,11 @@ public sealed class NetworkRemedyTests
         await friends.AddModelAsync(0, mebibytes: 1);
         await friends.WaitUntilHeldAsync(1);
 
-        var health = await friends[0].RunAsync("health");
+        RunResult health = null!;
+        await swarm.UntilAsync(
+            async () => (health = await friends[0].RunAsync("health")).Output
+                .Contains("shared-subnet", StringComparison.Ordinal),
+            "the founder to report shared-subnet");
         var problem = Assert.Single(ReportedProblem.ReadAll(health.Json), found => found.Name == "shared-subnet");
         Assert.Equal("critical", health.Json.GetProperty("models")[0].GetProperty("risk").GetString());
         var command = problem.FindCommand("--domains");

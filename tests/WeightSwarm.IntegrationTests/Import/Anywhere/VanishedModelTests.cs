@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 
@@ -98,6 +99,7 @@ public sealed class VanishedModelTests
         var snapshot = Directory.CreateDirectory(Path.Combine(root, "snapshots", commit.Commit)).FullName;
         foreach (var path in commit.Paths.Where(path => Path.GetExtension(path) is ".bin" or ".json"))
             File.Copy(Path.Combine(commit.Folder, path), Path.Combine(snapshot, path));
+        GeneratedRepository.WaitUntilClosed(snapshot);
         (await RunResult.RunAsync("env",
         [
             $"HF_ENDPOINT={LoneNodes.HubUrl}", $"HF_HUB_CACHE={cache}", ProgramUnderTest.Path, "--state", node.State,

@@ -112,9 +112,10 @@ public sealed class AddRejectionTests(AddRejectionTests.Fixture fixture) : IClas
         var folder = _swarm.At("busy");
         var file = ModelFolder.Write(folder, "growing.bin", 48 * ModelFolder.MiB, seed: 3);
         using var stop = new CancellationTokenSource();
+        // Opened here, because the task may start late.
+        await using var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         var writing = Task.Run(() =>
         {
-            using var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
             for (byte n = 0; !stop.IsCancellationRequested; n++)
             {
                 stream.Position = 0;

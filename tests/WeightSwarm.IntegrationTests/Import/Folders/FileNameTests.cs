@@ -35,7 +35,7 @@ public class FileNameTests
         // Hidden files are excluded unless explicitly included.
         var added = await swarm.AddAsync(0, folder, Model, "--include", ".hidden");
         Assert.Equal(paths.Length, added.GetProperty("model").GetProperty("files").GetInt32());
-        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        await swarm.WaitForCopiesAsync(swarm[2], Model, 2);
         // Restore from the donated copy, not from the folder added in place.
         await swarm[0].KillAsync();
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));

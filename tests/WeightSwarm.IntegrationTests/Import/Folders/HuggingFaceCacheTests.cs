@@ -1,3 +1,4 @@
+using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Folders;
@@ -20,6 +21,7 @@ public sealed class HuggingFaceCacheTests
             File.CreateSymbolicLink(Path.Combine(snapshot, name), $"../../blobs/{name}");
         }
         await File.WriteAllTextAsync(Path.Combine(snapshot, "README.md"), "---\nlicense: apache-2.0\n---\n");
+        GeneratedRepository.WaitUntilClosed(repository);
 
         var added = (await swarm[0].AskAsync("add", repository)).GetProperty("model");
         Assert.Equal("org/m", added.GetProperty("name").GetString());
@@ -30,6 +32,7 @@ public sealed class HuggingFaceCacheTests
         var copy = swarm.At("copy");
         Directory.CreateDirectory(copy);
         foreach (var file in Directory.GetFiles(snapshot)) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        GeneratedRepository.WaitUntilClosed(copy);
         await swarm.WaitForCopiesAsync(swarm[1], "M", 1);
         Assert.True((await swarm.AddAsync(1, copy, "org/m")).GetProperty("existing").GetBoolean());
 
