@@ -97,9 +97,20 @@ public sealed class HangingVolumeTests
             async () => await Swarm.CountSlicesAsync(swarm[1]) == Slices, "the disk to be served again", Model);
     }
 
-    private static bool HasExited(DaemonProcess node) => !node.IsRunning || File
-        .ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{node.Pid}/status"))
-        .Any(line => line.StartsWith("State:\tZ", StringComparison.Ordinal));
+    private static bool HasExited(DaemonProcess node)
+    {
+        try
+        {
+            return !node.IsRunning || File
+                .ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{node.Pid}/status"))
+                .Any(line => line.StartsWith("State:\tZ", StringComparison.Ordinal));
+        }
+        catch (IOException)
+        {
+            // The process may be reaped between the check and the read.
+            return !node.IsRunning;
+        }
+    }
 
     private static async Task<UsbDisk> CreateFilledDiskAsync(Swarm swarm)
     {
