@@ -44,7 +44,8 @@ public sealed class DoctorTests
     public async Task Clock_ThreeDaysAhead_IsReported_AndPeersAreKept()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 1);
-        var time = new SkewedTimeProvider { Ahead = TimeSpan.FromDays(3) };
+        // The report rounds down, and the measured offset can be a millisecond short.
+        var time = new SkewedTimeProvider { Ahead = TimeSpan.FromDays(3) + TimeSpan.FromMinutes(1) };
         await using var skewed = await InProcessDaemon.StartAsync(swarm.At("late"), time);
         await skewed.AskAsync("network", "join", await swarm.InviteAsync());
         await WaitForClockProblemAsync(swarm, skewed, isReported: true);
