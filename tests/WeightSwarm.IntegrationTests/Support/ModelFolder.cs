@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Support;
@@ -34,10 +33,7 @@ internal static class ModelFolder
                 random.NextBytes(block);
                 file.Write(block);
             }
-        // A process that another test is starting shares the descriptor until its exec, and `add` would see a writer.
-        using var written = File.OpenHandle(full);
-        Eventually.TrueBlocking(
-            () => LinuxFileSyscalls.HasWriter(written) != true, TimeSpan.FromSeconds(30), () => $"{full} has a writer");
+        WrittenFile.WaitUntilClosed(full);
         return full;
     }
 

@@ -64,6 +64,7 @@ internal static class ToolStores
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllBytes(path, content);
+        WrittenFile.WaitUntilClosed(path);
     }
 
     /// <summary>SHA-256 in hex.</summary>

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 
@@ -17,7 +16,6 @@ public sealed class AdoptTests
         var snapshot = ToolStores.Hub(
             swarm.At("hub"), "org/m", Commit,
             [("w.bin", RandomBytes(3 * ModelFolder.MiB, 1)), ("README.md", "---\nlicense: mit\n---\n"u8.ToArray())]);
-        GeneratedRepository.WaitUntilClosed(swarm.At("hub"));
         var before = ModelFolder.Fingerprint(swarm.At("hub"));
 
         Assert.Equal("missing", (await ScanAsync(swarm, 0)).GetProperty("standing").GetString());
@@ -41,11 +39,10 @@ public sealed class AdoptTests
         await using var swarm = await Swarm.StartAsync(nodes: 2);
         var weights = RandomBytes(3 * ModelFolder.MiB, 2);
         ToolStores.Write(swarm.At("folder", "Tiny-Q4.bin"), weights);
-        await swarm.AddAsync(0, GeneratedRepository.WaitUntilClosed(swarm.At("folder")), "org/Tiny");
+        await swarm.AddAsync(0, swarm.At("folder"), "org/Tiny");
         ToolStores.Ollama(
             swarm.At("hub"), "registry.ollama.ai/library/tiny/latest", ("model", weights),
             ("params", "{}"u8.ToArray()));
-        GeneratedRepository.WaitUntilClosed(swarm.At("hub"));
         await swarm.WaitForCopiesAsync(swarm[1], "org/Tiny", 1);
 
         var joined = (await AdoptAsync(swarm, 1, "adopt", "ollama/tiny")).GetProperty("models")[0];
@@ -79,9 +76,8 @@ public sealed class AdoptTests
         ToolStores.Write(swarm.At("folder", "README.md"), RandomBytes(ModelFolder.MiB / 2, 4));
         var original = swarm.At("folder", "w.bin");
         ToolStores.Write(original, weights);
-        await swarm.AddAsync(0, GeneratedRepository.WaitUntilClosed(swarm.At("folder")), "org/m");
+        await swarm.AddAsync(0, swarm.At("folder"), "org/m");
         ToolStores.Hub(swarm.At("hub"), "org/m", Commit, [("w.bin", weights)], "README.md");
-        GeneratedRepository.WaitUntilClosed(swarm.At("hub"));
         await swarm.WaitForCopiesAsync(swarm[1], "org/m", 1);
 
         Assert.True((await ScanAsync(swarm, 1)).GetProperty("is_part").GetBoolean());
@@ -111,9 +107,8 @@ public sealed class AdoptTests
         var weights = RandomBytes(5 * ModelFolder.MiB, 5);
         ToolStores.Write(swarm.At("folder", "README.md"), RandomBytes(ModelFolder.MiB / 2, 6));
         ToolStores.Write(swarm.At("folder", "w.bin"), weights);
-        await swarm.AddAsync(0, GeneratedRepository.WaitUntilClosed(swarm.At("folder")), "org/m");
+        await swarm.AddAsync(0, swarm.At("folder"), "org/m");
         var snapshot = ToolStores.Hub(swarm.At("hub"), "org/m", Commit, [("w.bin", weights)], "README.md");
-        GeneratedRepository.WaitUntilClosed(swarm.At("hub"));
         File.SetUnixFileMode(Path.Combine(snapshot, "w.bin"), UnixFileMode.UserRead);
         await swarm.WaitForCopiesAsync(swarm[1], "org/m", 1);
 

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
@@ -83,11 +82,7 @@ internal static class GeneratedRepository
     public static string WaitUntilClosed(string folder)
     {
         foreach (var path in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
-        {
-            using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
-            Eventually.TrueBlocking(
-                () => LinuxFileSyscalls.HasWriter(file) != true, TimeSpan.FromSeconds(30), () => $"{path} is open");
-        }
+            WrittenFile.WaitUntilClosed(path);
         return folder;
     }
 }

@@ -119,6 +119,8 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         (long Bytes, double Seconds) measured = default;
         await Eventually.True(async () =>
         {
+            // Taken before the count, so that a stall in between cannot raise the measured rate.
+            var polled = Stopwatch.GetTimestamp();
             var done = true;
             var bytes = 0L;
             foreach (var (engine, key) in engines.Zip(keys))
@@ -132,7 +134,7 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
                 await everySecond();
                 applied = Stopwatch.GetTimestamp();
             }
-            if (from < 0 && bytes > Limit) (from, started) = (bytes, Stopwatch.GetTimestamp());
+            if (from < 0 && bytes > Limit) (from, started) = (bytes, polled);
             if (from >= 0) measured = (bytes - from, Stopwatch.GetElapsedTime(started).TotalSeconds);
             return done;
         }, _timeout, () => $"{measured}");

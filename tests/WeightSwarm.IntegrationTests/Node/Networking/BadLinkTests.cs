@@ -65,8 +65,9 @@ public sealed class BadLinkTests
         await Eventually.True(
             async () => !ParseAddresses(await InviteAsync(behindNat)).Contains(PrivateInternet.V4(2)), _timeout,
             () => $"the node still lists its own address in invites\n{behindNat.LogTail}");
-        var seen = await IsConnectedAsync(reader, behindNat) && await IsConnectedAsync(founder, behindNat);
-        Assert.True(seen, "the node behind NAT has no stream to its monitors");
+        await Eventually.True(
+            async () => await IsConnectedAsync(reader, behindNat) && await IsConnectedAsync(founder, behindNat),
+            _timeout, () => "the node behind NAT has no stream to its monitors");
 
         // The only remaining copy is on the node behind NAT.
         await founder.KillAsync();

@@ -154,11 +154,12 @@ public sealed class OriginTests
     private static async Task AddAndLoseAsync(Swarm swarm, OriginUnderTest origin)
     {
         await swarm.AddAsync(0, GetModelFolder(swarm), Model, "--origin", origin.Url);
-        Directory.Delete(GetModelFolder(swarm), recursive: true);
         var last = swarm.Nodes[^1];
+        // A node also counts no copy before the first holding has reached it.
+        await swarm.WaitForCopiesAsync(last, Model, 1);
+        Directory.Delete(GetModelFolder(swarm), recursive: true);
         await swarm.UntilAsync(
             async () => await Swarm.CountSlicesAsync(swarm[0]) == 0
-            && (await last.RunAsync("show", Model)).ExitCode == 0
                 && (await Swarm.GetHealthAsync(last, Model)).GetProperty("copies").GetProperty("counted")
                     .GetInt32() == 0,
             "the loss to be seen", Model);
