@@ -14,7 +14,7 @@ public sealed record NotificationDeliveryResult(bool IsDelivered, string Detail)
 public sealed class NotificationSender(DaemonOptions options, LiveSettings settings, NodeKey key, Clock clock)
     : IDisposable
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30), _stopGrace = TimeSpan.FromSeconds(1);
 
     private readonly WebhookCaller _webhooks = new(options);
 
@@ -30,8 +30,11 @@ public sealed class NotificationSender(DaemonOptions options, LiveSettings setti
     public async Task<NotificationDeliveryResult> SendAsync(
         NotificationRecipient recipient, Notification notification, CancellationToken stopping)
     {
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        cancellation.CancelAfter(_timeout);
+        stopping.ThrowIfCancellationRequested();
+        using var cancellation = new CancellationTokenSource(_timeout, clock.Time);
+        // The receiver may already have the message. Without its response, the node would send it again after a
+        // restart, or never report the problem as resolved.
+        using var grace = stopping.Register(() => cancellation.CancelAfter(_stopGrace));
         try
         {
             return recipient.Kind switch
