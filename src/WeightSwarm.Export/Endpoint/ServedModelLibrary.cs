@@ -24,8 +24,7 @@ public sealed class ServedModelLibrary(
 {
     private const int MaxCached = 16;
 
-    // Clients can load a model without its commit proof, so the proof is not worth a long wait.
-    private static readonly TimeSpan _proofTimeout = TimeSpan.FromSeconds(2), _proofRetry = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _proofRetry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly LinkedList<CachedRevision> _cache = new();
@@ -232,7 +231,8 @@ public sealed class ServedModelLibrary(
     {
         try
         {
-            return await FetchAsync().WaitAsync(_proofTimeout, clock.Time, cancellation);
+            var wait = TimeSpan.FromMilliseconds(swarm.Timings.CommitProofWaitMs);
+            return await FetchAsync().WaitAsync(wait, clock.Time, cancellation);
         }
         catch (TimeoutException)
         {

@@ -9,8 +9,6 @@ namespace WeightSwarm.Import.Add;
 /// </summary>
 public sealed class PublishingTurns(SwarmHandle swarm, Clock clock)
 {
-    private const long MinTurnMs = 2_000, TurnsPerCheck = 30;
-
     /// <summary>Waits for this node's turn to publish a model unattended. A lone curator does not wait.</summary>
     internal async Task WaitAsync(string model, CancellationToken cancellation)
     {
@@ -20,8 +18,7 @@ public sealed class PublishingTurns(SwarmHandle swarm, Clock clock)
         var curators = view.Nodes.Keys
             .Where(node => node == charter.FounderNode || charter.IsCurator(node, model, nowMs))
             .Union([snapshot.Self]).Order().ToList();
-        var turnMs = Math.Max(MinTurnMs, swarm.Timings.FollowMs / TurnsPerCheck);
-        var waitMs = GetWaitMs(curators.IndexOf(snapshot.Self), curators.Count, turnMs, nowMs);
+        var waitMs = GetWaitMs(curators.IndexOf(snapshot.Self), curators.Count, swarm.Timings.PublishingTurnMs, nowMs);
         await Task.Delay(TimeSpan.FromMilliseconds(waitMs), clock.Time, cancellation);
     }
 

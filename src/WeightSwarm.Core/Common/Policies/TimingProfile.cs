@@ -156,6 +156,8 @@ public sealed record TimingProfile
     public required long SpareCommitRetryMs { get; init; }
     /// <summary>Interval between attempts to get the commit proofs that a node still lacks.</summary>
     public required long CommitProofRetryMs { get; init; }
+    /// <summary>How long the endpoint waits for a proof. It is short, because clients can load without one.</summary>
+    public required long CommitProofWaitMs { get; init; }
     /// <summary>Interval at which a node looks for catalogue records that it must sign or renew.</summary>
     public required long CataloguePollMs { get; init; }
     /// <summary>Interval at which a node looks for withdrawn models to delete.</summary>
@@ -181,6 +183,8 @@ public sealed record TimingProfile
     public required long OriginStepMs { get; init; }
     /// <summary>Interval between checks of a followed organisation or collection for new releases.</summary>
     public required long FollowMs { get; init; }
+    /// <summary>Length of a curator's turn to publish. It must cover storing a model and gossiping its entry.</summary>
+    public required long PublishingTurnMs { get; init; }
     /// <summary>Interval between periodic ticks of the protocol state machine.</summary>
     public required long TickMs { get; init; }
     /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
@@ -270,6 +274,7 @@ public sealed record TimingProfile
         CommitRetryMs = 5 * Second,
         SpareCommitRetryMs = Day,
         CommitProofRetryMs = 5 * Minute,
+        CommitProofWaitMs = 2 * Second,
         CataloguePollMs = Minute,
         WithdrawalPollMs = 5 * Minute,
         HolderHeadStartMs = 15 * Second,
@@ -281,6 +286,7 @@ public sealed record TimingProfile
         OriginCheckMs = 7 * Day,
         OriginStepMs = Hour,
         FollowMs = 5 * Minute,
+        PublishingTurnMs = 10 * Second,
         TickMs = Second,
         DialRetryMs = 15 * Second,
         AnnounceMs = Second / 4,
@@ -341,6 +347,7 @@ public sealed record TimingProfile
         CommitRetryMs = Second / 2,
         SpareCommitRetryMs = 10 * Second,
         CommitProofRetryMs = 5 * Second,
+        CommitProofWaitMs = 2 * Second,
         CataloguePollMs = Second,
         WithdrawalPollMs = 5 * Second,
         HolderHeadStartMs = 5 * Second,
@@ -352,6 +359,7 @@ public sealed record TimingProfile
         OriginCheckMs = 5 * Second,
         OriginStepMs = Second,
         FollowMs = 5 * Second,
+        PublishingTurnMs = 5 * Second,
         TickMs = Second / 10,
         DialRetryMs = Second / 2,
         AnnounceMs = Second / 10,
@@ -371,7 +379,7 @@ public sealed record TimingProfile
     /// so one node may use this profile locally. It is never part of the network rules.
     /// </summary>
     public static TimingProfile DrillWithLongTimeouts { get; } =
-        Drill with { OriginStallMs = Real.OriginStallMs, RestoreTimeoutMs = Minute };
+        Drill with { OriginStallMs = Real.OriginStallMs, RestoreTimeoutMs = Minute, CommitProofWaitMs = 20 * Second };
 
     /// <summary>Returns the profile with this name, or null.</summary>
     public static TimingProfile? FindByName(string name) => name switch { "real" => Real, "drill" => Drill, _ => null };
