@@ -203,7 +203,8 @@ public sealed class DonationLedger
     {
         if (!_lastStatus.Select(status => status.Donation).SequenceEqual(_donations)) return GetStatus();
         if (!_slowStatus.IsCompleted) return _lastStatus;
-        var current = Task.Run(GetStatus);
+        // On the thread pool, a busy process would pass for a slow disk.
+        var current = Task.Factory.StartNew(GetStatus, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         if (Task.WaitAny([current], TimeSpan.FromSeconds(2)) == 0) return current.GetAwaiter().GetResult();
         _slowStatus = current;
         return _lastStatus;

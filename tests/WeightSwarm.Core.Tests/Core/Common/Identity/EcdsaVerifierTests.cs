@@ -45,7 +45,7 @@ public sealed class EcdsaVerifierTests
             using var key = new EcdsaKey();
             return (key.PublicKey, Signature: key.Sign("data"u8));
         }).ToList();
-        Parallel.For(0, 3 * signed.Count, round =>
+        Parallel.For(0, 3 * signed.Count, new() { MaxDegreeOfParallelism = 8 }, round =>
         {
             var (own, other) = (signed[round % signed.Count], signed[(round + 1) % signed.Count]);
             Assert.True(_verifier.Verify(own.PublicKey, "data"u8, own.Signature));

@@ -4,9 +4,12 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.Tests.Node.Storage.Donations;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
+// One test occupies the thread pool, so no other may run meanwhile.
+[Collection(MemoryMeasuringTests.Name)]
 public sealed class DonationDiagnosticsTests : IDisposable
 {
     private const long Giga = 1_000_000_000;
@@ -42,6 +45,24 @@ public sealed class DonationDiagnosticsTests : IDisposable
         AssertDiagnostics("donation-away");
         Directory.Move(_disk.At("elsewhere"), _disk.At("a"));
         AssertDiagnostics();
+    }
+
+    [Fact]
+    public void MissingFolder_IsReported_WhileThreadPoolIsBusy()
+    {
+        AssertDiagnostics();
+        Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
+        var (busy, found) = (new Lock(), new List<string>());
+        var check = new Thread(() => found.AddRange(_diagnostics.Check(null).Select(one => one.Kind.Name)));
+
+        lock (busy)
+        {
+            for (var item = 0; item < 1000; item++) ThreadPool.QueueUserWorkItem(_ => busy.EnterScope().Dispose());
+            check.Start();
+            check.Join();
+        }
+
+        Assert.Equal(["donation-away"], found);
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class NodeKeyTests : IDisposable
     {
         using var key = NodeKey.Generate();
         var verifier = new EcdsaVerifier();
-        Parallel.For(0, 200, n =>
+        Parallel.For(0, 200, new() { MaxDegreeOfParallelism = 8 }, n =>
         {
             var data = BitConverter.GetBytes(n);
             Assert.True(verifier.Verify(key.PublicKey, data, key.Sign(data)));

@@ -134,7 +134,7 @@ public sealed class SequenceNumberStoreTests : IDisposable
     {
         using var store = StoreFiles.Open(_folder);
         var seen = new ConcurrentBag<ulong>();
-        Parallel.For(0, 4_000, _ => seen.Add(store.Sequence.Next(Now)));
+        Parallel.For(0, 4_000, new() { MaxDegreeOfParallelism = 8 }, _ => seen.Add(store.Sequence.Next(Now)));
         Assert.Equal(4_000, seen.Distinct().Count());
     }
 }

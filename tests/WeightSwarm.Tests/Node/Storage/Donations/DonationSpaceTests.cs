@@ -173,7 +173,7 @@ public sealed class DonationSpaceTests : IDisposable
         var available = GetAvailableBytes(donation);
         var size = available / 10;
         var granted = 0;
-        Parallel.For(0, 50, _ =>
+        Parallel.For(0, 50, new() { MaxDegreeOfParallelism = 8 }, _ =>
         {
             if (_ledger.TryReserve(donation.Id, size) is not null) Interlocked.Increment(ref granted);
         });
