@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Control.Restoring;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere;
@@ -67,7 +68,7 @@ public sealed class AddHandler(
             var job = plan.Preserved is null
                 ? await jobs.StartAsync(plan.ToDownload(options), lookup: null, cancellation) : null;
             if (job is not null) await replies.WatchAsync(job, client, cancellation);
-            result = await replies.MapDownloadAsync(job, plan.Preserved, options, [], cancellation);
+            result = await replies.MapDownloadAsync(job, plan.Preserved?.FirstCommit, options, [], cancellation);
         }
         await client.WriteAsync(new AddEvent { Result = result }, cancellation);
     }
@@ -105,8 +106,8 @@ public sealed class AddHandler(
         if (request.FromAnywhere is not null)
         {
             var query = ToQuery(request.FromAnywhere);
-            var (commit, isPreserved) = await anywhere.PreviewAsync(query, ToOptions(request), cancellation);
-            preview = (AddModelPreviewMapper.Map(commit, request.Licence, isPreserved), null);
+            var (commit, files, bytes, isKnown) = await anywhere.PreviewAsync(query, ToOptions(request), cancellation);
+            preview = (AddModelPreviewMapper.Map(commit, files, bytes, request.Licence, isKnown), null);
         }
         else if (request.FromTorrent is null)
         {

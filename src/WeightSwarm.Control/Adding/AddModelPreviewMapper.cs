@@ -99,13 +99,13 @@ public static class AddModelPreviewMapper
     }
 
     /// <summary>Previews a commit that was searched for by name. <paramref name="licence"/> may be empty.</summary>
-    internal static PreviewInfo Map(CatalogueEntry commit, string licence, bool isPreserved) => new()
+    internal static PreviewInfo Map(ModelCommit commit, int files, long bytes, string licence, bool isKnown) => new()
     {
         Name = commit.Model,
         Revision = commit.Revision,
-        Licence = licence.Length > 0 ? licence : commit.Licence,
-        Files = (uint)commit.Files,
-        Bytes = (ulong)commit.Bytes,
-        Alike = isPreserved ? $"{commit.Model}@{commit.Revision}" : "",
+        Licence = licence.Length > 0 ? licence : commit.Entry.Licence,
+        Files = (uint)files,
+        Bytes = (ulong)bytes,
+        Alike = isKnown ? $"{commit.Model}@{commit.Revision}" : "",
     };
 }

@@ -32,7 +32,7 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         {
             if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
         }));
-        var isPreserved = result.Entry.Attachment is not null;
+        var isPreserved = result.Commit.IsAttached;
         await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, isPreserved, cancellation) });
     }
 
@@ -75,7 +75,7 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
 
     /// <summary>Maps a finished download or, without a job, the model that the network already preserves.</summary>
     internal async Task<AddResult> MapDownloadAsync(
-        DownloadJob? job, CatalogueEntry? preserved, AddOptions options, IEnumerable<string> notes,
+        DownloadJob? job, ModelCommit? preserved, AddOptions options, IEnumerable<string> notes,
         CancellationToken cancellation)
     {
         var result = job?.Added ?? new AddModelResult(preserved!, Existing: true, Notes: [], Paths: []);
@@ -85,38 +85,38 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         // An earlier command may have started the job with a different number of copies.
         if (job?.Stored.Copies != options.Copies)
             reply.Notes.AddRange(IgnoredOptionMessages.Format(
-                result.Entry, swarm.Charter?.Policy.Copies ?? 0, options.Copies, origin: ""));
+                result.Commit, swarm.Charter?.Policy.Copies ?? 0, options.Copies, origin: ""));
         return reply;
     }
 
     private async Task<AddResult> MapAsync(AddModelResult result, bool isPreserved, CancellationToken cancellation)
     {
-        var entry = result.Entry;
-        var related = (result.Inspection?.WeightMetadata ?? entry.WeightMetadata)?.Related;
+        var commit = result.Commit;
+        var related = (result.Inspection?.WeightMetadata ?? commit.Entry.WeightMetadata)?.Related;
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var proposals = await swarm.ListProposalsAsync(cancellation);
-        var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
-        var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(entry.ModelId)?.Holders ?? [])
+        var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
+        var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(commit.ModelId)?.Holders ?? [])
             .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty));
         var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
-        var isProposedCommit = entry.Attachment is not null
-            && snapshot.View?.Find(entry.ModelId)?.Entry.FindCommit(entry.Model, entry.Revision) is null;
+        var isProposedCommit = commit.IsAttached
+            && snapshot.View?.Find(commit.ModelId)?.Entry.FindCommit(commit.Model, commit.Revision) is null;
         var reply = new AddResult
         {
-            Model = (await lookup.MapAsync([entry], cancellation))[0],
+            Model = (await lookup.MapAsync([commit], cancellation))[0],
             Existing = result.Existing,
             Preserved = isPreserved,
             Held = isPreserved ? isHolder : result.AlreadyHeld,
             Proposed = result.Proposed || isProposedCommit,
-            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, entry.ModelId).Count + (isOnline ? 1 : 0)),
+            Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, commit.ModelId).Count + (isOnline ? 1 : 0)),
             Facts = result.Inspection is { } inspection
-                ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(entry, result.Paths),
+                ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(commit.Entry, result.Paths),
             Notes = { result.Notes },
             Needed = { dependencies.Map(related) },
         };
         if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
         if (!isPreserved && snapshot.View is { } view)
-            reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, entry.ModelId);
+            reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, commit.ModelId);
         return reply;
     }
 

@@ -62,7 +62,7 @@ public sealed record ClientRestore(
         }
         catch (TorrentEngineException e)
         {
-            throw new IOException($"{content.Entry.Model} cannot be downloaded: {e.Message}", e);
+            throw new IOException($"{content.Commit.Model} cannot be downloaded: {e.Message}", e);
         }
         catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
@@ -80,7 +80,7 @@ public sealed record ClientRestore(
         var proof = commit.ProofHash is { } hash ? await source.Read(new(hash, GitCommitProof.MaxBytes)) : null;
         return source with
         {
-            Content = source.Content.ForCommit(entry.Describe(commit), manifest)
+            Content = source.Content.ForCommit(new ModelCommit(entry, commit), manifest)
                 ?? throw ModelRestoreSource.CreateUnavailableError(entry, "the file list"),
             Proof = proof,
             MissingProof = CommitProofResult.CreateUnavailable("the proof of this commit is unavailable"),
@@ -109,7 +109,7 @@ public sealed record ClientRestore(
             if (archived is { Problem.Length: > 0 }) outcome = outcome with { Proof = archived };
         }
         var result = RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
-        result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Entry])[0];
+        result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Commit])[0];
         foreach (var commit in shelf?.OmittedCommits ?? [])
             result.Model.Warnings.Add($"the small files of its commit {commit} are unavailable, and were not archived");
         return result;
@@ -130,8 +130,8 @@ public sealed record ClientRestore(
     {
         var content = source.Content;
         if (source.Proof is null && !source.Policy.IsFromStranger)
-            return content.Entry.ProofHash is null ? null : source.MissingProof;
+            return content.Commit.ProofHash is null ? null : source.MissingProof;
         return CommitProofProvider.CheckFiles(
-            source.Proof ?? [], content.Entry.Revision, content.CommitManifest, files, getPath, Cancellation);
+            source.Proof ?? [], content.Commit.Revision, content.CommitManifest, files, getPath, Cancellation);
     }
 }

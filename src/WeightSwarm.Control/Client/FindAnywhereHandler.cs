@@ -22,7 +22,7 @@ public static class FindAnywhereHandler
         var found = query.Commit.Length == 0
             ? Rank(await search.ListClaimsAsync(cancellation), ModelReference.Parse(name).Revision)
                 .Select(claims => Map(claims, coverage: null))
-            : (await search.ListCopiesAsync(cancellation)).GroupBy(copy => copy.ManifestHash).Select(copies =>
+            : (await search.ListCopiesAsync(cancellation)).GroupBy(one => one.Commit.ManifestHash).Select(copies =>
                 Map([.. copies.Select(copy => CommitClaim.From(copy.Holder, copy.Commit))], copies.First().Coverage));
         return new V1.FindAnywhereOutput { Name = query.Repository, Found = { found.Take(MaxListed) } };
 

@@ -97,7 +97,7 @@ public sealed class PublishedSitesHandler : IDisposable
     {
         var cancellation = restore.Cancellation;
         var (matches, globs) = await ChooseAsync(restore.Request.Model, restore.Globs, cancellation);
-        CheckRequestedCommit(restore.Request.Model, matches.Select(match => match.Entry));
+        CheckRequestedCommit(restore.Request.Model, matches.Select(match => match.Commit));
         var (site, (content, _, proof)) = await ReadModelAsync(matches, cancellation);
         CheckRequestedHash(restore.Request.Model, site, content);
         var downloader = new StandaloneDownloader(options, _sites.TrueForAll(s => s.Policy.Loopback), restore.Report)
@@ -105,8 +105,8 @@ public sealed class PublishedSitesHandler : IDisposable
             Sites = _sites,
         };
         var id = content.Entry.ModelId;
-        var commit = matches.Find(match => match.Site == site).Entry;
-        SiteModel GetModel(CatalogueEntry one) => site.Catalogue.Models.First(m => m.Entry.ModelId == one.ModelId);
+        var commit = matches.Find(match => match.Site == site).Commit;
+        SiteModel GetModel(ModelCommit one) => site.Catalogue.Models.First(m => m.Entry.ModelId == one.ModelId);
         if (GetModel(commit).IsLost
             && MainHistory.SuggestEarlier(commit, site.Entries, one => !GetModel(one).IsLost)
                 is { Length: > 0 } earlier)
@@ -117,7 +117,7 @@ public sealed class PublishedSitesHandler : IDisposable
             Globs = globs,
             Policy = new() { IsFromSite = true, Sources = [site.PinnedLink] },
             MissingProof = CommitProofResult.CreateUnavailable("the site lacks the proof that its catalogue lists"),
-            Model = Map(site, GetModel(commit) with { Entry = commit }).Model,
+            Model = Map(site, GetModel(commit), commit).Model,
         });
 
         Task<byte[]?> ReadAsync(AttachedContent attached) =>
@@ -142,10 +142,10 @@ public sealed class PublishedSitesHandler : IDisposable
         error is { Exit: CommandExitCode.VerificationFailed } and not NoCatalogueException;
 
     /// <summary>Finds the one model that a name means on each site that has it, and the files to restore.</summary>
-    private async Task<(List<(PublishedSite Site, CatalogueEntry Entry)>, ImmutableArray<FileGlob>)> ChooseAsync(
+    private async Task<(List<(PublishedSite Site, ModelCommit Commit)>, ImmutableArray<FileGlob>)> ChooseAsync(
         string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
-        List<(PublishedSite Site, CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> matches = [];
+        List<(PublishedSite Site, ModelCommit Commit, ImmutableArray<FileGlob> Globs)> matches = [];
         List<(PublishedSite Site, CommandException Error)> failures = [];
         // Each site is searched separately, so that one site's entry cannot supersede another's.
         foreach (var site in _sites)
@@ -160,7 +160,7 @@ public sealed class PublishedSitesHandler : IDisposable
                 failures.Add((site, e));
             }
         }
-        ImmutableArray<CatalogueEntry> models = [.. matches.Select(match => match.Entry).DistinctBy(e => e.ModelId)];
+        ImmutableArray<ModelCommit> models = [.. matches.Select(match => match.Commit).DistinctBy(e => e.ModelId)];
         if (models.Length > 1) throw ModelFileResolver.CreateAmbiguousError(name, models);
         foreach (var (site, error) in failures)
         {
@@ -169,24 +169,24 @@ public sealed class PublishedSitesHandler : IDisposable
             var untagged = MagnetLink.IsMagnetLink(name)
                 ? name : ModelReference.Parse(name).SplitTag().Reference.Format();
             var known = await site.ResolveAsync(untagged, [], _warn, cancellation);
-            if (known?.Entry.ModelId != models[0].ModelId) throw error;
+            if (known?.Commit.ModelId != models[0].ModelId) throw error;
             _warn(error.Message);
         }
         if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
         // Anyone can prove a commit of their own, so the most trusted site chooses which of the model's it is.
-        var commit = matches.OrderBy(match => match.Site.Address.Key is null).First().Entry.Attachment?.ManifestHash;
-        matches.RemoveAll(match => match.Entry.Attachment?.ManifestHash != commit);
-        matches = [.. matches.OrderBy(match => (match.Entry.ProofHash is null, match.Site.Address.Key is null))];
-        return (matches.ConvertAll(match => (match.Site, match.Entry)), matches[0].Globs);
+        var commit = matches.OrderBy(match => match.Site.Address.Key is null).First().Commit.Attachment?.ManifestHash;
+        matches.RemoveAll(match => match.Commit.Attachment?.ManifestHash != commit);
+        matches = [.. matches.OrderBy(match => (match.Commit.ProofHash is null, match.Site.Address.Key is null))];
+        return (matches.ConvertAll(match => (match.Site, match.Commit)), matches[0].Globs);
     }
 
     private async Task<(PublishedSite, SiteModelMetadata)> ReadModelAsync(
-        List<(PublishedSite Site, CatalogueEntry Entry)> matches, CancellationToken cancellation)
+        List<(PublishedSite Site, ModelCommit Commit)> matches, CancellationToken cancellation)
     {
-        var (site, entry) = matches[0];
+        var (site, commit) = matches[0];
         try
         {
-            return (site, await site.Reader.ReadModelAsync(entry.GetStored(), cancellation, isMirrored: false));
+            return (site, await site.Reader.ReadModelAsync(commit.Entry, cancellation, isMirrored: false));
         }
         catch (CommandException e) when (matches.Count > 1 && !IsForgery(e))
         {
@@ -196,7 +196,7 @@ public sealed class PublishedSitesHandler : IDisposable
     }
 
     // Aliases and refs are a site's claims, and only the revision can be proved.
-    private static void CheckRequestedCommit(string name, IEnumerable<CatalogueEntry> entries)
+    private static void CheckRequestedCommit(string name, IEnumerable<ModelCommit> entries)
     {
         var (reference, _) = ModelReference.Parse(name).SplitTag();
         var commit = reference.Revision;
@@ -238,8 +238,8 @@ public sealed class PublishedSitesHandler : IDisposable
         {
             try
             {
-                var files = (await site.Reader.ReadManifestAsync(model.Entry, token)).Files.Where(query.Matches)
-                    .Select(ModelReplyMapper.Map).ToList();
+                var files = (await site.Reader.ReadManifestAsync(model.Entry.FirstCommit, token)).Files
+                    .Where(query.Matches).Select(ModelReplyMapper.Map).ToList();
                 if (files.Count > 0) found.Add(new ModelOnSite(Map(site, model)) { MatchingFiles = { files } });
                 Interlocked.Decrement(ref unread);
             }
@@ -260,16 +260,16 @@ public sealed class PublishedSitesHandler : IDisposable
         $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
         $"lists the models{NameQuery.Suggest(name)}");
 
-    private static ModelOnSite Map(PublishedSite site, SiteModel model)
+    private static ModelOnSite Map(PublishedSite site, SiteModel model, ModelCommit? commit = null)
     {
-        var info = new ModelInfo(ModelReplyMapper.Map(null, [model.Entry])[0])
+        var info = new ModelInfo(ModelReplyMapper.Map(null, [commit ?? model.Entry.FirstCommit])[0])
         {
             State = ModelState.Active.ToName(),
             TargetCopies = (uint)model.Target,
             AddedMs = (ulong)model.AddedMs,
         };
         info.Warnings.Clear();
-        info.Warnings.Add(ModelWarnings.List(model));
+        info.Warnings.Add(ModelWarnings.List(model, commit));
         return new ModelOnSite
         {
             Model = info,

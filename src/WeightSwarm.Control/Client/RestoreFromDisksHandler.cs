@@ -18,7 +18,8 @@ public sealed class RestoreFromDisksHandler(
 
     /// <summary>Lists the models on the disks. One without a readable entry has its id as its name.</summary>
     public IEnumerable<ModelInfo> List() => _models.Select(model => model.Entries is [var entry, ..]
-        ? ModelReplyMapper.Map(null, [entry])[0] : new ModelInfo { Name = $"{model.Id}", InfoHashV2 = $"{model.Id}" });
+        ? ModelReplyMapper.Map(null, [entry.FirstCommit])[0]
+        : new ModelInfo { Name = $"{model.Id}", InfoHashV2 = $"{model.Id}" });
 
     /// <summary>Restores a model from the disks into a folder, or only verifies that folder.</summary>
     /// <exception cref="CommandException">The request cannot be carried out.</exception>
@@ -45,13 +46,13 @@ public sealed class RestoreFromDisksHandler(
         catch (MissingRangesException)
         {
             var entries = _models.SelectMany(model => model.Entries.Take(1));
-            if (MainHistory.SuggestEarlier(restorer.Content.Entry, entries, IsPresent) is { Length: > 0 } earlier)
+            if (MainHistory.SuggestEarlier(restorer.Content.Commit, entries, IsPresent) is { Length: > 0 } earlier)
                 warn(earlier);
             throw;
         }
 
-        bool IsPresent(CatalogueEntry entry) =>
-            ModelCompletenessReport.IsPresent(_models.First(model => model.Id == entry.ModelId), restore.Cancellation);
+        bool IsPresent(ModelCommit one) =>
+            ModelCompletenessReport.IsPresent(_models.First(model => model.Id == one.ModelId), restore.Cancellation);
 
         Task<long> AssembleAsync(RestoreFileSelection needed, RestoreStagingFolder staging)
         {

@@ -4,6 +4,7 @@ using WeightSwarm.Control.Restoring;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
@@ -52,7 +53,7 @@ public sealed class ModelHealthHandler(
     private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
         var entry = await lookup.FindForCheckAsync(name, cancellation);
-        var model = await lookup.DescribeAsync(entry, cancellation);
+        var model = await lookup.DescribeAsync(entry.FirstCommit, cancellation);
         if (model.GetState() == ModelState.Active) return entry.ModelId;
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchModel,
@@ -175,7 +176,7 @@ public sealed class ModelHealthHandler(
         SlicesUnreachable = (uint)health.Unreachable.Slices,
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
-        Extent = ModelReplyMapper.FormatExtent(health.Entry),
+        Extent = ModelReplyMapper.FormatExtent(health.Entry.FirstCommit),
     };
 
     private static LifetimeInfo Map(NodeLifetimeEstimate lifetime) => new()

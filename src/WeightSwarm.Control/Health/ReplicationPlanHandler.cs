@@ -57,7 +57,7 @@ public sealed class ReplicationPlanHandler(
         var model = report?.View.Find(id) ?? ModelLookup.Find(report?.Swarm, id.ToString());
         var reply = new WhyReply
         {
-            Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry),
+            Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry.FirstCommit),
             Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",

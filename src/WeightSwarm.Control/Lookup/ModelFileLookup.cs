@@ -26,7 +26,7 @@ public sealed class ModelFileLookup(
     /// A command that reads no files passes no <paramref name="warn"/>, and gets the newest commit in any case.
     /// </summary>
     /// <exception cref="CommandException">No model or several match, or a file list is unavailable.</exception>
-    internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)> FindAsync(
+    internal async Task<(ModelCommit Commit, ImmutableArray<FileGlob> Globs)> FindAsync(
         string name, IEnumerable<string> patterns, Action<string>? warn, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
@@ -34,15 +34,15 @@ public sealed class ModelFileLookup(
         var resolver = warn is null ? new MemberResolver(snapshot, store, metadata, library, attachments: null)
             : new MemberResolver(snapshot, store, metadata, library, attachments) { Warn = warn };
         var found = await resolver.ResolveAsync(name, globs, cancellation)
-            ?? (ModelLookup.FindEntry(snapshot, store, name), globs);
+            ?? (ModelLookup.FindEntry(snapshot, store, name).FirstCommit, globs);
         // A commit that was asked for by its id may have a paused holder too.
         if (warn is not null && found.Globs.IsEmpty)
-            await attachments.FetchForOwnerAsync(found.Entry, dials: true, cancellation);
+            await attachments.FetchForOwnerAsync(found.Commit, dials: true, cancellation);
         return found;
     }
 
     /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>
-    internal async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs, CatalogueProposal? Proposal)>
+    internal async Task<(ModelCommit Commit, ImmutableArray<FileGlob> Globs, CatalogueProposal? Proposal)>
         FindOrProposedAsync(
             string name, IReadOnlyList<string> patterns, Action<string>? warn, CancellationToken cancellation)
     {
@@ -60,7 +60,7 @@ public sealed class ModelFileLookup(
         // A proposal must not supply a branch or commit that a catalogued name lacks.
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var commit = proposal.FindCommit(name);
-        var id = ModelReferenceResolver.FormatExact(commit);
+        var id = commit.ExactName;
         if (name != id && !ModelLookup.FindAll(snapshot, store, ModelReference.Parse(name).Name).IsEmpty)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchModel,
@@ -72,14 +72,14 @@ public sealed class ModelFileLookup(
 
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>
     internal Task<(ModelContent? Content, string Problem)> GetMetadataAsync(
-        CatalogueEntry entry, CancellationToken cancellation) => metadata.GetAsync(entry, cancellation);
+        ModelCommit commit, CancellationToken cancellation) => metadata.GetAsync(commit, cancellation);
 
     /// <summary>Fetches an attached commit's own files, and returns its metadata.</summary>
     /// <exception cref="CommandException">No reachable node has them.</exception>
-    internal async Task<ModelContent> FetchAttachedAsync(CatalogueEntry commit, CancellationToken cancellation) =>
+    internal async Task<ModelContent> FetchAttachedAsync(ModelCommit commit, CancellationToken cancellation) =>
         await attachments.FetchForOwnerAsync(commit, dials: true, cancellation)
         && (await metadata.GetAsync(commit, cancellation)).Content is { } content
-            ? content : throw ModelRestoreSource.CreateUnavailableError(commit.GetStored(), "a small file");
+            ? content : throw ModelRestoreSource.CreateUnavailableError(commit.Entry, "a small file");
 
     internal async Task<IEnumerable<ServedModelFile>> GetFilesAsync(
         ModelContent content, CancellationToken cancellation) => await library.GetFilesAsync(
@@ -89,29 +89,29 @@ public sealed class ModelFileLookup(
         SwarmSnapshot? snapshot, NodeStore store, ModelContentProvider metadata, ServedModelLibrary library,
         AttachmentFetcher? attachments) : ModelFileResolver
     {
-        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+        protected override ImmutableArray<ModelCommit> Find(string name) =>
             ModelLookup.FindCommits(snapshot, store, name);
 
         protected override async Task<bool> HasAttachedAsync(
-            CatalogueEntry commit, bool isRetry, CancellationToken cancellation) =>
+            ModelCommit commit, bool isRetry, CancellationToken cancellation) =>
             attachments is null || await attachments.FetchForOwnerAsync(commit, dials: !isRetry, cancellation);
 
         protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            CatalogueEntry entry, CancellationToken cancellation)
+            ModelCommit entry, CancellationToken cancellation)
         {
             var (content, problem) = await metadata.GetAsync(entry, cancellation);
             return (content?.CommitManifest.Files.Select(file => file.Path), problem);
         }
 
-        protected override string SuggestFileList(CatalogueEntry entry) =>
-            $"`weightswarm show {ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(entry))}` lists its files";
+        protected override string SuggestFileList(ModelCommit entry) =>
+            $"`weightswarm show {ShellQuoting.Quote(entry.ShortName)}` lists its files";
 
-        protected override long? GetAddedMs(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0;
+        protected override long? GetAddedMs(ModelCommit entry) => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0;
 
-        protected override bool IsStored(CatalogueEntry entry) => store.Entries.Get(entry.ModelId) is not null;
+        protected override bool IsStored(ModelCommit entry) => store.Entries.Get(entry.ModelId) is not null;
 
-        protected override async Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
-            ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation) =>
+        protected override async Task<ImmutableArray<ModelCommit>> RemoveFalseClaimsAsync(
+            ImmutableArray<ModelCommit> entries, CancellationToken cancellation) =>
             await library.RemoveFalseClaimsAsync(entries, cancellation);
     }
 }

@@ -34,24 +34,25 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var unlisted = await DescribeUnlistedAsync(snapshot, cancellation);
         if (snapshot is null && unlisted.Count == 0) throw SwarmHandle.NoNetwork();
-        var catalogued = (snapshot?.View?.Models ?? []).Select(m => ModelReplyMapper.MapCatalogued(snapshot!, m.Entry));
+        var catalogued = (snapshot?.View?.Models ?? [])
+            .Select(m => ModelReplyMapper.MapCatalogued(snapshot!, m.Entry.FirstCommit));
         var models = catalogued.Concat(unlisted).OrderBy(m => m.Name, StringComparer.Ordinal);
         return new V1.ListReply { Models = { models } };
     }
 
-    internal async Task<V1.ModelInfo> DescribeAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        AddLocalSlices(entry, (await MapAsync([entry], cancellation))[0]);
+    internal async Task<V1.ModelInfo> DescribeAsync(ModelCommit commit, CancellationToken cancellation) =>
+        AddLocalSlices(commit, (await MapAsync([commit], cancellation))[0]);
 
     internal async Task<List<V1.ModelInfo>> DescribeUnlistedAsync(
         SwarmSnapshot? snapshot, CancellationToken cancellation)
     {
-        var unlisted = ListUnlisted(snapshot, store).ToList();
+        var unlisted = ListUnlisted(snapshot, store).ListFirstCommits();
         return [.. unlisted.Zip(await MapAsync(unlisted, cancellation), AddLocalSlices)];
     }
 
     /// <summary>Describes models as the network knows them: one outside the catalogue has no slices.</summary>
-    internal Task<List<V1.ModelInfo>> MapAsync(List<CatalogueEntry> entries, CancellationToken cancellation) =>
-        swarm.QueryAsync(core => ModelReplyMapper.Map(core, entries), cancellation);
+    internal Task<List<V1.ModelInfo>> MapAsync(IReadOnlyList<ModelCommit> commits, CancellationToken cancellation) =>
+        swarm.QueryAsync(core => ModelReplyMapper.Map(core, commits), cancellation);
 
     /// <summary>Finds the model for a check, whose success for main would say nothing about other revisions.</summary>
     internal async Task<CatalogueEntry> FindForCheckAsync(string name, CancellationToken cancellation) =>
@@ -65,7 +66,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     {
         var entries = RequireModels(snapshot).Select(m => m.Entry).ToList();
         var found = ModelReferenceResolver.Find(name, entries);
-        found = prefersMain ? SelectDefault(snapshot, name, found) : CommitEntryRanking.SelectBest(found);
+        found = prefersMain ? SelectDefault(snapshot, name, found) : SelectBest(found);
         return snapshot!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
@@ -78,8 +79,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true, bool prefersMain = true)
     {
         var found = FindAll(snapshot, store, name, prefersCatalogue);
-        if (prefersCatalogue)
-            found = prefersMain ? SelectDefault(snapshot, name, found) : CommitEntryRanking.SelectBest(found);
+        if (prefersCatalogue) found = prefersMain ? SelectDefault(snapshot, name, found) : SelectBest(found);
         if (found is [var only]) return only;
         var entries = ListAll(snapshot, store);
         // A missing network or charter explains more than "no such model".
@@ -94,24 +94,27 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         if (found.Length > 1 && ModelReference.Parse(name).Revision.Length == 0)
         {
             var catalogued = (snapshot?.View?.Models ?? []).Select(model => model.Entry);
-            var commits = ModelReferenceResolver.FindCommits(name, found);
+            var commits = ModelReferenceResolver.FindCommits(name, found.ListCommits());
             if (ModelReferenceResolver.SelectOnMain(commits, catalogued.ListCommits()) is [_, ..] main)
-                found = CommitEntryRanking.SelectBest(main).ListStored();
+                found = CommitEntryRanking.SelectBest(main).ListEntries();
         }
-        return CommitEntryRanking.SelectBest(found);
+        return SelectBest(found);
     }
+
+    private static ImmutableArray<CatalogueEntry> SelectBest(ImmutableArray<CatalogueEntry> entries) =>
+        CommitEntryRanking.SelectBest(entries.ListFirstCommits()).ListEntries();
 
     /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>
     internal static ImmutableArray<CatalogueEntry> FindAll(
         SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true) =>
-        FindCommits(snapshot, store, name, prefersCatalogue).ListStored();
+        FindCommits(snapshot, store, name, prefersCatalogue).ListEntries();
 
     /// <summary>Like <see cref="FindAll"/>, but returns the commits that match.</summary>
-    internal static ImmutableArray<CatalogueEntry> FindCommits(
+    internal static ImmutableArray<ModelCommit> FindCommits(
         SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
     {
-        var found = ModelReferenceResolver.FindCommits(name, ListAll(snapshot, store));
-        var catalogued = found.RemoveAll(entry => snapshot?.View?.Find(entry.ModelId) is null);
+        var found = ModelReferenceResolver.FindCommits(name, ListAll(snapshot, store).ListCommits());
+        var catalogued = found.RemoveAll(commit => snapshot?.View?.Find(commit.ModelId) is null);
         return prefersCatalogue && !catalogued.IsEmpty ? catalogued : found;
     }
 
@@ -178,7 +181,7 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
                 $"no model '{name}' in the catalogue; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
                 $"lists the models{NameQuery.Suggest(name)}");
-        throw ModelFileResolver.CreateAmbiguousError(name, found);
+        throw ModelFileResolver.CreateAmbiguousError(name, found.ListFirstCommits());
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
@@ -192,11 +195,11 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     }
 
     // The core tracks only the slices of catalogued models.
-    private V1.ModelInfo AddLocalSlices(CatalogueEntry entry, V1.ModelInfo info)
+    private V1.ModelInfo AddLocalSlices(ModelCommit commit, V1.ModelInfo info)
     {
         if (info.GetState() == ModelState.Active) return info;
         info.TargetCopies = 0;
-        if (table.Find(entry.ModelId) is not { } replica) return info;
+        if (table.Find(commit.ModelId) is not { } replica) return info;
         var held = replica.Held;
         (info.SlicesHeld, info.BytesHeld) = ((uint)held.Count, (ulong)held.Slices.Sum(replica.Entry.GetSliceBytes));
         info.InPlace = replica.InPlace;

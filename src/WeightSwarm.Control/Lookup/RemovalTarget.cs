@@ -25,9 +25,9 @@ internal sealed class RemovalTarget
     public IReadOnlyList<string> Commits { get; }
 
     /// <summary>The attached commit that the name singles out; null if it means the first commit, or all.</summary>
-    public CatalogueEntry? AttachedCommit =>
-        HasRevision && ModelReferenceResolver.FindCommits(_name, [_model]) is [{ Attachment: not null } only]
-            ? only : null;
+    public ModelCommit? AttachedCommit =>
+        HasRevision && ModelReferenceResolver.FindCommits(_name, [.. _model.ListCommits()])
+            is [{ IsAttached: true } only] ? only : null;
 
     private bool HasRevision =>
         !MagnetLink.IsMagnetLink(_name) && ModelReference.Parse(_name).Revision.Length > 0;

@@ -32,7 +32,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
         var index = GetIndex(ModelLookup.RequireModels(snapshot));
         var named = index.Find(request.Text, out var by);
         if (!named.IsEmpty)
-            return BuildReply(snapshot!, FormatFoundBy(by), [.. named.Select(entry => (entry, NoFiles))], 0);
+            return BuildReply(snapshot!, FormatFoundBy(by), [.. named.Select(one => (one.FirstCommit, NoFiles))], 0);
         if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, index.Entries, 0);
         var found = await files.FindAsync(index.Entries, query, cancellation);
         return found.Models.IsEmpty
@@ -76,32 +76,32 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
 
     private FindReply BuildReply(
         SwarmSnapshot snapshot, string by,
-        ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> found, int unread)
+        ImmutableArray<(ModelCommit Commit, ImmutableArray<ManifestFile> Files)> found, int unread)
     {
-        var models = found.Select(item => snapshot.View!.Find(item.Entry.ModelId)!)
+        var models = found.Select(item => snapshot.View!.Find(item.Commit.ModelId)!)
             .OrderBy(model => model.Entry.ModelId);
         var healths = ModelHealthReport.FromView(snapshot.View! with { Models = [.. models] }, clock.Now).Models
             .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
-        var byName = snapshot.View!.Models.Select(model => model.Entry)
-            .ToLookup(entry => (entry.Model, entry.Revision));
+        var byName = snapshot.View!.Models.Select(model => model.Entry.FirstCommit)
+            .ToLookup(commit => (commit.Model, commit.Revision));
         reply.Found.AddRange(found
             .Select(item => MapFound(
-                snapshot, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId),
-                [.. byName[(item.Entry.Model, item.Entry.Revision)]]))
+                snapshot, item.Commit, item.Files, healths.GetValueOrDefault(item.Commit.ModelId),
+                [.. byName[(item.Commit.Model, item.Commit.Revision)]]))
             .OrderBy(item => item.Superseded).ThenByDescending(item => item.Copies)
             .ThenBy(item => item.Model.Name, StringComparer.Ordinal));
         return reply;
     }
 
     private static FoundInfo MapFound(
-        SwarmSnapshot snapshot, CatalogueEntry entry, ImmutableArray<ManifestFile> files, ModelHealth? health,
-        ImmutableArray<CatalogueEntry> sameRevision) => new()
+        SwarmSnapshot snapshot, ModelCommit commit, ImmutableArray<ManifestFile> files, ModelHealth? health,
+        ImmutableArray<ModelCommit> sameRevision) => new()
         {
-            Model = ModelReplyMapper.MapCatalogued(snapshot, entry),
+            Model = ModelReplyMapper.MapCatalogued(snapshot, commit),
             Copies = (uint)(health?.Counted ?? 0),
             Online = (uint)(health?.Online ?? 0),
-            Superseded = entry.Attachment is null && !CommitEntryRanking.SelectBest(sameRevision).Contains(entry),
+            Superseded = !commit.IsAttached && !CommitEntryRanking.SelectBest(sameRevision).Contains(commit),
             Watched = health is not null,
             Files = { files.Select(ModelReplyMapper.Map) },
         };

@@ -21,24 +21,25 @@ public sealed class ModelCommandHandler(
 
     /// <summary>Describes a catalogued or local model.</summary>
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation) =>
-        await ShowAsync(request, (await files.FindAsync(request.Model, [], null, cancellation)).Entry, cancellation);
+        await ShowAsync(request, (await files.FindAsync(request.Model, [], null, cancellation)).Commit, cancellation);
 
-    internal async Task<ShowReply> ShowAsync(ShowRequest request, CatalogueEntry entry, CancellationToken cancellation)
+    internal async Task<ShowReply> ShowAsync(ShowRequest request, ModelCommit commit, CancellationToken cancellation)
     {
-        var reply = new ShowReply { Model = await lookup.DescribeAsync(entry, cancellation) };
-        var report = await reports.ReadAsync(entry.ModelId, cancellation);
-        if (report?.View.Find(entry.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);
-        var (content, problem) = await files.GetMetadataAsync(entry, cancellation);
-        reply.Commits.AddRange(MapCommits(entry.GetStored(), report?.View, reply.Model.AddedMs));
-        reply.Read = scrubs.Map(entry.ModelId);
-        reply.ProofKept = entry.ProofHash is not null;
-        reply.Facts = ModelMetadataReplyMapper.Map(entry, content?.CommitManifest.Files.Select(f => f.Path) ?? []);
+        var reply = new ShowReply { Model = await lookup.DescribeAsync(commit, cancellation) };
+        var report = await reports.ReadAsync(commit.ModelId, cancellation);
+        if (report?.View.Find(commit.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);
+        var (content, problem) = await files.GetMetadataAsync(commit, cancellation);
+        reply.Commits.AddRange(MapCommits(commit.Entry, report?.View, reply.Model.AddedMs));
+        reply.Read = scrubs.Map(commit.ModelId);
+        reply.ProofKept = commit.ProofHash is not null;
+        reply.Facts =
+            ModelMetadataReplyMapper.Map(commit.Entry, content?.CommitManifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
                 ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
                 : reply;
         reply.Files.AddRange(content.CommitManifest.Files.Select(ModelReplyMapper.Map));
-        var torrent = content.GetStored();
+        var torrent = content.ForFirstCommit();
         var links = new ModelLinks(torrent.Entry, torrent, await sources.FindAsync(torrent.Entry, cancellation));
         reply.Magnet = links.BuildMagnet(request.Version1);
         if (request.WithMetainfo) reply.Metainfo = ByteString.CopyFrom(links.BuildTorrent(request.Version1));
@@ -51,7 +52,7 @@ public sealed class ModelCommandHandler(
         if (entry.Attachments.IsEmpty) return [];
         var byName = (view?.Models ?? []).Select(model => model.Entry).Append(entry).ListCommits()
             .ToLookup(commit => commit.Model);
-        bool LeadsTo(string name, CatalogueEntry commit) =>
+        bool LeadsTo(string name, ModelCommit commit) =>
             ModelReferenceResolver.FindByRef([.. byName[commit.Model]], name).Contains(commit);
         return entry.ListCommits().Select(commit => new CommitInfo
         {

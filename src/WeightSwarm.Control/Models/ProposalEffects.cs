@@ -37,7 +37,7 @@ internal static class ProposalEffects
     }
 
     private static IEnumerable<string> ListForName(
-        List<CatalogueEntry> commits, SwarmView view, ImmutableArray<ModelView> accepted)
+        List<ModelCommit> commits, SwarmView view, ImmutableArray<ModelView> accepted)
     {
         var entry = commits[0];
         var before = CataloguedModelRevision.FindAll(entry.Repository, view.Models);
@@ -46,7 +46,7 @@ internal static class ProposalEffects
         if (before.Count == 0) yield break;
         // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
         var after = CataloguedModelRevision.FindAll(entry.Repository, accepted);
-        var ids = commits.ConvertAll(CataloguedModelRevision.GetCommit);
+        var ids = commits.ConvertAll(one => one.Id);
         foreach (var commit in ids.Intersect(before.Select(revision => revision.Commit)))
             yield return $"claims the catalogued commit {commit[..12]}, and may be served for it";
         var refs = commits.SelectMany(commit => commit.Aliases.Refs, (_, one) => one.Name);
@@ -55,7 +55,7 @@ internal static class ProposalEffects
             var (old, next) = (CataloguedModelRevision.Find(before, name), CataloguedModelRevision.Find(after, name));
             if (old?.Commit == next?.Commit || (old is null && name != GitRef.Main)) continue;
             yield return (ids.Contains(next?.Commit ?? "") ? "becomes" : "changes") + $" {name} of {entry.Model}"
-                + (old is null ? "" : $", which is now {ModelReferenceResolver.FormatShortName(old.Best)}");
+                + (old is null ? "" : $", which is now {old.Best.ShortName}");
         }
     }
 

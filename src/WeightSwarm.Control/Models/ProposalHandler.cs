@@ -119,7 +119,7 @@ public sealed class ProposalHandler(
     private static ProposalInfo MapProposal(CatalogueProposal proposal, SwarmSnapshot state, bool wasWithdrawn) => new()
     {
         Name = proposal.Entry.Model,
-        Revision = (proposal.AddsOnlyCommits ? proposal.FindCommit() : proposal.Entry).Revision,
+        Revision = (proposal.AddsOnlyCommits ? proposal.FindCommit() : proposal.Entry.FirstCommit).Revision,
         InfoHashV2 = proposal.Entry.ModelId.ToString(),
         Bytes = (ulong)proposal.Entry.Bytes,
         Files = (uint)proposal.Entry.Files,

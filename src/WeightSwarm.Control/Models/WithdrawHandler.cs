@@ -18,7 +18,8 @@ internal sealed class WithdrawHandler(
     private async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
     {
         var target = await swarm.QueryAsync(core => lookup.FindWithdrawable(core, request.Model), cancellation);
-        if (target.AttachedCommit is { Active: true } commit) return await WithdrawCommitAsync(commit, cancellation);
+        if (target.AttachedCommit is { Entry.Active: true } commit)
+            return await WithdrawCommitAsync(commit, cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(target.RequireWholeModel("withdraw"), cancellation);
         return new WithdrawReply
         {
@@ -30,14 +31,14 @@ internal sealed class WithdrawHandler(
         };
     }
 
-    private async Task<WithdrawReply> WithdrawCommitAsync(CatalogueEntry commit, CancellationToken cancellation)
+    private async Task<WithdrawReply> WithdrawCommitAsync(ModelCommit commit, CancellationToken cancellation)
     {
         await curator.WithdrawCommitAsync(commit, cancellation);
         var reply = new WithdrawReply { Name = commit.Model, Revision = commit.Revision, OnlyCommit = true };
         try
         {
             var (current, _) = await files.FindAsync(commit.Model, [], warn: null, cancellation);
-            reply.Current = ModelReferenceResolver.FormatShortName(current);
+            reply.Current = current.ShortName;
         }
         catch (CommandException)
         {

@@ -36,7 +36,7 @@ internal sealed class LeaveNetworkHandler(
         {
             NetworkId = snapshot.Network.ToString(),
             Name = snapshot.Charter?.Name ?? "",
-            LastCopies = { lastCopies.Select(ModelReferenceResolver.FormatShortName).Order(StringComparer.Ordinal) },
+            LastCopies = { lastCopies.Select(one => one.ShortName).Order(StringComparer.Ordinal) },
             Warnings = { GetNetworkWarnings(snapshot), GetLocalWarnings() },
             Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
             CaughtUp = snapshot.HasReconciled || (network.IsFounder && !KnowsOthers(snapshot)),
@@ -50,7 +50,7 @@ internal sealed class LeaveNetworkHandler(
     private static IEnumerable<string> DescribeInherited(SwarmSnapshot snapshot, IReadOnlyList<ModelWithdrawal> all)
     {
         var recent = WithdrawalSelector.SelectRecent(all, RecentDays * 86_400, snapshot.Now)
-            .ConvertAll(ModelReferenceResolver.FormatShortName);
+            .ConvertAll(one => one.ShortName);
         if (recent.Count > 0)
             yield return $"The new network inherits {Plural.Format(recent.Count, "withdrawal")} from the last " +
                 $"{RecentDays} days: {SentenceFormatter.JoinFirst(recent, MaxListed)}. To undo all of them there: " +

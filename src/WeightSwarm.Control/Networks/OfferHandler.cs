@@ -40,21 +40,21 @@ public sealed class OfferHandler(
         var others = OfferSelector.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
         var added = await swarm.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
-        var whole = relisted.Where(entry => entry.Attachment is null).Select(entry => entry.ModelId).ToList();
+        var whole = relisted.Where(one => !one.IsAttached).Select(one => one.ModelId).ToList();
         if (whole.Count > 0) await catalogue.UndoWithdrawalsAsync(whole, cancellation);
-        foreach (var commit in relisted.Where(entry => entry.Attachment is not null))
+        foreach (var commit in relisted.Where(one => one.IsAttached))
             await curator.UndoCommitWithdrawalAsync(commit, cancellation);
         if (added.Count > 0) await queue.AddAsync(added, cancellation);
         if (added.Count + relisted.Count > 0) await replicas.ReconcileAsync();
-        var shown = models.UnionBy(
-            relisted.Select(entry => new OfferCandidate(entry, Slices: 0, OfferRestriction.None, IsUnshared: false)),
-            model => model.Entry.ModelId);
-        var selected = added.Select(offer => offer.Entry).Concat(relisted).Select(entry => entry.ModelId);
+        var restored = relisted.Select(commit =>
+            new OfferCandidate(commit.Entry, Slices: 0, OfferRestriction.None, IsUnshared: false) { Commit = commit });
+        var shown = models.UnionBy(restored, model => model.Entry.ModelId);
+        var selected = added.Select(offer => offer.Entry).Concat(relisted.ListEntries()).Select(entry => entry.ModelId);
         return await reporter.DescribeAsync([.. shown], [.. selected], cancellation);
     }
 
     /// <summary>Separates the models and commits to list again from the names of local models.</summary>
-    private async Task<(List<CatalogueEntry> Relisted, OfferSelection Local)> SelectWithdrawnAsync(
+    private async Task<(List<ModelCommit> Relisted, OfferSelection Local)> SelectWithdrawnAsync(
         OfferSelection selection, IReadOnlyList<OfferCandidate> models, CancellationToken cancellation)
     {
         var isFounder = network.IsFounder;
@@ -65,7 +65,8 @@ public sealed class OfferHandler(
             await swarm.QueryNetworkAsync(core => (core.ListWithdrawals(), core.View), cancellation);
         var known = withdrawals.Select(one => one.Entry).Concat((view?.Models ?? []).Select(model => model.Entry))
             .ToDictionary(entry => entry.ModelId);
-        var relisted = WithdrawalSelector.SelectRecent(withdrawals, selection.WithdrawnWithinSeconds, clock.Now);
+        var relisted = WithdrawalSelector.SelectRecent(withdrawals, selection.WithdrawnWithinSeconds, clock.Now)
+            .ConvertAll(entry => entry.FirstCommit);
         var local = new OfferSelection();
         foreach (var name in selection.Models)
         {
@@ -76,11 +77,11 @@ public sealed class OfferHandler(
             }
             var entry = WithdrawalSelector.FindNamed(name, known, models);
             // A model that is already back is accepted, so that the command can be repeated.
-            if (isFounder && entry is not null) relisted.Add(entry);
+            if (isFounder && entry is not null) relisted.Add(entry.FirstCommit);
             else if (entry is { Active: false }) throw CreateWithdrawnError(entry);
             else local.Models.Add(name);
         }
-        return ([.. relisted.DistinctBy(ModelReferenceResolver.FormatExact)], local);
+        return ([.. relisted.DistinctBy(one => one.ExactName)], local);
     }
 
     private CommandException CreateWithdrawnError(CatalogueEntry entry) => keys.CreateRefusal(

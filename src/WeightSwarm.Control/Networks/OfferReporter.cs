@@ -45,10 +45,10 @@ public sealed class OfferReporter(
     private static OfferInfo Describe(
         OfferCandidate model, PendingOffer? offer, ListingState state) => new()
         {
-            Name = model.Entry.Model,
-            Revision = model.Entry.Revision,
+            Name = model.Commit.Model,
+            Revision = model.Commit.Revision,
             InfoHashV2 = model.Entry.ModelId.ToString(),
-            Bytes = (ulong)model.Entry.Bytes,
+            Bytes = (ulong)model.Commit.Bytes,
             Slices = (uint)model.Entry.Slices,
             SlicesHeld = (uint)model.Slices,
             State = (offer switch

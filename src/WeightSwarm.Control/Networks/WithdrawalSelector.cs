@@ -16,7 +16,7 @@ internal static class WithdrawalSelector
 
     /// <summary>Finds the withdrawn commit of a catalogued model that a name means; null if there is none.</summary>
     /// <exception cref="CommandException">The name matches several.</exception>
-    public static CatalogueEntry? FindCommit(string name, IReadOnlyCollection<CatalogueEntry> catalogued)
+    public static ModelCommit? FindCommit(string name, IReadOnlyCollection<CatalogueEntry> catalogued)
     {
         if (!ModelReferenceResolver.Find(name, catalogued).IsEmpty) return null;
         var found = ModelReferenceResolver.FindCommits(
@@ -36,6 +36,7 @@ internal static class WithdrawalSelector
         var found = ModelReferenceResolver.Find(name, [.. known.Values, .. unknown]);
         if (found.Any(entry => !known.ContainsKey(entry.ModelId))) return null;
         if (found is [var only]) return only;
-        return found.All(entry => entry.Active) ? null : throw OfferSelector.CreateAmbiguousError(name, found);
+        return found.All(entry => entry.Active) ? null
+            : throw OfferSelector.CreateAmbiguousError(name, found.ListFirstCommits());
     }
 }

@@ -25,30 +25,31 @@ public sealed class CommitProofMapper(
     public async Task<ProofInfo> VerifyAsync(
         ModelContent content, bool withObjects, CancellationToken cancellation)
     {
-        var entry = content.Entry;
+        var commit = content.Commit;
         var getPath = LocalModelFileLocator.CreatePathResolver(models, content, store);
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
+        var holders = await swarm.GetHoldersAsync(commit.ModelId, cancellation);
         var found = await proofs.VerifyAsync(content, holders, getPath, isHashed: false, cancellation);
         if (!found.Compared.Mismatches.IsEmpty)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
-                new CommitProofPolicy().DescribeRefusal(entry, found.Problem));
+                new CommitProofPolicy().DescribeRefusal(commit, found.Problem));
         if (found.Compared.LfsPointer is not null)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
-                $"{entry.Model} lacks a file of its Git commit: {found.Problem}; add the model again with that file");
+                $"{commit.Model} lacks a file of its Git commit: {found.Problem}; add the model again with that file");
         if (found.IsRejected)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
-                $"{entry.Model} could not be proven to match its Git commit: {found.Problem}. Only its origin " +
+                $"{commit.Model} could not be proven to match its Git commit: {found.Problem}. Only its origin " +
                 "is in doubt: the model has not changed since it was catalogued");
         if (found.Problem.Length > 0)
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.ProofNotHere, $"{entry.Model}: {found.Problem}; try again later");
+                CommandExitCode.Incomplete, ErrorCode.ProofNotHere,
+                $"{commit.Model}: {found.Problem}; try again later");
         if (found.Proof is not { } proof)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoProof,
-                $"{entry.Model}@{entry.Revision} was added without proof that it matches a Git commit: its files " +
+                $"{commit.Model}@{commit.Revision} was added without proof that it matches a Git commit: its files " +
                 "match the catalogue, but there is no record of where they came from");
         var info = Map(found);
         if (withObjects) info.Objects.AddRange([.. ListObjects(proof), .. ListSmallFiles(proof.Chain, getPath)]);

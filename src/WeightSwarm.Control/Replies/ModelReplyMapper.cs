@@ -18,64 +18,64 @@ internal static class ModelReplyMapper
         _ => ModelState.Withdrawn,
     };
 
-    public static string FormatExtent(CatalogueEntry entry) => entry.Completeness switch
+    public static string FormatExtent(ModelCommit commit) => commit.Completeness switch
     {
         Core.Content.Models.ModelFileSetCompleteness.Commit => "commit",
         Core.Content.Models.ModelFileSetCompleteness.Selection => "selection",
         Core.Content.Models.ModelFileSetCompleteness.Unconfirmed => "unconfirmed",
         // Version 0.1 marked a selection in its revision only.
-        _ => entry.Revision.Contains('+') && GitCommitProofVerifier.GetCommitId(entry.Revision) is not null
+        _ => commit.Revision.Contains('+') && GitCommitProofVerifier.GetCommitId(commit.Revision) is not null
             ? "selection" : "",
     };
 
     /// <summary>Describes models, catalogued or not. Must run on the event loop of <see cref="SwarmCore"/>.</summary>
-    public static List<ModelInfo> Map(SwarmCore? core, List<CatalogueEntry> entries)
+    public static List<ModelInfo> Map(SwarmCore? core, IReadOnlyList<ModelCommit> commits)
     {
         var snapshot = core?.Snapshot;
-        return entries.ConvertAll(entry =>
+        return commits.Select(commit =>
         {
-            var info = Map(snapshot, entry, ModelListing.Find(core, entry.ModelId));
-            if (core is not null && core.View?.Find(entry.ModelId) is null)
-                info.AddedMs = (ulong)(core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
+            var info = Map(snapshot, commit, ModelListing.Find(core, commit.ModelId));
+            if (core is not null && core.View?.Find(commit.ModelId) is null)
+                info.AddedMs = (ulong)(core.GetEntries(commit.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0);
             return info;
-        });
+        }).ToList();
     }
 
-    public static ModelInfo MapCatalogued(SwarmSnapshot snapshot, CatalogueEntry entry) => Map(
-        snapshot, entry,
-        new ModelListing(ListingState.Catalogued, entry, snapshot.View!.Policy.IsPrivate));
+    public static ModelInfo MapCatalogued(SwarmSnapshot snapshot, ModelCommit commit) =>
+        Map(snapshot, commit, new ModelListing(ListingState.Catalogued, commit.Entry, snapshot.View!.Policy.IsPrivate));
 
-    private static ModelInfo Map(SwarmSnapshot? snapshot, CatalogueEntry entry, ModelListing listing)
+    private static ModelInfo Map(SwarmSnapshot? snapshot, ModelCommit commit, ModelListing listing)
     {
         // Just after the slice size changes, the core still has the old slice numbers.
-        var held = SliceSet.FromBitmap(snapshot?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
-        var view = snapshot?.View?.Find(entry.ModelId);
+        var held =
+            SliceSet.FromBitmap(snapshot?.Held.GetValueOrDefault(commit.ModelId)?.ToBitmap(), commit.Entry.Slices);
+        var view = snapshot?.View?.Find(commit.ModelId);
         return new ModelInfo
         {
-            Name = entry.Model,
-            Revision = entry.Revision,
-            InfoHashV1 = Convert.ToHexStringLower(entry.InfoHashV1.AsSpan()),
-            InfoHashV2 = entry.ModelId.ToString(),
-            Bytes = (ulong)entry.Bytes,
-            Files = (uint)entry.Files,
-            Slices = (uint)entry.Slices,
-            PieceLength = (ulong)entry.PieceLength,
-            PiecesPerSlice = (uint)entry.PiecesPerSlice,
-            Licence = entry.Licence,
-            Source = entry.Source,
-            Origin = entry.Origin,
+            Name = commit.Model,
+            Revision = commit.Revision,
+            InfoHashV1 = Convert.ToHexStringLower(commit.Entry.InfoHashV1.AsSpan()),
+            InfoHashV2 = commit.ModelId.ToString(),
+            Bytes = (ulong)commit.Bytes,
+            Files = (uint)commit.Files,
+            Slices = (uint)commit.Entry.Slices,
+            PieceLength = (ulong)commit.Entry.PieceLength,
+            PiecesPerSlice = (uint)commit.Entry.PiecesPerSlice,
+            Licence = commit.Entry.Licence,
+            Source = commit.Entry.Source,
+            Origin = commit.Entry.Origin,
             TargetCopies = (uint)(view?.GetTarget(snapshot!.View!.Policy)
-                ?? (entry.Copies > 0 ? entry.Copies : snapshot?.View?.Policy.Copies ?? 0)),
+                ?? (commit.Entry.Copies > 0 ? commit.Entry.Copies : snapshot?.View?.Policy.Copies ?? 0)),
             State = MapState(listing.State).ToName(),
             Seeded = listing.IsSeeded,
             SlicesHeld = (uint)held.Count,
-            BytesHeld = (ulong)held.Slices.Sum(entry.GetSliceBytes),
+            BytesHeld = (ulong)held.Slices.Sum(commit.Entry.GetSliceBytes),
             InPlace = view?.Holders.Any(h => h.Node == snapshot!.View!.Self && h.InPlace) ?? false,
             AddedMs = (ulong)(view?.AddedMs ?? 0),
-            Missing = ModelMetadataReplyMapper.MapMissingFiles(entry),
-            Extent = FormatExtent(entry),
-            Warnings = { ModelWarnings.List(entry) },
-            Pinned = snapshot?.Pinned.Contains(entry.ModelId) ?? false,
+            Missing = ModelMetadataReplyMapper.MapMissingFiles(commit.Entry),
+            Extent = FormatExtent(commit),
+            Warnings = { ModelWarnings.List(commit) },
+            Pinned = snapshot?.Pinned.Contains(commit.ModelId) ?? false,
         };
     }
 

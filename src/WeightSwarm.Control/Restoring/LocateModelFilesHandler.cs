@@ -28,36 +28,36 @@ internal sealed class LocateModelFilesHandler(
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
         List<string> warnings = [];
-        var (entry, globs) = await fileLookup.FindAsync(request.Model, patterns, warnings.Add, cancellation);
-        var reply = new LocateReply { Model = await lookup.DescribeAsync(entry, cancellation) };
+        var (commit, globs) = await fileLookup.FindAsync(request.Model, patterns, warnings.Add, cancellation);
+        var reply = new LocateReply { Model = await lookup.DescribeAsync(commit, cancellation) };
         reply.Model.Warnings.Add(warnings);
         // Programs will ask their cache for the commit that the user named.
         var alias = ModelReferenceResolver.FindCommitAlias(
-            entry, ModelReference.Parse(request.Model).SplitTag().Reference);
-        reply.Model.Name = alias?.Model ?? entry.Model;
-        reply.Commit = alias?.Commit ?? CataloguedModelRevision.GetCommit(entry);
+            commit, ModelReference.Parse(request.Model).SplitTag().Reference);
+        reply.Model.Name = alias?.Model ?? commit.Model;
+        reply.Commit = alias?.Commit ?? commit.Id;
         var catalogue = await library.GetCatalogueAsync(cancellation);
         var revisions = CataloguedModelRevision.FindAll(
-            DatasetName.ToRepository(reply.Model.Name, entry.Source), catalogue);
-        reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([entry])
+            DatasetName.ToRepository(reply.Model.Name, commit.Entry.Source), catalogue);
+        reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([commit])
             : CataloguedModelRevision.Find(revisions, "main")?.Commit == reply.Commit;
         reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
-        reply.OllamaLayers.AddRange(entry.OllamaLayers);
-        reply.Architecture = entry.WeightMetadata?.Architecture ?? "";
-        var content = table.GetContent(entry.ModelId) ?? throw new CommandException(
+        reply.OllamaLayers.AddRange(commit.Entry.OllamaLayers);
+        reply.Architecture = commit.Entry.WeightMetadata?.Architecture ?? "";
+        var content = table.GetContent(commit.ModelId) ?? throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NotHere,
-            $"this node has no part of {entry.Model}: `weightswarm restore {ShellQuoting.Quote(entry.Model)} DIR` " +
+            $"this node has no part of {commit.Model}: `weightswarm restore {ShellQuoting.Quote(commit.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
-        if (entry.Attachment is not null) content = await fileLookup.FetchAttachedAsync(entry, cancellation);
+        if (commit.IsAttached) content = await fileLookup.FetchAttachedAsync(commit, cancellation);
         var getPath = LocalModelFileLocator.CreatePathResolver(models, content, store);
-        var getParts = LocalModelFileLocator.CreatePartResolver(models, entry.ModelId);
-        var isDonated = table.Find(entry.ModelId) is { InPlace: false };
+        var getParts = LocalModelFileLocator.CreatePartResolver(models, commit.ModelId);
+        var isDonated = table.Find(commit.ModelId) is { InPlace: false };
         var files = await fileLookup.GetFilesAsync(content, cancellation);
         // The command applies its own patterns, and needs the other files to complete what they select.
         if (request.Files.Count == 0 && !globs.IsEmpty)
             files = files.Where(file => globs.Any(glob => glob.Matches(file.File.Path)));
-        var accepted = ApplyProof(entry, [.. files], globs, GetLocalParts, reply.Model.Warnings.Add, cancellation);
+        var accepted = ApplyProof(commit, [.. files], globs, GetLocalParts, reply.Model.Warnings.Add, cancellation);
         reply.Files.AddRange(accepted.Select(file =>
             new LocatedFileInfo
             {
@@ -71,7 +71,7 @@ internal sealed class LocateModelFilesHandler(
             }));
         reply.OllamaSetups.AddRange(content.Manifest.Files
             .Where(file => file.Path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
-            .Select(file => SavedOllamaSettings.FindForOwner(state, entry.Model, file.Sha256))
+            .Select(file => SavedOllamaSettings.FindForOwner(state, commit.Model, file.Sha256))
             .OfType<OllamaSetupInfo>());
         return reply;
 
@@ -84,7 +84,7 @@ internal sealed class LocateModelFilesHandler(
     /// </summary>
     /// <exception cref="CommandException">A file that the globs select contradicts the proof.</exception>
     private IEnumerable<ServedModelFile> ApplyProof(
-        CatalogueEntry commit, List<ServedModelFile> files, ImmutableArray<FileGlob> globs,
+        ModelCommit commit, List<ServedModelFile> files, ImmutableArray<FileGlob> globs,
         Func<ManifestFile, IReadOnlyList<string>> getParts, Action<string> warn, CancellationToken cancellation)
     {
         var matches = files.Where(file => file.Expected is not null).Select(file => file.Expected!).ToList();

@@ -43,7 +43,7 @@ internal sealed class RestoreHandler(
         List<string> warnings = [];
         // A drill must not fall back on an older commit.
         Action<string>? warn = request.Drill ? null : warnings.Add;
-        var (entry, globs, proposal) = request is { Drill: true, Model: "" }
+        var (commit, globs, proposal) = request is { Drill: true, Model: "" }
             ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
             : await WaitForHolderAsync(
                 () => files.FindOrProposedAsync(request.Model, request.Files, warn, cancellation),
@@ -51,10 +51,10 @@ internal sealed class RestoreHandler(
                     new RestoreEvent { Progress = new() { Phase = RestorePhase.HolderPaused.ToName() } }, cancellation),
                 cancellation);
         RestoreResult result;
-        if (request.Drill) result = await DrillAsync(entry, request.Folder, Report, warnings, cancellation);
+        if (request.Drill) result = await DrillAsync(commit, request.Folder, Report, warnings, cancellation);
         else
         {
-            var job = new RestoreJob(entry, Path.GetFullPath(request.Folder), globs)
+            var job = new RestoreJob(commit, Path.GetFullPath(request.Folder), globs)
             {
                 OnlyVerifies = request.Verify,
                 ProofPolicy = new(request.Model),
@@ -63,7 +63,7 @@ internal sealed class RestoreHandler(
             result = RestoreReplyMapper.Map(job.Folder, outcome, inspects: proposal is not null);
         }
         result.Milliseconds = (ulong)clock.Now.Since(started);
-        result.Model = await lookup.DescribeAsync(entry, cancellation);
+        result.Model = await lookup.DescribeAsync(commit, cancellation);
         result.Model.Warnings.Add(warnings);
         if (proposal is not null) result.Model.State = ModelState.Proposed.ToName();
         await stream.FinishAsync(new RestoreEvent { Result = result });
@@ -86,11 +86,11 @@ internal sealed class RestoreHandler(
                 ? responseStream.WriteAsync(new TransferEvent { HolderPaused = true }, cancellation)
                 : Task.CompletedTask,
             cancellation);
-        var entry = commit.GetStored();
-        if (commit.Attachment is not null && !first.ReadsAttachments)
+        var entry = commit.Entry;
+        if (commit.IsAttached && !first.ReadsAttachments)
         {
             warnings.Add($"this program is too old for commit {commit.Revision}; {entry.Revision} has its weights");
-            commit = entry;
+            commit = entry.FirstCommit;
         }
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var model = await lookup.DescribeAsync(commit, cancellation);
@@ -114,7 +114,7 @@ internal sealed class RestoreHandler(
             },
         }, cancellation);
         // The command may hash files for hours between requests, which must not delay the daemon's shutdown.
-        while (await restorer.RunUntilStoppedAsync(entry, token => requests.MoveNext(token), cancellation))
+        while (await restorer.RunUntilStoppedAsync(entry.FirstCommit, token => requests.MoveNext(token), cancellation))
         {
             if (Hash256.TryRead(requests.Current.Content.Span, out var hash))
             {
@@ -185,12 +185,12 @@ internal sealed class RestoreHandler(
     }
 
     private async Task<RestoreResult> DrillAsync(
-        CatalogueEntry entry, string into, Action<Export.Restore.RestoreProgress> report, List<string> warnings,
+        ModelCommit commit, string into, Action<Export.Restore.RestoreProgress> report, List<string> warnings,
         CancellationToken cancellation)
     {
-        var record = await testRestores.RunAsync(entry, into, report, cancellation);
+        var record = await testRestores.RunAsync(commit, into, report, cancellation);
         if (record.ProofProblem.Length > 0) warnings.Add(record.ProofProblem);
-        return new() { Files = (uint)entry.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
+        return new() { Files = (uint)commit.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
     }
 
     internal static DrillInfo MapTestRestore(TestRestoreResult record) => new()

@@ -66,8 +66,9 @@ public sealed class PinHandler(
 
     private async Task<PinsReply> ListAsync(List<CatalogueEntry> changed, CancellationToken cancellation)
     {
-        var models = await lookup.MapAsync(changed, cancellation);
-        var pinned = await lookup.MapAsync([.. ListPinned(await swarm.GetViewAsync(cancellation))], cancellation);
+        var models = await lookup.MapAsync(changed.ListFirstCommits(), cancellation);
+        var view = await swarm.GetViewAsync(cancellation);
+        var pinned = await lookup.MapAsync(ListPinned(view).ListFirstCommits(), cancellation);
         return new PinsReply { Model = models.FirstOrDefault(), Changed = { models }, Pinned = { pinned } };
     }
 

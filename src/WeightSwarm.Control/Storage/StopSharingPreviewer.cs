@@ -53,7 +53,7 @@ public sealed class StopSharingPreviewer(
                 .Select(slice => view.CountOtherCopies(model, slice, ReplicaAvailability.Staying)).ToList();
             (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
         }
-        reply.LastCommits.AddRange(view.ListLastCommits(model).Select(ModelReferenceResolver.FormatShortName));
+        reply.LastCommits.AddRange(view.ListLastCommits(model).Select(one => one.ShortName));
         if (!deletes)
             reply.Advice.AddRange(BlockedDrainExplainer.BuildForModel(
                 view, [.. slices.Distinct().Select(slice => (entry.ModelId, slice))], clock.Now));

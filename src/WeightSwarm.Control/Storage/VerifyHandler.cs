@@ -64,7 +64,7 @@ internal sealed class VerifyHandler(
     private async Task AddBadFilesAsync(
         VerifyResult result, CatalogueEntry entry, IReadOnlyList<BadFile> bad, CancellationToken cancellation)
     {
-        var model = await lookup.DescribeAsync(entry, cancellation);
+        var model = await lookup.DescribeAsync(entry.FirstCommit, cancellation);
         var verified = result.Models.FirstOrDefault(one => one.Model.InfoHashV2 == model.InfoHashV2);
         if (verified is null)
         {
@@ -80,7 +80,7 @@ internal sealed class VerifyHandler(
         var content = holding.Model.Content;
         var result = new VerifiedModel
         {
-            Model = await lookup.DescribeAsync(content.Entry, cancellation),
+            Model = await lookup.DescribeAsync(content.Commit, cancellation),
             Folder = holding.Model.Root,
             Slices = (uint)holding.Model.Held.Count,
             SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Repairing.Count),
@@ -112,7 +112,7 @@ internal sealed class VerifyHandler(
             Fault = FormatFault(fault),
             Detail = $"{path} {problem}",
         };
-        var model = await lookup.DescribeAsync(entry, cancellation);
+        var model = await lookup.DescribeAsync(entry.FirstCommit, cancellation);
         return new VerifiedModel { Model = model, Folder = folder.Key.Folder, Bad = { bad } };
     }
 

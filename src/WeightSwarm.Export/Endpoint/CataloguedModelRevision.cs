@@ -11,7 +11,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// <param name="AddedMs">When it was catalogued, in Unix milliseconds; 0 counts as the oldest.</param>
 /// <param name="Entries">More than one if different files of the commit were added separately.</param>
 public sealed record CataloguedModelRevision(
-    string Model, string Commit, long AddedMs, ImmutableArray<CatalogueEntry> Entries)
+    string Model, string Commit, long AddedMs, ImmutableArray<ModelCommit> Entries)
 {
     private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8, MaxEarlier = 64;
 
@@ -22,10 +22,10 @@ public sealed record CataloguedModelRevision(
     internal string Branch => $"ws/{Commit[..BranchLength]}";
 
     /// <summary>The entry that describes the revision, such as its licence and size.</summary>
-    public CatalogueEntry Best => CommitEntryRanking.SelectBest(Entries)[0];
+    public ModelCommit Best => CommitEntryRanking.SelectBest(Entries)[0];
 
     internal IEnumerable<string> Tags =>
-        CommitEntryRanking.SelectBest(Entries).SelectMany(InferenceTaskMetadata.ListTags).Distinct();
+        CommitEntryRanking.SelectBest(Entries).SelectMany(one => InferenceTaskMetadata.ListTags(one.Entry)).Distinct();
 
     /// <summary>The recorded branches, tags and other references that point at this revision, except main.</summary>
     public ImmutableArray<GitRef> Refs { get; init; } = [];
@@ -34,7 +34,7 @@ public sealed record CataloguedModelRevision(
     /// The earlier commits of main whose weights are served beside this one's, most recent first; usually none.
     /// <see cref="Commit"/> is then made up, because no commit has exactly these files.
     /// </summary>
-    internal ImmutableArray<CatalogueEntry> Earlier { get; private init; } = [];
+    internal ImmutableArray<ModelCommit> Earlier { get; private init; } = [];
 
     /// <summary>The id of this commit when it is served with <see cref="Earlier"/> weights.</summary>
     internal string CombinedCommit => $"{Hash256.Compute(Encoding.UTF8.GetBytes($"main {Commit}"))}"[..CommitLength];
@@ -46,7 +46,7 @@ public sealed record CataloguedModelRevision(
         if (IsOffMain || GitCommitProofVerifier.GetCommitId(best.Revision) != Commit) return null;
         var isSelection = best.Completeness == ModelFileSetCompleteness.Selection;
         var earlier = MainHistory.ListEarlier(best, all)
-            .Where(one => isSelection || one.Tags.IsEmpty || one.Tags.Contains("gguf")).Take(MaxEarlier)
+            .Where(one => isSelection || one.Entry.Tags.IsEmpty || one.Entry.Tags.Contains("gguf")).Take(MaxEarlier)
             .ToImmutableArray();
         return earlier.IsEmpty ? null : this with { Commit = CombinedCommit, Earlier = earlier, Refs = [] };
     }
@@ -79,16 +79,17 @@ public sealed record CataloguedModelRevision(
 
         var refs = named.SelectMany(model => model.Entry.Aliases.Refs.Select(one => (Ref: one, model.Entry)))
             .GroupBy(seen => seen.Ref.Name).Select(same => same.MaxBy(seen => (seen.Ref.SeenMs, seen.Entry.ModelId)))
-            .ToLookup(seen => GetCommit(seen.Entry), seen => seen.Ref);
-        var own = named.ToLookup(model => GetCommit(model.Entry), model => model.Entry);
+            .ToLookup(seen => seen.Entry.Id, seen => seen.Ref);
+        var own = named.ToLookup(model => model.Entry.Id, model => model.Entry);
         var aliases = ofAnyKind
-            .SelectMany(model => model.Entry.Aliases.Commits, (one, alias) => (model: (one.Entry, one.AddedMs), alias))
+            .SelectMany(model => model.Entry.Aliases.Commits,
+                (one, alias) => (model: (Entry: one.Entry.FirstCommit, one.AddedMs), alias))
             .Where(one => one.alias.Model.Equals(name, StringComparison.OrdinalIgnoreCase)
                 && (one.model.Entry.IsDataset == isDataset || one.model.Entry.Model != name)
                 && own[one.alias.Commit].All(entry => entry.Completeness == ModelFileSetCompleteness.Selection));
         return
         [
-            .. named.Select(model => (model, alias: new CommitAlias(name, GetCommit(model.Entry), false)))
+            .. named.Select(model => (model, alias: new CommitAlias(name, model.Entry.Id, false)))
                 .Concat(aliases).GroupBy(one => one.alias.Commit)
                 .Select(same => new CataloguedModelRevision(
                     isDataset ? DatasetName.ToRepository(same.First().alias.Model) : same.First().alias.Model, same.Key,
@@ -106,7 +107,7 @@ public sealed record CataloguedModelRevision(
         ];
     }
 
-    private static List<(CatalogueEntry Entry, long AddedMs)> ListCommits(ImmutableArray<ModelView> models, string name)
+    private static List<(ModelCommit Entry, long AddedMs)> ListCommits(ImmutableArray<ModelView> models, string name)
     {
         var named = models.Where(one => one.Entry.Model == name || one.Entry.Attachments.Any(a => a.Model == name));
         return [.. named.SelectMany(model => model.Entry.ListCommits().Where(commit => commit.Model == name)
@@ -122,18 +123,11 @@ public sealed record CataloguedModelRevision(
         var shortName = GitRef.Shorten(name);
         if (shortName == GitRef.Main) return revisions is [{ IsOffMain: false } main, ..] ? main : null;
         var exact = revisions.FirstOrDefault(revision => revision.Commit == name || revision.Branch == shortName
-                || revision.Entries.Any(entry => entry.Revision == name && GetCommit(entry) == revision.Commit))
+                || revision.Entries.Any(entry => entry.Revision == name && entry.Id == revision.Commit))
             ?? revisions.FirstOrDefault(revision => revision.Refs.Any(one => one.Name == shortName));
         if (exact is not null || name.Length < MinPrefix) return exact;
         var prefixMatches = revisions.Where(r => r.Commit.StartsWith(name, StringComparison.OrdinalIgnoreCase))
             .ToList();
         return prefixMatches.Count == 1 ? prefixMatches[0] : null;
     }
-
-    /// <summary>
-    /// Returns the commit id reported to clients for a catalogue entry: its Git commit if it has one, otherwise the
-    /// start of its info-hash.
-    /// </summary>
-    public static string GetCommit(CatalogueEntry entry) =>
-        GitCommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
 }

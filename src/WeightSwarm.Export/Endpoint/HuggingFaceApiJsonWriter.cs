@@ -174,7 +174,7 @@ internal static class HuggingFaceApiJsonWriter
                 if (key.Name is "architectures" or "model_type" or "auto_map" or "quantization_config")
                     key.WriteTo(json);
         }
-        else if (revision.Best.WeightMetadata is { Architecture: [>= 'A' and <= 'Z', ..] className })
+        else if (revision.Best.Entry.WeightMetadata is { Architecture: [>= 'A' and <= 'Z', ..] className })
         {
             json.WriteStartArray("architectures");
             json.WriteStringValue(className);
@@ -199,7 +199,7 @@ internal static class HuggingFaceApiJsonWriter
 
     private static void WriteModelFields(Utf8JsonWriter json, CataloguedModelRevision revision)
     {
-        var (entry, time) = (revision.Best, FormatTime(revision));
+        var (entry, time) = (revision.Best.Entry, FormatTime(revision));
         json.WriteString("_id", entry.RepositoryId.Length > 0 ? entry.RepositoryId
             : HuggingFaceJsonParser.SubstituteIdPrefix + entry.ModelId.ToString()[..16]);
         json.WriteString("id", revision.Id);

@@ -25,7 +25,7 @@ public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, C
     {
         var card = ModelCard.Read(await ReadStartAsync(revision, "README.md", ModelCard.MaxBytes, mayFetch, context));
         var architecture = revision.Revision.Entries.Prepend(revision.Best)
-            .Select(entry => entry.WeightMetadata?.Architecture ?? "").FirstOrDefault(name => name.Length > 0, "");
+            .Select(one => one.Entry.WeightMetadata?.Architecture ?? "").FirstOrDefault(name => name.Length > 0, "");
         return InferenceTaskMetadata.Create(card, architecture, revision.Files.ContainsKey("config.json"));
     }
 

@@ -54,7 +54,7 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
 
     /// <summary>Returns the Ollama tag of a revision that <c>adopt</c> imported from Ollama; otherwise null.</summary>
     public static string? GetAdoptedTag(CataloguedModelRevision revision) =>
-        OllamaModelName.Parse(revision.Best.Source) is { } name && name.CatalogueName == revision.Model
+        OllamaModelName.Parse(revision.Best.Entry.Source) is { } name && name.CatalogueName == revision.Model
             ? name.Tag : null;
 
     /// <summary>Returns the path of the first weights in a revision imported from Ollama; null if none.</summary>
@@ -68,9 +68,9 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
 
     private static LocateReply Describe(ServedModelRevision revision, IEnumerable<ServedModelFile> files) => new()
     {
-        Model = new ModelInfo { Name = revision.Revision.Model, Source = revision.Best.Source },
+        Model = new ModelInfo { Name = revision.Revision.Model, Source = revision.Best.Entry.Source },
         Files = { files.Select(Describe) },
-        OllamaLayers = { revision.Best.OllamaLayers },
+        OllamaLayers = { revision.Best.Entry.OllamaLayers },
     };
 
     private static LocatedFileInfo Describe(ServedModelFile file) =>

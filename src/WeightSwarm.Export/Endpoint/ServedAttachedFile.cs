@@ -4,14 +4,14 @@ using WeightSwarm.Node.Catalogue.Provenance;
 namespace WeightSwarm.Export.Endpoint;
 
 /// <summary>A file of an attached commit, which is sent from the node's store instead of from pieces.</summary>
-internal sealed record ServedAttachedFile(ManifestFile File, CatalogueEntry Commit, AttachmentFetcher Fetcher)
+internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit, AttachmentFetcher Fetcher)
 {
     /// <summary>Verifies the file, and opens it for reading.</summary>
     /// <exception cref="ModelEndpointException">No reachable node has the file.</exception>
     public async Task<IVerifiedFileReader> OpenAsync(CancellationToken cancellation) => new Reader(
         await Fetcher.OpenAsync(Commit, File, cancellation) ?? throw ModelEndpointException.Temporary(
             $"{File.Path} of this commit is unavailable, or a pause is holding it back; " +
-            $"{ModelReferenceResolver.FormatShortName(Commit.GetStored())} has the same weights"));
+            $"{Commit.Entry.ShortName} has the same weights"));
 
     private sealed class Reader(FileStream source) : IVerifiedFileReader
     {

@@ -10,7 +10,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// <param name="Index">Its index in the manifest and the .torrent; -1 if it is attached.</param>
 /// <param name="Commit">The commit of that model that lists it.</param>
 /// <param name="Expected">What the commit proof says it must be; null without a proof.</param>
-public sealed record ServedModelFile(ModelContent Content, int Index, CatalogueEntry Commit, CommitFileMatch? Expected)
+public sealed record ServedModelFile(ModelContent Content, int Index, ModelCommit Commit, CommitFileMatch? Expected)
 {
     // Up to this size, a raw request returns the file itself rather than its pointer.
     private const long MaxRawBytes = 1 << 20;

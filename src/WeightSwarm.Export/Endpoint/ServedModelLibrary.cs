@@ -43,7 +43,7 @@ public sealed class ServedModelLibrary(
         string model, CancellationToken cancellation)
     {
         var revisions = await ListRevisionsAsync(model, cancellation);
-        if (revisions[0] is not { IsOffMain: false, Best: { Attachment: not null } newest }) return revisions;
+        if (revisions[0] is not { IsOffMain: false, Best: { IsAttached: true } newest }) return revisions;
         // As in a restore, missing small files must not keep anyone from the weights.
         foreach (var commit in MainHistory.ListFallbacks(newest))
             if (await attachments.IsObtainableAsync(commit, dials: commit == newest, cancellation))
@@ -73,7 +73,7 @@ public sealed class ServedModelLibrary(
     }
 
     /// <inheritdoc cref="ModelSourceFinder.SuggestEarlier"/>
-    internal async Task<string> SuggestEarlierAsync(CatalogueEntry commit, CancellationToken cancellation) =>
+    internal async Task<string> SuggestEarlierAsync(ModelCommit commit, CancellationToken cancellation) =>
         ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(cancellation), commit);
 
     private async Task<IReadOnlyList<CataloguedModelRevision>> ListRevisionsAsync(
@@ -87,7 +87,7 @@ public sealed class ServedModelLibrary(
 
     private static bool IsHubName(string name, IReadOnlyList<CataloguedModelRevision> revisions) =>
         name.Contains('/', StringComparison.Ordinal) || LegacyModelNames.Resolve(name) == revisions[0].Model
-        || revisions.Any(revision => revision.Entries.Any(entry => entry.Aliases.HasName(name)));
+        || revisions.Any(revision => revision.Entries.Any(commit => commit.Aliases.HasName(name)));
 
     /// <summary>Finds a revision of a model; see <see cref="CataloguedModelRevision.Find"/>.</summary>
     /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
@@ -105,33 +105,33 @@ public sealed class ServedModelLibrary(
     /// Removes each entry whose proof is invalid, withheld or contradicted, if another of its revision has a good one.
     /// Any curator can write a proof's hash, so the hash alone must not outrank a real proof.
     /// </summary>
-    public async Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
-        ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation)
+    public async Task<ImmutableArray<ModelCommit>> RemoveFalseClaimsAsync(
+        ImmutableArray<ModelCommit> commits, CancellationToken cancellation)
     {
-        foreach (var rivals in entries.Where(entry => entry.ProofHash is not null)
-            .GroupBy(entry => (entry.Model, entry.Revision)).Where(same => same.Count() > 1))
+        foreach (var rivals in commits.Where(commit => commit.ProofHash is not null)
+            .GroupBy(commit => (commit.Model, commit.Revision)).Where(same => same.Count() > 1))
         {
-            var (unproved, hasValid) = (new List<CatalogueEntry>(), false);
-            foreach (var entry in rivals)
+            var (unproved, hasValid) = (new List<ModelCommit>(), false);
+            foreach (var commit in rivals)
             {
-                var (content, proof, _) = await LoadAsync(entry, cancellation);
-                var isValid = proof is not null && proofs.FindMismatch(entry) is null;
+                var (content, proof, _) = await LoadAsync(commit, cancellation);
+                var isValid = proof is not null && proofs.FindMismatch(commit) is null;
                 hasValid |= isValid;
-                if (content is not null && !isValid) unproved.Add(entry);
+                if (content is not null && !isValid) unproved.Add(commit);
             }
 
-            if (hasValid) entries = entries.RemoveRange(unproved);
+            if (hasValid) commits = commits.RemoveRange(unproved);
         }
 
-        return entries;
+        return commits;
     }
 
     private async Task<(ModelContent? Content, VerifiedCommitProof? Proof, string Problem)> LoadAsync(
-        CatalogueEntry entry, CancellationToken cancellation)
+        ModelCommit commit, CancellationToken cancellation)
     {
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var (content, problem) = entry.Attachment is null && table.FindShared(entry)?.Content is { } local
-            ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
+        var holders = await swarm.GetHoldersAsync(commit.ModelId, cancellation);
+        var (content, problem) = !commit.IsAttached && table.FindShared(commit.Entry)?.Content is { } local
+            ? (local, "") : await contents.GetAsync(commit, holders, cancellation);
         return (content, content is null ? null : await TryGetProofAsync(content, holders, cancellation), problem);
     }
 
@@ -149,16 +149,16 @@ public sealed class ServedModelLibrary(
         var reason = "";
         var found = new List<VerifiedCommitProof>();
         var proved = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var entry in CommitEntryRanking.OrderAsSources(trusted)
-            .ThenBy(entry => table.GetContent(entry.ModelId) is null))
+        foreach (var commit in CommitEntryRanking.OrderAsSources(trusted)
+            .ThenBy(commit => table.GetContent(commit.ModelId) is null))
         {
-            var (content, proof, problem) = await LoadAsync(entry, cancellation);
+            var (content, proof, problem) = await LoadAsync(commit, cancellation);
             if (content is null)
             {
                 (isComplete, reason) = (false, problem);
                 continue;
             }
-            if (proof is null) AddMissingProof(entry);
+            if (proof is null) AddMissingProof(commit);
             // The proof of another commit with the same files does not show what else this one has.
             if (proof?.Chain.Id == named.Commit) found.Add(proof);
             foreach (var file in GetFiles(content, proof))
@@ -175,20 +175,20 @@ public sealed class ServedModelLibrary(
         foreach (var file in files.Values.Where(file => !proved.Contains(file.File.Path)).ToList())
             if (listing?.Match(file.File) is { } expected)
                 files[file.File.Path] = file with { Expected = expected };
-        foreach (var entry in named.Earlier)
+        foreach (var commit in named.Earlier)
         {
             // An attached commit of main has the weights of its torrent, whose file list is easier to get.
-            var (content, proof, _) = await LoadAsync(entry.GetStored(), cancellation);
-            if (proof is null) AddMissingProof(entry.GetStored());
+            var (content, proof, _) = await LoadAsync(commit.Entry.FirstCommit, cancellation);
+            if (proof is null) AddMissingProof(commit.Entry.FirstCommit);
             if (content is null) isComplete = false;
             else AddEarlierWeights(files, GetFiles(content, proof), named.Best);
         }
         var served = new ServedModelRevision(named, files, listing);
         return isComplete ? AddToCache(new(served, clock.Now, contradicted, missingProofs)) : served;
 
-        void AddMissingProof(CatalogueEntry entry)
+        void AddMissingProof(ModelCommit commit)
         {
-            if (entry.ProofHash is { } hash && proofs.FindRejection(entry) is null) missingProofs.Add(hash);
+            if (commit.ProofHash is { } hash && proofs.FindRejection(commit) is null) missingProofs.Add(hash);
         }
     }
 
@@ -201,18 +201,18 @@ public sealed class ServedModelLibrary(
 
     private IEnumerable<ServedModelFile> GetFiles(ModelContent content, VerifiedCommitProof? proof)
     {
-        var stored = content.GetStored();
+        var stored = content.ForFirstCommit();
         var indexes = content.Manifest.Files.Index().ToDictionary(one => one.Item, one => one.Index);
         return content.CommitManifest.Files.Select((file, at) =>
-            new ServedModelFile(stored, indexes.GetValueOrDefault(file, -1), content.Entry, proof?.Chain.Files[at])
+            new ServedModelFile(stored, indexes.GetValueOrDefault(file, -1), content.Commit, proof?.Chain.Files[at])
             {
-                Attached = indexes.ContainsKey(file) ? null : new(file, content.Entry, attachments),
+                Attached = indexes.ContainsKey(file) ? null : new(file, content.Commit, attachments),
             });
     }
 
     // A GGUF file is a model of its own. Beside a whole commit, other old weights could be loaded instead of the new.
     private void AddEarlierWeights(
-        SortedDictionary<string, ServedModelFile> files, IEnumerable<ServedModelFile> earlier, CatalogueEntry newest)
+        SortedDictionary<string, ServedModelFile> files, IEnumerable<ServedModelFile> earlier, ModelCommit newest)
     {
         var tags = GgufQuantisationSelector.ListTags([.. files.Keys]);
         var isPartial = newest.Completeness == ModelFileSetCompleteness.Selection && !fallback.IsEnabled;
@@ -286,8 +286,8 @@ public sealed class ServedModelLibrary(
         && left.Earlier.Select(GetCacheKey).SequenceEqual(right.Earlier.Select(GetCacheKey));
 
     // A proof may be added later, a commit may be replaced, and another network may slice the model differently.
-    private static (Hash256, Hash256?, Hash256?, int) GetCacheKey(CatalogueEntry entry) =>
-        (entry.ModelId, entry.ProofHash, entry.Attachment?.ManifestHash, entry.PiecesPerSlice);
+    private static (Hash256, Hash256?, Hash256?, int) GetCacheKey(ModelCommit commit) =>
+        (commit.ModelId, commit.ProofHash, commit.Attachment?.ManifestHash, commit.Entry.PiecesPerSlice);
 
     private sealed record CachedRevision(
         ServedModelRevision Served, Instant At, int Contradicted, List<Hash256> MissingProofs);

@@ -32,7 +32,7 @@ internal sealed class ServedModelRevision(
         !IsGitCommit(revision) && !IsFromOllamaRegistry(revision) && files.Keys.Any(IsGguf);
 
     /// <inheritdoc cref="CataloguedModelRevision.Best"/>
-    public CatalogueEntry Best => field ??= revision.Best;
+    public ModelCommit Best => field ??= revision.Best;
 
     public bool HasFolder(string path) => _paths
         .ElementAtOrDefault(~Array.BinarySearch(_paths, $"{path}/", StringComparer.Ordinal))

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Endpoint;
 
@@ -33,9 +34,9 @@ internal sealed class WebSeedHandler(
     {
         CheckMethod(context.Request.Method);
         var model = await policy.GetModelAsync(id, context.RequestAborted);
-        var commit = CataloguedModelRevision.GetCommit(model.Entry);
+        var commit = model.Entry.FirstCommit.Id;
         var revision = await library.OpenAsync(
-            new CataloguedModelRevision(model.Entry.Repository, commit, model.AddedMs, [model.Entry]),
+            new CataloguedModelRevision(model.Entry.Repository, commit, model.AddedMs, [model.Entry.FirstCommit]),
             context.RequestAborted);
         var metainfo = revision.Files.Values.First().Content.Metainfo;
         // Some clients take a torrent with one file for a single-file torrent, whose URL ends with its name.

@@ -42,10 +42,10 @@ public sealed class OfflineDiskRestorer(
         IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn)
     {
         var found = await new DiskResolver(models) { Warn = warn }.ResolveAsync(name, globs, CancellationToken.None);
-        var model = models.FirstOrDefault(one => one.Id == found?.Entry.ModelId) ?? FindUnnamed(name, models, disks);
+        var model = models.FirstOrDefault(one => one.Id == found?.Commit.ModelId) ?? FindUnnamed(name, models, disks);
         var (content, problem) = model.Load();
         if (content is not null)
-            return (new(model, content, report, warn), found?.Entry.Attachment, found?.Globs ?? globs);
+            return (new(model, content, report, warn), found?.Commit.Attachment, found?.Globs ?? globs);
         throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
@@ -124,11 +124,11 @@ public sealed class OfflineDiskRestorer(
 
     private sealed class DiskResolver(IReadOnlyList<RecoverableModel> models) : ModelFileResolver
     {
-        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+        protected override ImmutableArray<ModelCommit> Find(string name) =>
             FindUntrusted(name, [.. models.SelectMany(model => model.Entries)]);
 
         protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            CatalogueEntry entry, CancellationToken cancellation)
+            ModelCommit entry, CancellationToken cancellation)
         {
             var (content, problem) = Load(entry);
             return Task.FromResult((
@@ -137,15 +137,15 @@ public sealed class OfflineDiskRestorer(
                 "model, add that disk to --from"));
         }
 
-        protected override string SuggestFileList(CatalogueEntry entry) =>
+        protected override string SuggestFileList(ModelCommit entry) =>
             $"its files are in {GetModel(entry).Folders[0]}";
 
         protected override Task<bool> HasAttachedAsync(
-            CatalogueEntry commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(
+            ModelCommit commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(
             Load(commit).Content is { } content && CommitAttachment.ListFiles(content.CommitManifest, content.Manifest)
                 .All(file => GetModel(commit).ReadAttached(new(file.Sha256, file.Bytes)) is not null));
 
-        private (ModelContent? Content, string Problem) Load(CatalogueEntry commit)
+        private (ModelContent? Content, string Problem) Load(ModelCommit commit)
         {
             var (content, problem) = GetModel(commit).Load();
             if (commit.Attachment is not { } attached) return (content, problem);
@@ -153,6 +153,6 @@ public sealed class OfflineDiskRestorer(
             return (content?.ForCommit(commit, manifest), problem);
         }
 
-        private RecoverableModel GetModel(CatalogueEntry entry) => models.First(model => model.Id == entry.ModelId);
+        private RecoverableModel GetModel(ModelCommit entry) => models.First(model => model.Id == entry.ModelId);
     }
 }

@@ -23,38 +23,38 @@ public abstract class ModelFileResolver
     /// </summary>
     /// <exception cref="CommandException">Several models match, no file does, or a file list is unavailable.
     /// </exception>
-    public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
+    public async Task<(ModelCommit Commit, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
         string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
         var reference = ModelReference.Parse(name).SplitTag().Reference;
         var newest = await FindNewestAsync(name, globs, cancellation);
         var isMain = reference.Revision.Length == 0 || GitRef.Shorten(reference.Revision) == GitRef.Main;
-        if (newest is not { Entry: var wanted } || !isMain) return newest;
+        if (newest is not { Commit: var wanted } || !isMain) return newest;
 
         // Missing small files must not keep anyone from the weights.
         var chosen = await FindAvailableAsync(wanted, cancellation);
         if (chosen != wanted)
             Warn($"the small files of the newest commit, {wanted.Revision[..12]}, are unavailable; this is " +
-                $"{ModelReferenceResolver.FormatShortName(chosen)}, which has the same weights");
+                $"{chosen.ShortName}, which has the same weights");
         // A lab may replace its weights with a placeholder, and older versions moved the name to any commit.
         if (newest.Value.Globs.IsEmpty && chosen.Completeness == ModelFileSetCompleteness.Commit
             && MainHistory.ListEarlier(chosen, Find(reference.Name))
                 .FirstOrDefault(one => one.Bytes / RemnantRatio > chosen.Bytes) is { } larger)
             Warn($"this revision has only {ByteSize.Format(chosen.Bytes)}; the earlier " +
-                $"{ModelReferenceResolver.FormatShortName(larger)} has {ByteSize.Format(larger.Bytes)}");
+                $"{larger.ShortName} has {ByteSize.Format(larger.Bytes)}");
         return (chosen, newest.Value.Globs);
     }
 
     /// <summary>Returns the first of <see cref="MainHistory.ListFallbacks"/> whose attached files can be had.</summary>
-    private async Task<CatalogueEntry> FindAvailableAsync(CatalogueEntry wanted, CancellationToken cancellation)
+    private async Task<ModelCommit> FindAvailableAsync(ModelCommit wanted, CancellationToken cancellation)
     {
         foreach (var commit in MainHistory.ListFallbacks(wanted).SkipLast(1))
             if (await HasAttachedAsync(commit, isRetry: commit != wanted, cancellation))
                 return commit;
-        return wanted.GetStored();
+        return wanted.Entry.FirstCommit;
     }
 
-    private async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> FindNewestAsync(
+    private async Task<(ModelCommit Commit, ImmutableArray<FileGlob> Globs)?> FindNewestAsync(
         string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
         var (reference, tag) = ModelReference.Parse(name).SplitTag();
@@ -64,8 +64,8 @@ public abstract class ModelFileResolver
         if (found.IsEmpty && tag.Length > 0) found = Find(reference.Format());
         if (found.IsEmpty) return null;
         // Ollama stores several tags with the same content as one model.
-        if (isOllamaTag || (tag == GgufQuantisationSelector.DefaultTag && found.All(entry => entry.Source.Length > 0)))
-            tag = "";
+        var isDefaultTag = tag == GgufQuantisationSelector.DefaultTag;
+        if (isOllamaTag || (isDefaultTag && found.All(one => one.Entry.Source.Length > 0))) tag = "";
 
         var (isBare, isMain) = (reference.Revision.Length == 0, GitRef.Shorten(reference.Revision) == GitRef.Main);
         var preferred = isBare || isMain ? PreferMain(found, orLatest: isMain || isOllamaTag) : found;
@@ -73,7 +73,7 @@ public abstract class ModelFileResolver
         if (tag.Length == 0 && globs.IsEmpty) return (SelectBest(name, trusted), globs);
 
         // Quantisations that were added one by one may belong to different commits of the main branch.
-        ImmutableArray<CatalogueEntry> others = [];
+        ImmutableArray<ModelCommit> others = [];
         if (isBare) others = found;
         if (isMain) others = Find(reference.Name).RemoveAll(entry => entry.Aliases.FindRef(GitRef.Main) is null);
         var earlier = MainHistory.List(others.RemoveAll(preferred.Contains));
@@ -85,7 +85,7 @@ public abstract class ModelFileResolver
     }
 
     /// <summary>Creates the error that lists the models that a name could mean.</summary>
-    public static CommandException CreateAmbiguousError(string name, ImmutableArray<CatalogueEntry> found)
+    public static CommandException CreateAmbiguousError(string name, ImmutableArray<ModelCommit> found)
     {
         var candidates = string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found));
         return CommandException.Usage(
@@ -93,42 +93,43 @@ public abstract class ModelFileResolver
     }
 
     /// <summary>Returns the commits that match a name, each once, including superseded ones.</summary>
-    protected abstract ImmutableArray<CatalogueEntry> Find(string name);
+    protected abstract ImmutableArray<ModelCommit> Find(string name);
 
     /// <summary>Returns the paths of a model's files, or null and the reason why they are unknown.</summary>
     protected abstract Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-        CatalogueEntry entry, CancellationToken cancellation);
+        ModelCommit entry, CancellationToken cancellation);
 
     /// <summary>
     /// Whether an attached commit's own files can be had. <paramref name="isRetry"/> means that a later commit's could
     /// not, so that slow sources need not be tried again.
     /// </summary>
     protected virtual Task<bool> HasAttachedAsync(
-        CatalogueEntry commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(true);
+        ModelCommit commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(true);
 
     /// <summary>Tells the user where a model's files are listed, to end an error message.</summary>
-    protected abstract string SuggestFileList(CatalogueEntry entry);
+    protected abstract string SuggestFileList(ModelCommit entry);
 
     /// <summary>Returns when an entry was catalogued, in Unix milliseconds; null if that is unknown.</summary>
-    protected virtual long? GetAddedMs(CatalogueEntry entry) => null;
+    protected virtual long? GetAddedMs(ModelCommit entry) => null;
 
     /// <summary>Whether an entry's files need no download, which decides between otherwise equal entries.</summary>
-    protected virtual bool IsStored(CatalogueEntry entry) => false;
+    protected virtual bool IsStored(ModelCommit entry) => false;
 
     /// <summary>Removes the entries whose commit proof is known to be false.</summary>
-    protected virtual Task<ImmutableArray<CatalogueEntry>> RemoveFalseClaimsAsync(
-        ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation) => Task.FromResult(entries);
+    protected virtual Task<ImmutableArray<ModelCommit>> RemoveFalseClaimsAsync(
+        ImmutableArray<ModelCommit> entries, CancellationToken cancellation) => Task.FromResult(entries);
 
     /// <summary>Searches entries that a site or disk may have forged: a complete info-hash matches no name.</summary>
-    protected static ImmutableArray<CatalogueEntry> FindUntrusted(string name, ImmutableArray<CatalogueEntry> entries)
+    protected static ImmutableArray<ModelCommit> FindUntrusted(string name, ImmutableArray<CatalogueEntry> entries)
     {
         var found = Hash256.TryParseHex(MagnetLink.Parse(name)?.InfoHashes.Last() ?? name, out var id)
-            ? entries.RemoveAll(entry => entry.ModelId != id) : ModelReferenceResolver.FindCommits(name, entries);
-        return [.. found.DistinctBy(ModelReferenceResolver.FormatExact)];
+            ? entries.RemoveAll(entry => entry.ModelId != id).ListFirstCommits()
+            : ModelReferenceResolver.FindCommits(name, entries.ListCommits());
+        return [.. found.DistinctBy(one => one.ExactName)];
     }
 
     /// <summary>Narrows a model's entries to those on main, or else, if asked, to the latest revision.</summary>
-    private ImmutableArray<CatalogueEntry> PreferMain(ImmutableArray<CatalogueEntry> found, bool orLatest)
+    private ImmutableArray<ModelCommit> PreferMain(ImmutableArray<ModelCommit> found, bool orLatest)
     {
         if (ModelReferenceResolver.SelectOnMain(found, Find(found[0].Model)) is [_, ..] main) return main;
         if (!orLatest || found.Any(entry => entry.Model != found[0].Model || GetAddedMs(entry) is null)) return found;
@@ -136,7 +137,7 @@ public abstract class ModelFileResolver
             found, found.MaxBy(one => one.Attachment?.AddedMs ?? GetAddedMs(one))!);
     }
 
-    private static CatalogueEntry SelectBest(string name, ImmutableArray<CatalogueEntry> entries)
+    private static ModelCommit SelectBest(string name, ImmutableArray<ModelCommit> entries)
     {
         var best = CommitEntryRanking.SelectBest(entries);
         return best.Length == 1 ? best[0] : throw CreateAmbiguousError(name, best);
@@ -148,12 +149,12 @@ public abstract class ModelFileResolver
     /// </summary>
     /// <exception cref="CommandException">Nothing matches, no single revision has all the matches, or a file list is
     /// unavailable.</exception>
-    private async Task<(ImmutableArray<CatalogueEntry> Entries, ILookup<Hash256, string> Paths)> FindRevisionAsync(
-        string name, List<ImmutableArray<CatalogueEntry>> revisions, string tag, ImmutableArray<FileGlob> globs,
+    private async Task<(ImmutableArray<ModelCommit> Entries, ILookup<Hash256, string> Paths)> FindRevisionAsync(
+        string name, List<ImmutableArray<ModelCommit>> revisions, string tag, ImmutableArray<FileGlob> globs,
         CancellationToken cancellation)
     {
         var partial =
-            new List<(ImmutableArray<CatalogueEntry> Entries, ILookup<Hash256, string> Paths, FileGlob[] Matched)>();
+            new List<(ImmutableArray<ModelCommit> Entries, ILookup<Hash256, string> Paths, FileGlob[] Matched)>();
         foreach (var entries in revisions)
         {
             var (paths, problem) = await ReadPathsAsync(entries, cancellation);
@@ -174,8 +175,8 @@ public abstract class ModelFileResolver
     }
 
     /// <summary>Chooses an entry with all requested files: by rank, then one stored here, then the smallest.</summary>
-    private (CatalogueEntry, ImmutableArray<FileGlob>) Choose(
-        string name, ImmutableArray<CatalogueEntry> entries, ILookup<Hash256, string> paths, string tag,
+    private (ModelCommit, ImmutableArray<FileGlob>) Choose(
+        string name, ImmutableArray<ModelCommit> entries, ILookup<Hash256, string> paths, string tag,
         ImmutableArray<FileGlob> globs)
     {
         var all = paths.SelectMany(files => files).Distinct().ToList();
@@ -196,15 +197,15 @@ public abstract class ModelFileResolver
 
     /// <summary>Lists the file paths of the given models. If a file list is unavailable, also returns why.</summary>
     private async Task<(ILookup<Hash256, string> Paths, string Problem)> ReadPathsAsync(
-        ImmutableArray<CatalogueEntry> entries, CancellationToken cancellation)
+        ImmutableArray<ModelCommit> entries, CancellationToken cancellation)
     {
         var (files, reason) = (new List<(Hash256 Model, string Path)>(), "");
         foreach (var entry in entries)
         {
             var (paths, problem) = await ListFilesAsync(entry, cancellation);
             // The weights of an attached commit are among the torrent's.
-            if (paths is null && entry.Attachment is not null)
-                (paths, problem) = await ListFilesAsync(entry.GetStored(), cancellation);
+            if (paths is null && entry.IsAttached)
+                (paths, problem) = await ListFilesAsync(entry.Entry.FirstCommit, cancellation);
             if (paths is null) reason = problem;
             else files.AddRange(paths.Select(path => (entry.ModelId, path)));
         }
@@ -213,7 +214,7 @@ public abstract class ModelFileResolver
     }
 
     private CommandException CreateNoFileError(
-        CatalogueEntry entry, string tag, ImmutableArray<FileGlob> globs) => new(
+        ModelCommit entry, string tag, ImmutableArray<FileGlob> globs) => new(
         CommandExitCode.NotFound, ErrorCode.NoSuchFile,
         (tag.Length > 0 ? $"the catalogue has no tag or quantisation '{tag}' of {entry.Model}"
             : $"no file of {entry.Model} matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}")

@@ -57,7 +57,7 @@ public sealed class ModelRestoreSource(
     /// <summary>Creates the error for something that a commit attached to an entry needs.</summary>
     public static CommandException CreateUnavailableError(CatalogueEntry entry, string what) => new(
         CommandExitCode.Incomplete, ErrorCode.Incomplete,
-        $"{what} of this commit is unavailable; {ModelReferenceResolver.FormatShortName(entry)} has the same weights");
+        $"{what} of this commit is unavailable; {entry.ShortName} has the same weights");
 
     /// <inheritdoc/>
     public Task<ImmutableArray<FileVerificationResult>> VerifyAsync(

@@ -24,7 +24,7 @@ public sealed record RestoreProgress(
 /// <c>SwarmOnly</c> forbids downloading from the model's original URL, even if too few nodes hold it.
 /// </summary>
 public sealed record RestoreJob(
-    CatalogueEntry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false)
+    ModelCommit Commit, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false)
 {
     /// <summary>Whether to compare the folder with the model, without modifying anything.</summary>
     public bool OnlyVerifies { get; init; }
@@ -69,7 +69,7 @@ public sealed class ModelRestorer(
     /// space.</exception>
     public Task<RestoreOutcome> RestoreAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation) =>
-        RunUntilStoppedAsync(request.Entry, token => RunAsync(request, report, token), cancellation);
+        RunUntilStoppedAsync(request.Commit, token => RunAsync(request, report, token), cancellation);
 
     /// <summary>
     /// Gets a model's metadata, and checks the proof that its files match their Git commit. Used for restores in which
@@ -77,10 +77,10 @@ public sealed class ModelRestorer(
     /// </summary>
     /// <exception cref="CommandException">The metadata is unavailable.</exception>
     public Task<(ModelContent Content, CommitProofResult? Proof)> DescribeAsync(
-        CatalogueEntry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry, async token =>
+        CatalogueEntry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry.FirstCommit, async token =>
         {
             using var subscription = subscriptions.Subscribe(entry.ModelId);
-            var content = await metadata.LocateAsync(entry, _ => { }, token);
+            var content = await metadata.LocateAsync(entry.FirstCommit, _ => { }, token);
             return (content, await metadata.CheckCommitProofAsync(content, token));
         }, cancellation);
 
@@ -91,7 +91,7 @@ public sealed class ModelRestorer(
     /// <exception cref="CommandException">Data is missing or corrupt, or the state folder is full.</exception>
     public Task<long> SendAsync(
         ModelContent content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
-        RunUntilStoppedAsync(content.Entry, async token =>
+        RunUntilStoppedAsync(content.Commit, async token =>
         {
             using var subscription = subscriptions.Subscribe(content.Entry.ModelId);
             return await fetcher.SendAsync(content, sender, stagingFolder, CreateBuffer, token);
@@ -108,7 +108,7 @@ public sealed class ModelRestorer(
 
     /// <summary>Runs part of a model's restore, and ends it with an error for the user if the daemon stops.</summary>
     public async Task<T> RunUntilStoppedAsync<T>(
-        CatalogueEntry entry, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
+        ModelCommit commit, Func<CancellationToken, Task<T>> work, CancellationToken cancellation)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
         try
@@ -119,11 +119,11 @@ public sealed class ModelRestorer(
         {
             throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.Stopping,
-                $"the daemon is stopping; once it is running again, run the same command to resume {entry.Model}");
+                $"the daemon is stopping; once it is running again, run the same command to resume {commit.Model}");
         }
         catch (CommandException e) when (e.Exit == CommandExitCode.Incomplete)
         {
-            var earlier = ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(linked.Token), entry);
+            var earlier = ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(linked.Token), commit);
             if (earlier.Length == 0) throw;
             throw new CommandException(e.Exit, e.Code, $"{e.Message}; {earlier}");
         }
@@ -132,12 +132,12 @@ public sealed class ModelRestorer(
     private async Task<RestoreOutcome> RunAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var subscription = subscriptions.Subscribe(request.Entry.ModelId);
-        var content = await metadata.LocateAsync(request.Entry, report, cancellation);
+        using var subscription = subscriptions.Subscribe(request.Commit.ModelId);
+        var content = await metadata.LocateAsync(request.Commit, report, cancellation);
         var source = new ModelRestoreSource(
             RestoreFileSelection.Create(content, request.Files),
             (missing, staging) => fetcher.FetchAsync(missing, request.SwarmOnly, staging, report, cancellation),
-            attached => ReadAttachedAsync(request.Entry, attached, cancellation),
+            attached => ReadAttachedAsync(request.Commit.Entry, attached, cancellation),
             request.ProofPolicy,
             (files, getPath) => metadata.CheckCommitProofAsync(content, files, getPath, cancellation));
         return await new RestorePipeline(source, request.Folder, volumes, report, cancellation)

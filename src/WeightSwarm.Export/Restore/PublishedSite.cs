@@ -97,7 +97,7 @@ public sealed record PublishedSite(
     }
 
     /// <summary>Resolves a name against this site alone; see <see cref="ModelFileResolver.ResolveAsync"/>.</summary>
-    public async Task<(CatalogueEntry Entry, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
+    public async Task<(ModelCommit Commit, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
         string name, ImmutableArray<FileGlob> globs, Action<string> warn, CancellationToken cancellation)
     {
         var resolver = new SiteResolver(this) { Warn = warn };
@@ -115,11 +115,11 @@ public sealed record PublishedSite(
     {
         public CommandException? LastError { get; private set; }
 
-        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+        protected override ImmutableArray<ModelCommit> Find(string name) =>
             FindUntrusted(site.ResolveVersion1(name), site.Entries);
 
         protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            CatalogueEntry entry, CancellationToken cancellation)
+            ModelCommit entry, CancellationToken cancellation)
         {
             try
             {
@@ -133,9 +133,9 @@ public sealed record PublishedSite(
             }
         }
 
-        protected override string SuggestFileList(CatalogueEntry entry) => "its page on the site lists its files";
+        protected override string SuggestFileList(ModelCommit entry) => "its page on the site lists its files";
 
-        protected override long? GetAddedMs(CatalogueEntry entry) =>
+        protected override long? GetAddedMs(ModelCommit entry) =>
             site.Catalogue.Models.First(model => model.Entry.ModelId == entry.ModelId).AddedMs;
     }
 }

@@ -15,7 +15,7 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
     internal ImmutableArray<ManifestFile> Attached { get; init; } = [];
 
     /// <summary>The commit whose files were selected, which may be attached to the torrent's.</summary>
-    internal CatalogueEntry Commit { get; private init; } = Content.Entry;
+    internal ModelCommit Commit { get; private init; } = Content.Commit;
 
     internal ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
@@ -29,16 +29,15 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
             .Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(file.Path))).ToHashSet();
         var files = content.Manifest.Files;
         var indexes = Enumerable.Range(0, files.Length).Where(i => chosen.Contains(files[i]));
-        if (chosen.Count > 0)
-            return new(content.GetStored(), [.. indexes])
+        if (chosen.Count > 0) return new(content.ForFirstCommit(), [.. indexes])
             {
                 Attached = [.. chosen.Except(files)],
-                Commit = content.Entry,
+                Commit = content.Commit,
             };
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchFile,
-            $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
-            $"`weightswarm show {ShellQuoting.Quote(content.Entry.Model)}` lists its files");
+            $"no file of {content.Commit.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
+            $"`weightswarm show {ShellQuoting.Quote(content.Commit.Model)}` lists its files");
     }
 
     internal RestoreFileSelection Narrow(IEnumerable<ManifestFile> files)

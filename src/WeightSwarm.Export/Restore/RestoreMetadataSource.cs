@@ -15,19 +15,19 @@ public sealed class RestoreMetadataSource(
 
     /// <summary>Gets the model's metadata, with retries because a freshly started daemon has no peers yet.</summary>
     internal async Task<ModelContent> LocateAsync(
-        CatalogueEntry entry, Action<RestoreProgress> report, CancellationToken cancellation)
+        ModelCommit commit, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        report(new RestoreProgress(RestorePhase.Locating, 0, entry.Bytes, 0, 0, ""));
+        report(new RestoreProgress(RestorePhase.Locating, 0, commit.Bytes, 0, 0, ""));
         var until = clock.Now.MonotonicMs + swarm.Timings.RestoreTimeoutMs;
         using var timer = new PeriodicTimer(_retryInterval, clock.Time);
         while (true)
         {
-            var (content, problem) = await contents.GetAsync(entry, cancellation);
+            var (content, problem) = await contents.GetAsync(commit, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
                 throw new CommandException(
                     CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
-                    $"{entry.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(entry.Model)}` shows which " +
+                    $"{commit.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(commit.Model)}` shows which " +
                     "nodes hold it");
             await timer.WaitForNextTickAsync(cancellation);
         }
@@ -38,7 +38,7 @@ public sealed class RestoreMetadataSource(
         ModelContent content, IEnumerable<ManifestFile> files, Func<ManifestFile, string?> getPath,
         CancellationToken cancellation)
     {
-        if (content.Entry.ProofHash is null) return null;
+        if (content.Commit.ProofHash is null) return null;
         var holders = await swarm.GetHoldersAsync(content.Entry.ModelId, cancellation);
         return await proofs.VerifyAsync(content, holders, getPath, isHashed: true, cancellation, files);
     }

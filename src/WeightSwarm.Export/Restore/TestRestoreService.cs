@@ -22,7 +22,7 @@ public sealed class TestRestoreService(
     /// folder if empty), and returns the commit that its name gives.
     /// </summary>
     /// <exception cref="CommandException">There are no models, or none fits.</exception>
-    public CatalogueEntry PickRandom(IReadOnlyList<CatalogueEntry> entries, string into)
+    public ModelCommit PickRandom(IReadOnlyList<CatalogueEntry> entries, string into)
     {
         if (entries.Count == 0)
             throw new CommandException(
@@ -45,7 +45,7 @@ public sealed class TestRestoreService(
     /// </summary>
     /// <exception cref="CommandException">The model cannot be restored now.</exception>
     public async Task<TestRestoreResult> RunAsync(
-        CatalogueEntry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
+        ModelCommit commit, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (!_running.Wait(0, CancellationToken.None))
             throw new CommandException(
@@ -54,7 +54,7 @@ public sealed class TestRestoreService(
         {
             RemoveLeftovers();
             var folder = into.Length == 0 ? OwnFolder : Path.Combine(into, $".weightswarm-drill-{Guid.NewGuid():N}");
-            return await RestoreAndRecordAsync(entry, folder, report, cancellation);
+            return await RestoreAndRecordAsync(commit, folder, report, cancellation);
         }
         finally
         {
@@ -92,26 +92,26 @@ public sealed class TestRestoreService(
     }
 
     private async Task<TestRestoreResult> RestoreAndRecordAsync(
-        CatalogueEntry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
+        ModelCommit commit, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         var started = clock.Now;
         try
         {
             // A test restore checks what would survive the loss of the download origin.
-            var request = new RestoreJob(entry, folder, [], SwarmOnly: true);
+            var request = new RestoreJob(commit, folder, [], SwarmOnly: true);
             var outcome = await restorer.RestoreAsync(request, report, cancellation);
-            await VerifyLocalFilesAsync(entry, cancellation);
-            var result = Record(entry, started, outcome.Bytes, ok: true, "ok");
+            await VerifyLocalFilesAsync(commit, cancellation);
+            var result = Record(commit, started, outcome.Bytes, ok: true, "ok");
             return result with { ProofProblem = PlainText.Sanitise(outcome.Proof?.Problem ?? "") };
         }
         catch (CommandException e) when (e.Code != ErrorCode.Stopping)
         {
-            Record(entry, started, 0, ok: false, e.Code.ToName());
+            Record(commit, started, 0, ok: false, e.Code.ToName());
             throw;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
         {
-            Record(entry, started, 0, ok: false,
+            Record(commit, started, 0, ok: false,
                 Disk.Classify(e) == DiskError.Full ? ErrorCode.NoSpace.ToName() : ErrorCode.Failure.ToName());
             throw;
         }
@@ -122,7 +122,7 @@ public sealed class TestRestoreService(
     }
 
     /// <summary>Fails if a file of the commit is bad here and stays so: a restore reads only one copy.</summary>
-    private async Task VerifyLocalFilesAsync(CatalogueEntry commit, CancellationToken cancellation)
+    private async Task VerifyLocalFilesAsync(ModelCommit commit, CancellationToken cancellation)
     {
         foreach (var bad in await files.VerifyAsync(commit.ModelId, cancellation))
             if (!bad.IsRepaired && (bad.File?.Commit is not { } owner || owner.Revision == commit.Revision))
@@ -131,10 +131,10 @@ public sealed class TestRestoreService(
                     $"{commit.Model} can be restored now, but in {bad.Path}, {bad.Describe()}");
     }
 
-    private TestRestoreResult Record(CatalogueEntry entry, Instant started, long bytes, bool ok, string outcome)
+    private TestRestoreResult Record(ModelCommit commit, Instant started, long bytes, bool ok, string outcome)
     {
         var record = new TestRestoreResult(
-            entry.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);
+            commit.ModelId, started.UnixMs, clock.Now.Since(started), bytes, ok, outcome);
         history.Add(record);
         return record;
     }

@@ -138,7 +138,7 @@ public sealed class AddModelPlanner(
     {
         if (await matcher.FindPredecessorAsync(plan, cancellation) is not var (entry, manifest)) return plan;
         var paths = manifest.Files.Select(file => file.Path).ToHashSet();
-        var lacks = $"{ModelReferenceResolver.FormatShortName(entry)} was catalogued without " +
+        var lacks = $"{entry.ShortName} was catalogued without " +
             ModelFolderComparer.Format([.. plan.Paths.Except(paths).Select(path => $"'{path}'")]);
         using var key = plan.Name is null ? null : keys.FindForModel(entry.Model);
         return key is null

@@ -8,7 +8,7 @@ namespace WeightSwarm.Import.Add;
 /// the owner, and the model's files.
 /// </summary>
 public sealed record AddModelResult(
-    CatalogueEntry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
+    ModelCommit Commit, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
     /// <summary>The result of inspecting the file headers; null if no file was read.</summary>
     public ModelInspectionResult? Inspection { get; init; }

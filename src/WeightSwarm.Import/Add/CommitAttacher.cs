@@ -83,8 +83,8 @@ public sealed class CommitAttacher(
         foreach (var main in ModelReferenceResolver.FindMain(commits).Take(MaxCompared))
             if ((await contents.GetAsync(main, cancellation)).Content is { } content
                 && AttachmentRule.OnlyRemovesWeights(files, content.CommitManifest.Files))
-                return (seen.WithoutMain(), "this commit only removes weights, so the name still leads to " +
-                    ModelReferenceResolver.FormatShortName(main));
+                return (seen.WithoutMain(),
+                    $"this commit only removes weights, so the name still leads to {main.ShortName}");
         return (seen, "");
     }
 
@@ -114,7 +114,7 @@ public sealed class CommitAttacher(
 
     /// <summary>Signs or proposes an attachment, unless the catalogue has it. Returns the commit.</summary>
     /// <exception cref="CommandException">The model or commit was withdrawn, or the budget is used up.</exception>
-    internal async Task<CatalogueEntry> PublishAsync(
+    internal async Task<ModelCommit> PublishAsync(
         CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
     {
         var commit = await SignOrProposeAsync(entry, attachment, trigger, cancellation);
@@ -122,7 +122,7 @@ public sealed class CommitAttacher(
         return commit;
     }
 
-    private async Task<CatalogueEntry> SignOrProposeAsync(
+    private async Task<ModelCommit> SignOrProposeAsync(
         CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
     {
         if (trigger != AddTrigger.Command) await turns.WaitAsync(entry.Model, cancellation);
@@ -134,13 +134,13 @@ public sealed class CommitAttacher(
         entry = catalogued ?? entry;
         if (entry.FindCommit(attachment.Model, attachment.Revision) is { } known
             && (known.ProofHash is not null || attachment.ProofHash is null
-                || !await catalogue.IsAuthorAsync(entry, cancellation))) return known;
+                || !await catalogue.IsAuthorAsync(entry.FirstCommit, cancellation))) return known;
 
         var maySign = curator.CanAttach(entry, attachment.Model);
         if (entry.Commits.Find(attachment) is { } earlier)
         {
             if (earlier.IsWithdrawn && (trigger != AddTrigger.Command || !maySign))
-                throw CommitCurator.CreateWithdrawnCommitError(entry.Describe(earlier));
+                throw CommitCurator.CreateWithdrawnCommitError(new ModelCommit(entry, earlier));
             attachment = earlier.IsWithdrawn ? attachment.Replace(earlier) : attachment with { Round = earlier.Round };
         }
         return maySign || catalogued is null
@@ -161,8 +161,7 @@ public sealed class CommitAttacher(
 
     /// <summary>Tells the user what attaching a commit means.</summary>
     internal static string FormatNote(CatalogueEntry entry) =>
-        $"this commit has the weights of {ModelReferenceResolver.FormatShortName(entry)}, so only its changed " +
-        "small files are stored";
+        $"this commit has the weights of {entry.ShortName}, so only its changed small files are stored";
 
     // A sleeping holder is no reason to download the weights again, but a folder's may then be the last ones.
     private static bool HasWeights(SwarmSnapshot snapshot, ModelView model, NewCommit commit)

@@ -28,11 +28,11 @@ public sealed class FolderCommitAttacher(
         PendingModelAdd add, HashedModel model, CommitProofSource source, CancellationToken cancellation)
     {
         var known = (await ListSameSizeAsync(add, cancellation))
-            .FirstOrDefault(one => one.Attachment!.ManifestHash == model.Manifest.Hash);
+            .FirstOrDefault(one => one.ManifestHash == model.Manifest.Hash);
         var files = CommitFile.From(model.Manifest.Files);
         var content = known is null ? await FindEntryAsync(add, files, cancellation)
             : await attacher.FindEntryAsync(
-                new(known.Model, known.Revision, known.Licence, files) { IsLocal = true }, cancellation);
+                new(known.Model, known.Revision, known.Entry.Licence, files) { IsLocal = true }, cancellation);
         if (content is null) return null;
 
         var paths = model.Files.ToDictionary(file => file.Path, file => file.FullPath);
@@ -77,8 +77,8 @@ public sealed class FolderCommitAttacher(
         return content?.Entry.FindCommit($"{name}", plan.Revision) is null ? content : null;
     }
 
-    private async Task<IEnumerable<CatalogueEntry>> ListSameSizeAsync(
+    private async Task<IEnumerable<ModelCommit>> ListSameSizeAsync(
         PendingModelAdd add, CancellationToken cancellation) =>
-        (await swarm.ListEntriesAsync(cancellation)).ListCommits().Where(commit => commit.Attachment is not null
+        (await swarm.ListEntriesAsync(cancellation)).ListCommits().Where(commit => commit.IsAttached
             && commit.Files == add.Scan.Files.Length && commit.Bytes == add.Scan.Bytes);
 }

@@ -13,21 +13,21 @@ public static class IgnoredOptionMessages
     /// <paramref name="networkCopies"/> the network's default number of replicas.
     /// </summary>
     public static IReadOnlyList<string> Format(
-        CatalogueEntry existing, int networkCopies, int requestedCopies, string origin, string licence = "")
+        ModelCommit existing, int networkCopies, int requestedCopies, string origin, string licence = "")
     {
         List<string> notes = [];
-        var copies = existing.Copies > 0 ? existing.Copies : networkCopies;
+        var copies = existing.Entry.Copies > 0 ? existing.Entry.Copies : networkCopies;
         if (requestedCopies > 0 && requestedCopies != copies)
             notes.Add(
                 $"the target is still {copies} copies, not {requestedCopies}: 'add' does not change an existing " +
                 "entry. The founder or the entry's curator can run `weightswarm network set --model " +
-                $"{ShellQuoting.Quote(ModelReferenceResolver.FormatShortName(existing))} --copies {requestedCopies}`");
-        if (origin.Length > 0 && origin != existing.Origin)
+                $"{ShellQuoting.Quote(existing.ShortName)} --copies {requestedCopies}`");
+        if (origin.Length > 0 && origin != existing.Entry.Origin)
             notes.Add(
                 $"the origin URL {origin} was not recorded: the model is already catalogued " +
-                (existing.Origin.Length > 0 ? $"with the origin {existing.Origin}" : "without an origin"));
-        if (licence.Length > 0 && !ModelLicence.AreSame(licence, existing.Licence))
-            notes.Add($"warning: the model is catalogued with the licence {existing.Licence}, not {licence}");
+                (existing.Entry.Origin.Length > 0 ? $"with the origin {existing.Entry.Origin}" : "without an origin"));
+        if (licence.Length > 0 && !ModelLicence.AreSame(licence, existing.Entry.Licence))
+            notes.Add($"warning: the model is catalogued with the licence {existing.Entry.Licence}, not {licence}");
         return notes;
     }
 }

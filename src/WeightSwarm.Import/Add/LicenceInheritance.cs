@@ -23,26 +23,26 @@ public sealed class LicenceInheritance(SwarmHandle swarm, ModelContentProvider c
         if (revisions.TrueForAll(model => model.Entry.Licence == found.Id)) return found;
         return await ApplyAsync(
             found, revisions,
-            async entry => (await contents.GetAsync(entry, cancellation)).Content?.CommitManifest.Files ?? []);
+            async commit => (await contents.GetAsync(commit, cancellation)).Content?.CommitManifest.Files ?? []);
     }
 
     /// <summary>Compares with the given revisions. An empty file list means that it is unavailable.</summary>
     internal static async Task<ModelLicence> ApplyAsync(
         ModelLicence found, IEnumerable<ModelView> revisions,
-        Func<CatalogueEntry, Task<IReadOnlyList<ManifestFile>>> listFiles)
+        Func<ModelCommit, Task<IReadOnlyList<ManifestFile>>> listFiles)
     {
         var newest = revisions.OrderByDescending(model => model.AddedMs)
-            .SelectMany(model => new[] { model.Entry.ListCommits().Last(), model.Entry }.Distinct());
-        foreach (var entry in newest.Where(entry => HasSameTag(found, entry)).Take(MaxCompared))
-            if (HasSameFiles(found, await listFiles(entry)))
-                return found with { Id = entry.Licence, Problem = "", Conflict = "", IsInherited = true };
+            .SelectMany(model => new[] { model.Entry.ListCommits().Last(), model.Entry.FirstCommit }.Distinct());
+        foreach (var commit in newest.Where(commit => HasSameTag(found, commit)).Take(MaxCompared))
+            if (HasSameFiles(found, await listFiles(commit)))
+                return found with { Id = commit.Entry.Licence, Problem = "", Conflict = "", IsInherited = true };
         return found;
     }
 
     // An older entry has no record of its tag. The files decide alone if the tag names no terms.
-    private static bool HasSameTag(ModelLicence found, CatalogueEntry entry) => entry.LicenceTag is { } tag
+    private static bool HasSameTag(ModelLicence found, ModelCommit commit) => commit.LicenceTag is { } tag
         ? tag == found.Tag
-        : entry.Licence == found.Id || entry.Licence == found.Tag
+        : commit.Entry.Licence == found.Id || commit.Entry.Licence == found.Tag
             || found is { Tag: "" or ModelLicence.Other, Files.Count: > 0 };
 
     private static bool HasSameFiles(ModelLicence found, IReadOnlyList<ManifestFile> files) => files.Count > 0

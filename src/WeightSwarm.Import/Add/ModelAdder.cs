@@ -44,8 +44,8 @@ public sealed class ModelAdder(
         var plan = add.Plan;
         if (plan.Served is { } served)
         {
-            var (entry, _) = await RecordSourceAsync(add, served.Entry, cancellation);
-            return CreateExistingResult(add, entry, served.Scan) with { AlreadyHeld = true };
+            var (commit, _) = await RecordSourceAsync(add, served.Entry.FirstCommit, cancellation);
+            return CreateExistingResult(add, commit.Entry, served.Scan) with { AlreadyHeld = true };
         }
         if (await TryJoinWithSpareFilesAsync(add, progress, cancellation) is { } joined) return joined;
 
@@ -186,7 +186,7 @@ public sealed class ModelAdder(
         var notes = BuildNotes(add, RecordedChecksums.Check(inspection, model, force: true), model);
         entry = await JoinAsync(add, entry, model, cancellation, notes);
         notes.AddRange(add.DescribeIgnoredOptions(entry));
-        return new AddModelResult(entry, true, notes, add.Plan.Paths) { Inspection = inspection };
+        return new AddModelResult(entry.FirstCommit, true, notes, add.Plan.Paths) { Inspection = inspection };
     }
 
     private async Task<AddModelResult> AddNewAsync(
@@ -204,7 +204,7 @@ public sealed class ModelAdder(
         if (add.Plan.Completes is null
             && await matcher.DescribeClosestAsync(named, add.Scan, model, cancellation) is { } other)
             notes.Add($"added as a new revision, because it differs from {other}");
-        return new(entry, false, notes, add.Plan.Paths) { Inspection = inspection, Proposed = key is null };
+        return new(entry.FirstCommit, false, notes, add.Plan.Paths) { Inspection = inspection, Proposed = key is null };
     }
 
     /// <summary>
@@ -216,26 +216,26 @@ public sealed class ModelAdder(
         List<string>? notes = null)
     {
         await seeder.SeedCopyAsync(add, entry, model, cancellation);
-        (entry, var note) = await RecordSourceAsync(add, entry, cancellation);
+        var (commit, note) = await RecordSourceAsync(add, entry.FirstCommit, cancellation);
         if (note.Length > 0) notes?.Add(note);
-        return await RecordAliasesAsync(add, entry, cancellation);
+        return (await RecordAliasesAsync(add, commit, cancellation)).Entry;
     }
 
     /// <summary>
     /// Makes an existing entry findable by the commit or torrent from which its files were added again. Returns the
     /// entry, and a note if this node may not change it.
     /// </summary>
-    private Task<(CatalogueEntry Entry, string Note)> RecordSourceAsync(
-        PendingModelAdd add, CatalogueEntry entry, CancellationToken cancellation)
+    private Task<(ModelCommit Commit, string Note)> RecordSourceAsync(
+        PendingModelAdd add, ModelCommit known, CancellationToken cancellation)
     {
         var (request, plan) = (add.Request, add.Plan);
         var commit = new CommitAlias(plan.Name?.ToString() ?? "", plan.Revision.Split('+')[0], plan.Aliases.IsOffMain);
         // Only a hub shows that another repository's name is public.
-        var isAlias = (commit.Model, commit.Commit) != CommitEntryRanking.GetKey(entry)
-            && (commit.Model == entry.Model || request.HubModel is not null);
-        var torrents = request.SourceTorrents.Contains(entry.ModelId.ToString()) ? [] : request.SourceTorrents;
+        var isAlias = (commit.Model, commit.Commit) != CommitEntryRanking.GetKey(known)
+            && (commit.Model == known.Model || request.HubModel is not null);
+        var torrents = request.SourceTorrents.Contains(known.ModelId.ToString()) ? [] : request.SourceTorrents;
         var seen = ModelAliases.Create([], [], commits: isAlias ? [commit] : [], torrents: torrents);
-        return aliasRecorder.RecordAsync(entry, seen, isRequested: request.Donation is not null, cancellation);
+        return aliasRecorder.RecordAsync(known, seen, isRequested: request.Donation is not null, cancellation);
     }
 
     /// <summary>
@@ -307,18 +307,18 @@ public sealed class ModelAdder(
             ? Task.Run(() => GitCommitFetcher.Read(objects, commit, paths), cancellation)
             : throw new GitException("the folder is not a git clone, so there is no commit to verify against");
 
-    private async Task<CatalogueEntry> RecordAliasesAsync(
-        PendingModelAdd add, CatalogueEntry entry, CancellationToken cancellation)
+    private async Task<ModelCommit> RecordAliasesAsync(
+        PendingModelAdd add, ModelCommit commit, CancellationToken cancellation)
     {
         var (name, aliases) = (add.Name.ToString(), add.Plan.Aliases);
         // The same files may be catalogued in another repository, whose branches differ.
-        if (entry.Model != name && !aliases.HasName(entry.Model)) return entry;
-        var names = aliases.Names.Add(name).Except([entry.Model], StringComparer.OrdinalIgnoreCase);
+        if (commit.Model != name && !aliases.HasName(commit.Model)) return commit;
+        var names = aliases.Names.Add(name).Except([commit.Model], StringComparer.OrdinalIgnoreCase);
         var seen = ModelAliases.Create(aliases.Refs, names, aliases.IsOffMain);
-        if (entry.Revision == add.Plan.Revision)
-            return (await aliasRecorder.RecordAsync(entry, seen, isRequested: false, cancellation)).Entry;
-        return add.Request.HubModel is { } hub && entry.Model == name
-            ? await aliasRecorder.RecordSameFilesAsync(entry, hub.Commit, seen, cancellation) : entry;
+        if (commit.Revision == add.Plan.Revision)
+            return (await aliasRecorder.RecordAsync(commit, seen, isRequested: false, cancellation)).Commit;
+        return add.Request.HubModel is { } hub && commit.Model == name
+            ? await aliasRecorder.RecordSameFilesAsync(commit, hub.Commit, seen, cancellation) : commit;
     }
 
     // Recorded so that every node can filter the catalogue without fetching each model's files.
@@ -334,7 +334,7 @@ public sealed class ModelAdder(
 
     private static AddModelResult CreateExistingResult(
         PendingModelAdd add, CatalogueEntry entry, FolderScanResult scan) => new(
-        entry, true,
+        entry.FirstCommit, true,
         [
             .. ExcludedFileMessages.Format(scan.SkippedPaths), .. add.Plan.Notes,
             .. ExcludedFileMessages.WarnOfPublishedSecrets(entry, scan), .. add.DescribeIgnoredOptions(entry),

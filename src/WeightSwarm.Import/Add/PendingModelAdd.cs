@@ -26,8 +26,8 @@ public sealed record PendingModelAdd(
 
     internal string TorrentName => Name.GetTorrentName(Plan.Revision);
 
-    internal IReadOnlyList<string> DescribeIgnoredOptions(CatalogueEntry existing) =>
-        IgnoredOptionMessages.Format(existing, Policy.Copies, Options.Copies, Request.Origin, Options.ParseLicence());
+    internal IReadOnlyList<string> DescribeIgnoredOptions(CatalogueEntry existing) => IgnoredOptionMessages.Format(
+        existing.FirstCommit, Policy.Copies, Options.Copies, Request.Origin, Options.ParseLicence());
 }
 
 /// <summary>Reports the phase of an <c>add</c>, with the bytes hashed so far, or null when a phase starts.</summary>

@@ -25,11 +25,11 @@ public sealed class DiscoveredModelSharer(
     {
         var result = await ShareAsync(model, licence, caller, progress, cancellation);
         // The source names only one tag, so the others with the same content are recorded as references.
-        if (OllamaModelName.Parse(result.Entry.Source) is not { } source || result.Entry.Model != model.Name
-            || result.Entry.Bytes != model.Bytes || model.Tags.All(tag => tag == source.Tag)) return result;
+        if (OllamaModelName.Parse(result.Commit.Entry.Source) is not { } source || result.Commit.Model != model.Name
+            || result.Commit.Bytes != model.Bytes || model.Tags.All(tag => tag == source.Tag)) return result;
         var tags = ModelAliases.Create(model.Tags.Select(tag => new GitRef(tag, IsTag: true, clock.Now.UnixMs)), []);
-        var (entry, _) = await aliases.RecordAsync(result.Entry, tags, isRequested: false, cancellation);
-        return result with { Entry = entry };
+        var (commit, _) = await aliases.RecordAsync(result.Commit, tags, isRequested: false, cancellation);
+        return result with { Commit = commit };
     }
 
     private async Task<AddModelResult> ShareAsync(
@@ -38,7 +38,7 @@ public sealed class DiscoveredModelSharer(
     {
         var coverage = await matcher.FindBestCoverageAsync(model, cancellation);
         if (coverage is not null && await matcher.IsHeldAsync(coverage.Entry, cancellation))
-            return new AddModelResult(coverage.Entry, true, [], coverage.Files.Keys) { AlreadyHeld = true };
+            return new AddModelResult(coverage.Entry.FirstCommit, true, [], coverage.Files.Keys) { AlreadyHeld = true };
         if (coverage is { IsComplete: false })
             return await seeder.AdoptAsync(
                 coverage, model.IsPlain ? model.Path : "DIR", caller, progress, cancellation);

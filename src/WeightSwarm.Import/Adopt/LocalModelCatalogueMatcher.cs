@@ -109,7 +109,7 @@ public sealed class LocalModelCatalogueMatcher(
         // Many revisions can have the same weights, so the likeliest come first.
         var candidates = GetLargestFileIfHashed(model).SelectMany(file => byHash[file.Sha256])
             .Concat(catalogue.Select(listed => listed.Entry)
-                .Where(entry => HasSameName(entry, model) || HasSameSize(entry, model))
+                .Where(entry => HasSameName(entry.FirstCommit, model) || HasSameSize(entry, model))
                 .OrderByDescending(entry => HasSameSize(entry, model)).ThenBy(entry => entry.ModelId))
             .Distinct().OrderByDescending(entry => (IsSameRevision(entry, model), HasSameSize(entry, model)))
             .Take(MaxCompared).ToList();
@@ -162,8 +162,8 @@ public sealed class LocalModelCatalogueMatcher(
             .OrderBy(entry => entry.Bytes - files.Where(file => file.Bytes <= entry.Bytes).Max(file => file.Bytes));
         var found = await finder.FindAllAsync(
             [.. entries], file => hashes.Contains(file.Sha256.ToString()), cancellation);
-        return found.Models.OrderBy(model => model.Entry.ModelId)
-            .SelectMany(model => model.Files.Select(file => (file.Sha256, model.Entry)))
+        return found.Models.OrderBy(model => model.Commit.ModelId)
+            .SelectMany(model => model.Files.Select(file => (file.Sha256, model.Commit.Entry)))
             .ToLookup(file => file.Sha256.ToString(), file => file.Entry);
     }
 
@@ -174,7 +174,7 @@ public sealed class LocalModelCatalogueMatcher(
         catalogue.Find(listed => IsSameRevision(listed.Entry, model) && HasSameSize(listed.Entry, model));
 
     private static bool IsSameRevision(CatalogueEntry entry, DiscoveredModel model) =>
-        entry.Revision == model.Revision && HasSameName(entry, model);
+        entry.Revision == model.Revision && HasSameName(entry.FirstCommit, model);
 
     private DiscoveredModelStatus GetStatus(
         DiscoveredModel model, EntryWithHealth? listed, LocallyAvailableModelFiles? part)
@@ -196,8 +196,8 @@ public sealed class LocalModelCatalogueMatcher(
         local.InPlace && local.Files.Length >= files.Length
         && ModelSymlinkFolders.ListSourcePaths(state, local).IsSupersetOf(files.Select(file => file.FullPath)));
 
-    private static bool HasSameName(CatalogueEntry entry, DiscoveredModel model) =>
-        entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
+    private static bool HasSameName(ModelCommit commit, DiscoveredModel model) =>
+        commit.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);
 
     private static bool HasSameSize(CatalogueEntry entry, DiscoveredModel model) =>
         entry.Bytes == model.Bytes && entry.Files == model.Files.Length;

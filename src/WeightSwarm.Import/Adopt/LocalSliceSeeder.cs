@@ -51,7 +51,8 @@ public sealed class LocalSliceSeeder(
                     $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
                     $"{entry.Model}: download it again");
             await replicas.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
-            return new AddModelResult(entry, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
+            return new AddModelResult(
+                entry.FirstCommit, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
         });
     }
 

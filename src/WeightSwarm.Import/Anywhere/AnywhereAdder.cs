@@ -23,13 +23,13 @@ public sealed class AnywhereAdder(
     private readonly AsyncLock _searching = new();
 
     /// <summary>Describes the files that would be added, or this network's commit if it has them already.</summary>
-    public async Task<(CatalogueEntry Commit, bool IsPreserved)> PreviewAsync(
+    public async Task<(ModelCommit Commit, int Files, long Bytes, bool IsPreserved)> PreviewAsync(
         NameQuery query, AddOptions options, CancellationToken cancellation)
     {
         var (known, copies) = await SearchAsync(query, options, cancellation);
-        if (known is not null) return (known, true);
+        if (known is not null) return (known, known.Files, known.Bytes, true);
         var (files, bytes) = copies[0].Coverage.Wanted;
-        return (copies[0].Commit with { Files = files, Bytes = bytes }, false);
+        return (copies[0].Commit, files, bytes, false);
     }
 
     /// <summary>
@@ -37,7 +37,7 @@ public sealed class AnywhereAdder(
     /// the daemon goes through the copies even if the caller leaves. <paramref name="watch"/> gets the jobs and the
     /// task that ends with the last one.
     /// </summary>
-    public async Task<(DownloadJob? Job, CatalogueEntry? Known)> AddAsync(
+    public async Task<(DownloadJob? Job, ModelCommit? Known)> AddAsync(
         NameQuery query, AddOptions options, Func<FoundCommitJobs, Task, Task> watch, CancellationToken cancellation)
     {
         var startedIn = swarm.Network;
@@ -61,7 +61,7 @@ public sealed class AnywhereAdder(
         }
     }
 
-    private async Task<(CatalogueEntry? Known, List<FoundCopy> Copies)> SearchAsync(
+    private async Task<(ModelCommit? Known, List<FoundCopy> Copies)> SearchAsync(
         NameQuery query, AddOptions options, CancellationToken cancellation)
     {
         options.Validate();
@@ -72,13 +72,13 @@ public sealed class AnywhereAdder(
         using var search = new NameSearch(query, network, clock.Time);
         var copies = await search.ListUsableAsync(cancellation);
         var best = copies[0].Coverage;
-        if (preserved.Find(one => FoundCopy.GetManifestHash(one) == best.WantedManifest) is { } same) return (same, []);
+        if (preserved.Find(one => one.ManifestHash == best.WantedManifest) is { } same) return (same, []);
         await catalogue.CheckBudgetAsync(copies[0].Commit.Model, best.ProvedBytes, cancellation);
         return (null, copies);
     }
 
     /// <summary>Lists this network's proved and available copies of the commit, whole or partial.</summary>
-    private async Task<List<CatalogueEntry>> ListPreservedAsync(NameQuery query, CancellationToken cancellation)
+    private async Task<List<ModelCommit>> ListPreservedAsync(NameQuery query, CancellationToken cancellation)
     {
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         return [.. (await swarm.ListEntriesAsync(cancellation)).ListCommits().Where(commit =>

@@ -70,10 +70,11 @@ public sealed class CopyTrials<T>(ICopyDownload<T> download, TimeSpan trialTime,
     {
         if (other.Commit.ModelId != failed.Commit.ModelId) return false;
         if (error.Code == ErrorCode.NoMetainfo) return other.Holder.Equals(failed.Holder);
-        return other.ManifestHash == failed.ManifestHash && other.Commit.ManifestHash == failed.Commit.ManifestHash;
+        return other.Commit.ManifestHash == failed.Commit.ManifestHash
+            && other.Commit.Entry.ManifestHash == failed.Commit.Entry.ManifestHash;
     }
 
-    private static CommandException CreateError(CatalogueEntry commit, bool isStalled) => isStalled
+    private static CommandException CreateError(ModelCommit commit, bool isStalled) => isStalled
         ? new(
             CommandExitCode.Incomplete, ErrorCode.NoSeeder,
             $"no holder of {commit.Model} is sending data; run the same command again later to resume")

@@ -37,7 +37,7 @@ public sealed class FoundCommitJobs(NameSearch search, AddOptions options, Downl
         FoundCopy copy, IEnumerable<IPEndPoint> seeders, CancellationToken cancellation)
     {
         var (content, proof) = await search.ReadMetadataAsync(copy, cancellation);
-        var entry = content.Entry;
+        var commit = content.Commit;
         var files = content.CommitManifest.Files.RemoveAll(file => !search.Query.Selects(file.Path));
         var attached = files.Except(content.Manifest.Files).Select(file => file.Path).ToImmutableArray();
         var inTorrent = files.Select(file => file.Path).Except(attached).ToHashSet();
@@ -49,10 +49,10 @@ public sealed class FoundCommitJobs(NameSearch search, AddOptions options, Downl
             Priorities = priorities,
             Found = new(
                 search.Query.Repository, $"{copy.Holder}", Manifest.FromFiles(files).ToBytes().ToArray(), proof,
-                attached, GetExtent(copy), ParseLicence(entry.Licence)),
+                attached, GetExtent(copy), ParseLicence(commit.Entry.Licence)),
         };
         return new TorrentAddPlan(
-            ModelName.Parse(entry.Model, out _)!, options.ParseLicence(), $"magnet:?xt=urn:btmh:1220{entry.ModelId}",
+            ModelName.Parse(commit.Model, out _)!, options.ParseLicence(), $"magnet:?xt=urn:btmh:1220{commit.ModelId}",
             saved, [.. files.Select(file => new ThirdPartyTorrentFile(file.Path, file.Bytes))]);
     }
 

@@ -9,11 +9,8 @@ namespace WeightSwarm.Import.Anywhere;
 /// <param name="Seeder">Its BitTorrent address.</param>
 /// <param name="Commit">Its description of the commit, which may be attached to another.</param>
 /// <param name="Coverage">What the proof says about its file list.</param>
-public sealed record FoundCopy(IPEndPoint Holder, IPEndPoint Seeder, CatalogueEntry Commit, CommitCoverage Coverage)
+public sealed record FoundCopy(IPEndPoint Holder, IPEndPoint Seeder, ModelCommit Commit, CommitCoverage Coverage)
 {
-    /// <summary>The hash of the commit's file list.</summary>
-    public Hash256 ManifestHash => GetManifestHash(Commit);
-
     private IpAddressPrefix? Subnet => IpAddressPrefix.GetSubnet(Holder.Address);
 
     /// <summary>Orders copies by how much they have, and then by how many subnets have the same torrent.</summary>
@@ -30,16 +27,13 @@ public sealed record FoundCopy(IPEndPoint Holder, IPEndPoint Seeder, CatalogueEn
                 .ThenBy(copy => offers[copy.Subnet].Count()).ThenBy(copy => copy.Commit.ModelId),
         ];
     }
-
-    internal static Hash256 GetManifestHash(CatalogueEntry commit) =>
-        commit.Attachment?.ManifestHash ?? commit.ManifestHash;
 }
 
 /// <summary>A node's unchecked claim to have a commit. <c>MainMs</c> is when main was there in Unix ms, or 0.</summary>
 public sealed record CommitClaim(IPEndPoint Holder, string Commit, int Files, long Bytes, long MainMs)
 {
     /// <summary>Summarises a node's description of a commit.</summary>
-    public static CommitClaim From(IPEndPoint holder, CatalogueEntry commit) => new(
+    public static CommitClaim From(IPEndPoint holder, ModelCommit commit) => new(
         holder, GitCommitProofVerifier.GetCommitId(commit.Revision) ?? "", commit.Files, commit.Bytes,
         commit.Aliases.FindRef(GitRef.Main)?.SeenMs ?? 0);
 }

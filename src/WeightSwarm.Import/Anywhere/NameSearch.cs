@@ -69,12 +69,12 @@ public sealed class NameSearch(
         FoundCopy copy, CancellationToken cancellation)
     {
         using var holder = _client.Open(copy.Holder);
-        var entry = copy.Commit.GetStored();
+        var entry = copy.Commit.Entry;
         var (content, problem) = ModelContentProvider.Check(
             entry, await RequireAsync(entry.ManifestHash), await RequireAsync(entry.MetainfoHash, entry.MetainfoBytes));
         if (content is null) throw Fail($"sent false metadata: {problem}");
-        if (copy.Commit.Attachment is not null)
-            content = content.ForCommit(copy.Commit, await RequireAsync(copy.ManifestHash))
+        if (copy.Commit.IsAttached)
+            content = content.ForCommit(copy.Commit, await RequireAsync(copy.Commit.ManifestHash))
                 ?? throw Fail("sent a file list that does not belong to its torrent");
         return (content, await RequireAsync(copy.Commit.ProofHash!.Value));
 
@@ -158,7 +158,7 @@ public sealed class NameSearch(
         var bytesLeft = MaxCheckedBytes;
         foreach (var commit in entries.Select(Rename).ListCommits().Where(IsWanted).Take(FinderProtocol.MaxEntries))
         {
-            if (await ReadWithinLimitAsync(FoundCopy.GetManifestHash(commit)) is not { } listed
+            if (await ReadWithinLimitAsync(commit.ManifestHash) is not { } listed
                 || await ReadWithinLimitAsync(commit.ProofHash!.Value) is not { } proof) continue;
             // Parsed metadata is several times as large.
             lock (_checking)
@@ -177,7 +177,7 @@ public sealed class NameSearch(
         }
     }
 
-    private bool IsWanted(CatalogueEntry commit) =>
+    private bool IsWanted(ModelCommit commit) =>
         commit.ProofHash is not null && GitCommitProofVerifier.GetCommitId(commit.Revision) == query.Commit;
 
     /// <summary>Gives an entry the name that the user typed. A holder may only correct its case.</summary>

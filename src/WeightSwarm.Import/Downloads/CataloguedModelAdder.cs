@@ -52,14 +52,14 @@ internal sealed class CataloguedModelAdder(
         if ((await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId)?.Entry is { } known)
         {
             await seeder.SeedCopyAsync(add, known, model, cancellation);
-            return new AddModelResult(known, Existing: true, Notes: [], plan.Paths);
+            return new AddModelResult(known.FirstCommit, Existing: true, Notes: [], plan.Paths);
         }
         await CheckDeclinesAsync(entry, model.Manifest, cancellation);
         await catalogue.CheckUnattendedAsync(entry, cancellation);
         await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         await seeder.SeedNewAsync(
             add, entry, model, () => catalogue.WriteMirroredAsync(entry, saved.Newer, cancellation), cancellation);
-        return new AddModelResult(entry, Existing: false, Notes: [], plan.Paths);
+        return new AddModelResult(entry.FirstCommit, Existing: false, Notes: [], plan.Paths);
     }
 
     /// <exception cref="CommandException">One of the owner's decline rules matches the model.</exception>

@@ -252,7 +252,7 @@ public sealed partial class DownloadJobManager(
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
         var added = job.Added = await runner.RunAsync(job, cancellation);
-        SaveResult(job, stored => stored is TorrentJob ? stored with { Revision = added.Entry.Revision } : stored);
+        SaveResult(job, stored => stored is TorrentJob ? stored with { Revision = added.Commit.Revision } : stored);
         LogAdded(job.Stored.Model, job.Stored.Source);
     }
 

@@ -91,7 +91,7 @@ public sealed class DownloadJobRunner(
             if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
             var result = await AddAsync(source, attempt, request, cancellation);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
-            await cleaner.CleanUpAsync(job.Stored, result.Entry.ModelId);
+            await cleaner.CleanUpAsync(job.Stored, result.Commit.ModelId);
             return result;
         }
         catch (CommandException e) when (e.Code is ErrorCode.DonationReturned

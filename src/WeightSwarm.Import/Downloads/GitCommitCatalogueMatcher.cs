@@ -69,7 +69,7 @@ public sealed class GitCommitCatalogueMatcher(
             var isSame = content is null
                 ? HasSameSize(entry, plan.Model) : HasAll(content.Manifest, plan.Model.Files);
             if (isSame && !plan.IsPreserved)
-                plan = plan with { Known = entry, IsPreserved = IsAvailable(entry) && content is not null };
+                plan = plan with { Known = entry.FirstCommit, IsPreserved = IsAvailable(entry) && content is not null };
             else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsCompleteCommit)
                 plan = plan with { Partial = plan.Partial.Add(entry) };
         }
@@ -90,32 +90,31 @@ public sealed class GitCommitCatalogueMatcher(
     internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
-        if (plan is { IsPreserved: true, Known: { Attachment: null } known }
+        if (plan is { IsPreserved: true, Known: { IsAttached: false, Entry: var known } }
             && (known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed
                 || (known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit)))
         {
             var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
-            plan = plan with { Known = await RecordAsync(known, extent, cancellation) };
+            plan = plan with { Known = (await RecordAsync(known, extent, cancellation)).FirstCommit };
         }
 
         await RecordMainAsync(plan, cancellation);
         if (plan is not { Known: { } existing, Model.Aliases: { } seen }) return plan;
-        await RecordIdAsync(existing.GetStored(), plan.Model, cancellation);
+        await RecordIdAsync(existing.Entry, plan.Model, cancellation);
         var (updated, note) = await aliases.RecordAsync(existing, seen, isRequested: true, cancellation);
         return plan with { Known = updated, Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes };
     }
 
     /// <summary>Records a downloaded model's branches, tags and former names in its catalogue entry.</summary>
-    internal async Task RecordAliasesAsync(
-        HuggingFaceAddPlan plan, CatalogueEntry added, CancellationToken cancellation)
+    internal async Task RecordAliasesAsync(HuggingFaceAddPlan plan, ModelCommit added, CancellationToken cancellation)
     {
-        await RecordIdAsync(added, plan.Model, cancellation);
+        await RecordIdAsync(added.Entry, plan.Model, cancellation);
         if (plan.Model.Aliases is { } seen && added.Repository == plan.Model.Name)
             await aliases.RecordSameFilesAsync(added, plan.Model.Commit, seen, cancellation);
     }
 
     /// <summary>Records that the hub's main is a catalogued commit, unless that only removes weights.</summary>
-    internal async Task RecordHeadAsync(CatalogueEntry head, ModelAliases seen, CancellationToken cancellation)
+    internal async Task RecordHeadAsync(ModelCommit head, ModelAliases seen, CancellationToken cancellation)
     {
         if ((await contents.GetAsync(head, cancellation)).Content is { } content)
             (seen, _) = await attacher.ProtectMainAsync(
@@ -148,18 +147,18 @@ public sealed class GitCommitCatalogueMatcher(
         if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit))
             return;
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
-        if (ListEntries(snapshot, plan).FirstOrDefault(one => one.Revision.StartsWith(commit, StringComparison.Ordinal))
+        if (ListCommits(snapshot, plan).FirstOrDefault(one => one.Revision.StartsWith(commit, StringComparison.Ordinal))
             is not { } entry) return;
         var seenMs = GetSeenMs(snapshot, plan);
         await RecordHeadAsync(entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), cancellation);
     }
 
     private static long GetSeenMs(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
-        MainHistory.GetNextSeenMs(ListEntries(snapshot, plan), snapshot.Now.UnixMs);
+        MainHistory.GetNextSeenMs(ListCommits(snapshot, plan), snapshot.Now.UnixMs);
 
-    private static IEnumerable<CatalogueEntry> ListEntries(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
+    private static IEnumerable<ModelCommit> ListCommits(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
         (snapshot.View?.Models ?? []).SelectMany(model => model.Entry.ListCommits())
-            .Where(entry => entry.Repository == plan.Model.Name);
+            .Where(commit => commit.Repository == plan.Model.Name);
 
     private async Task<CatalogueEntry> RecordAsync(
         CatalogueEntry entry, ModelFileSetCompleteness extent, CancellationToken cancellation)

@@ -34,7 +34,7 @@ public sealed class HubCommitAttacher(
         var download = plan with { SharedWeights = null, Known = null };
         if (await FetchFilesAsync(plan, client, cancellation) is not { } manifest) return download;
         var known = torrent.Entry.FindCommit($"{plan.Name}", plan.Revision);
-        if (known is not null && known.Attachment!.ManifestHash != manifest.Hash) return download;
+        if (known is not null && known.ManifestHash != manifest.Hash) return download;
 
         var (proof, note) = known?.ProofHash is { } hash && store.GetSize(hash) is not null ? (hash, "")
             : await FetchProofAsync(found, manifest, cancellation);

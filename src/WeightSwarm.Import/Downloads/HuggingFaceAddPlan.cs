@@ -36,7 +36,7 @@ public sealed record HuggingFaceAddPlan(
     internal string LicenceProblem { get; init; } = "";
 
     /// <summary>The matching catalogue entry; null if the model is new.</summary>
-    public CatalogueEntry? Known { get; init; }
+    public ModelCommit? Known { get; init; }
 
     /// <summary>Whether the network already stores all of this model, so no download is needed.</summary>
     internal bool IsPreserved { get; init; }

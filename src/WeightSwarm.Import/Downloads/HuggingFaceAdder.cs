@@ -55,7 +55,7 @@ public sealed class HuggingFaceAdder(
         await watch(job);
         await job.Done;
         // The job may have been started by another command, under another branch or tag.
-        await matcher.RecordAliasesAsync(plan, job.Added!.Entry, cancellation);
+        await matcher.RecordAliasesAsync(plan, job.Added!.Commit, cancellation);
         return (plan, job);
     }
 

@@ -16,16 +16,16 @@ public sealed class MissingProofFetcher(
     IStoredModelSource storedModels, ContentAddressedStore store)
 {
     /// <summary>Whether an entry names a commit, has no proof, and is this node's to change.</summary>
-    private async Task<bool> IsMissingAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        entry.ProofHash is null && GitCommitProofVerifier.GetCommitId(entry.Revision) is not null
-        && await catalogue.IsAuthorAsync(entry, cancellation);
+    private async Task<bool> IsMissingAsync(ModelCommit commit, CancellationToken cancellation) =>
+        commit.ProofHash is null && GitCommitProofVerifier.GetCommitId(commit.Revision) is not null
+        && await catalogue.IsAuthorAsync(commit, cancellation);
 
     /// <summary>Adds the proof if it is missing. Returns a note for the user, or an empty string.</summary>
     internal async Task<string> AddAsync(
-        CatalogueEntry entry, HuggingFaceConnection access, CancellationToken cancellation)
+        ModelCommit commit, HuggingFaceConnection access, CancellationToken cancellation)
     {
-        if (!await IsMissingAsync(entry, cancellation)) return "";
-        var (content, problem) = await contents.GetAsync(entry, cancellation);
+        if (!await IsMissingAsync(commit, cancellation)) return "";
+        var (content, problem) = await contents.GetAsync(commit, cancellation);
         if (content is null) return GitCommitProofBuilder.None(problem).Note;
         // The resolver checks that the disk responds, so it is created after the fetch, just before the first read.
         Func<ManifestFile, string?>? resolve = null;
@@ -33,15 +33,12 @@ public sealed class MissingProofFetcher(
         // Git removes the folder only if it gets as far as using it.
         using var cleanup = new DisposeAction(() => ScratchFiles.DeleteFolder(folder));
         var (hash, note) = await proofs.BuildAsync(
-            entry.Revision, content.CommitManifest,
-            (commit, paths, ended) =>
-                commits.FetchAsync(access, entry.Repository, commit, paths, folder, _ => { }, ended),
+            commit.Revision, content.CommitManifest,
+            (id, paths, ended) => commits.FetchAsync(access, commit.Repository, id, paths, folder, _ => { }, ended),
             file => (resolve ??= LocalModelFileLocator.CreatePathResolver(storedModels, content, store))(file),
             isHashed: false, cancellation);
-        if (hash is not null) await catalogue.TryAmendAsync(entry.GetStored(), AddProof, cancellation);
+        if (hash is not null)
+            await catalogue.TryAmendAsync(commit.Entry, current => commit.Amend(current, proof: hash), cancellation);
         return note;
-
-        CatalogueEntry AddProof(CatalogueEntry current) => entry.Attachment is { } attached
-            ? current.Attach([attached with { ProofHash = hash }]) : current with { ProofHash = hash };
     }
 }

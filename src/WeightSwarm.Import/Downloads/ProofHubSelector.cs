@@ -28,9 +28,9 @@ public sealed class ProofHubSelector(
     /// </summary>
     public AddModelResult OnAdopted(AddModelResult result, V1.AdoptRequest request)
     {
-        var entry = result.Entry;
-        if (entry.ProofHash is not null && entry.IsKnownPublic()) return result;
-        if (!OriginLocation.NamesHubCommit(entry)) return result;
+        var commit = result.Commit;
+        if (commit.ProofHash is not null && commit.IsKnownPublic()) return result;
+        if (!OriginLocation.NamesHubCommit(commit)) return result;
         var proxy = ToVariables(request.Hub?.Proxy).WithoutCredentials();
         var saved = new V1.HubEnvironment
         {
@@ -39,24 +39,24 @@ public sealed class ProofHubSelector(
         };
         if (!saved.Equals(store.Values.AdoptionHub.Get())) store.Values.AdoptionHub.Save(saved);
         if (request.Hub is null || result.Proposed || result.Existing
-            || List(entry, swarm.RequireCharter().Policy) is not [var first, ..]) return result;
+            || List(commit, swarm.RequireCharter().Policy) is not [var first, ..]) return result;
         Adopted.Set();
-        if (entry.ProofHash is not null) return result;
+        if (commit.ProofHash is not null) return result;
         return result with { Notes = [.. result.Notes, $"this node will ask {first} for the commit proof"] };
     }
 
     /// <summary>Lists the hubs to ask for a commit, best first; empty if none may be asked.</summary>
-    internal List<HuggingFaceConnection> List(CatalogueEntry entry, ReplicationPolicy policy)
+    internal List<HuggingFaceConnection> List(ModelCommit commit, ReplicationPolicy policy)
     {
         List<HuggingFaceConnection> hubs = [];
         if (!settings.Latest.Get<bool>(SettingTable.WatchOrigins)) return hubs;
         var saved = store.Values.AdoptionHub.Get();
         var proxy = ToVariables(saved?.Proxy);
-        if (!policy.IsPrivate && entry.Origin.Length == 0 && OriginLocation.NamesHubCommit(entry)
+        if (!policy.IsPrivate && commit.Entry.Origin.Length == 0 && OriginLocation.NamesHubCommit(commit)
             && HuggingFaceModelReference.FindMirror(saved?.Endpoint ?? options.HubEndpoint, httpPorts.Loopback)
                 is { } mirror)
             hubs.Add(new HuggingFaceConnection($"{mirror}", Token: "", proxy));
-        if (OriginLocation.FromEntry(entry, policy)?.Hub is { } origin)
+        if (OriginLocation.FromCommit(commit, policy)?.Hub is { } origin)
         {
             var server = new HuggingFaceServerUrl(origin.Root);
             hubs.Add(new($"{server}", Token: "", proxy) { IsFromCatalogue = server != HuggingFaceServerUrl.Public });

@@ -17,12 +17,12 @@ internal sealed class PublicCommitRecorder(
     CatalogueService catalogue, OriginRegistry origins, DaemonOptions options, SwarmHandle swarm, Clock clock)
 {
     /// <summary>Whether the answer of this hub would count, and is still needed.</summary>
-    public bool ShouldAsk(CatalogueEntry commit, HuggingFaceConnection access) =>
+    public bool ShouldAsk(ModelCommit commit, HuggingFaceConnection access) =>
         !swarm.IsPrivate && !commit.IsKnownPublic() && PublicCommits.IsPublicHost(access.Server.Root.IdnHost);
 
     /// <summary>Asks a hub for a commit without a token, and amends this node's entry if it is not gated.</summary>
     /// <exception cref="CommandException">The hub is unreachable, or does not show the commit.</exception>
-    public async Task RecordAsync(CatalogueEntry commit, HuggingFaceConnection access, CancellationToken cancellation)
+    public async Task RecordAsync(ModelCommit commit, HuggingFaceConnection access, CancellationToken cancellation)
     {
         var id = GitCommitProofVerifier.GetCommitId(commit.Revision)!;
         var target = new HuggingFaceModelReference(access.Server, commit.Repository, id);
@@ -31,9 +31,7 @@ internal sealed class PublicCommitRecorder(
         using var client = new HuggingFaceClient(target, "", http, () => swarm.Timings, clock) { MaxAttempts = 1 };
         using var info = (await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, id), cancellation)).Json;
         var model = HuggingFaceJsonParser.ReadModel(info.RootElement, target, hasToken: true);
-        if (!model.IsGated && model.Commit == id) await catalogue.TryAmendAsync(commit.GetStored(), Mark, cancellation);
-
-        CatalogueEntry Mark(CatalogueEntry current) => commit.Attachment is { } attached
-            ? current.Attach([attached with { WasPublic = true }]) : current with { WasPublic = true };
+        if (!model.IsGated && model.Commit == id)
+            await catalogue.TryAmendAsync(commit.Entry, entry => commit.Amend(entry, wasPublic: true), cancellation);
     }
 }

@@ -22,7 +22,7 @@ internal interface ICommitReader
     Task<string> HashAsync(HuggingFaceFile file, CancellationToken cancellation);
 
     /// <summary>Returns the files of a catalogued revision; empty if no reachable node knows them.</summary>
-    Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(CatalogueEntry entry, CancellationToken cancellation);
+    Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(ModelCommit commit, CancellationToken cancellation);
 }
 
 /// <summary>Decides whether a repository's head is complete, and how much of it the catalogue lacks.</summary>
@@ -49,7 +49,7 @@ internal static class CommitInspector
             return Record(null, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(missing)}"));
         var licence = await LicenceInheritance.ApplyAsync(
             await commit.ReadLicenceAsync(files, cancellation), revisions,
-            entry => commit.ListCataloguedAsync(entry, cancellation));
+            known => commit.ListCataloguedAsync(known, cancellation));
         var newest = revisions.OrderByDescending(model => model.AddedMs).Take(MaxCompared).Select(model => model.Entry);
         var head = await CompareAsync(commit, files, licence.Id, newest, cancellation);
         return Record(
@@ -67,7 +67,8 @@ internal static class CommitInspector
         var (knownHashes, knownSizes) = (new HashSet<string>(), new HashSet<(string Path, long Bytes)>());
         foreach (var entry in revisions)
         {
-            var known = (await commit.ListCataloguedAsync(entry, cancellation)).ToDictionary(file => file.Path);
+            var known = (await commit.ListCataloguedAsync(entry.FirstCommit, cancellation))
+                .ToDictionary(file => file.Path);
             if (await IsSameAsync(known)) return new(0, licence, $"{entry.ModelId}");
             isSmall |= ModelLicence.AreSame(entry.Licence, licence)
                 && AttachmentRule.Allows(CommitFile.From(files), isWhole: true, [.. known.Values]);

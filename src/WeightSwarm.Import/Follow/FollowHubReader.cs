@@ -95,7 +95,7 @@ public sealed class FollowHubReader(
         if (entries.FirstOrDefault(one => $"{one.ModelId}" == modelId) is not { } entry) return;
         var named = entries.ListCommits().Where(one => one.Model == entry.Model);
         var seenMs = MainHistory.GetNextSeenMs(named, clock.Now.UnixMs);
-        await matcher.RecordHeadAsync(entry, listed.GetAliases(entry, seenMs), cancellation);
+        await matcher.RecordHeadAsync(entry.FirstCommit, listed.GetAliases(entry, seenMs), cancellation);
     }
 
     private static HuggingFaceAddRequest CreateRequest(Follower follower, FollowedRepository repository) =>

@@ -171,17 +171,17 @@ public sealed class FollowPlan
     {
         var (name, commit) = (repository.Listed.Name, repository.Listed.Commit);
         if (repository.Listed.IsOnSite) return revisions.Count > 0;
-        var entries = revisions.SelectMany(model => model.Entry.ListCommits()).ToList();
-        bool IsHead(CatalogueEntry entry)
+        var commits = revisions.SelectMany(model => model.Entry.ListCommits()).ToList();
+        bool IsHead(ModelCommit one)
         {
-            if (entry.Completeness != ModelFileSetCompleteness.Commit) return false;
-            if (entry.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))) return true;
-            if (entry.Revision != commit) return false;
-            return repository.IsGone || IsNamed(entry.Model);
+            if (one.Completeness != ModelFileSetCompleteness.Commit) return false;
+            if (one.Aliases.Commits.Any(alias => alias.Commit == commit && IsNamed(alias.Model))) return true;
+            if (one.Revision != commit) return false;
+            return repository.IsGone || IsNamed(one.Model);
         }
-        var head = entries.Find(IsHead);
+        var head = commits.Find(IsHead);
         if (head is null) return false;
-        var main = ModelReferenceResolver.FindByRef(entries.FindAll(entry => entry.Model == head.Model), GitRef.Main);
+        var main = ModelReferenceResolver.FindByRef(commits.FindAll(one => one.Model == head.Model), GitRef.Main);
         return repository.IsGone || main.IsEmpty || main.Contains(head);
 
         bool IsNamed(string model) => model.Equals(name, StringComparison.OrdinalIgnoreCase);

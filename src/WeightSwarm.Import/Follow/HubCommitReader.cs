@@ -38,8 +38,8 @@ internal sealed class HubCommitReader(
     }
 
     public async Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(
-        CatalogueEntry entry, CancellationToken cancellation) =>
-        (await contents.GetAsync(entry, cancellation)).Content?.CommitManifest.Files ?? [];
+        ModelCommit commit, CancellationToken cancellation) =>
+        (await contents.GetAsync(commit, cancellation)).Content?.CommitManifest.Files ?? [];
 
     private HuggingFaceModel Describe(ImmutableArray<HuggingFaceFile> files) =>
         new(listed.Name, listed.Commit, listed.Licence.Length > 0 ? [listed.Licence] : [], "", listed.IsGated, files);

@@ -53,7 +53,7 @@ public sealed partial class MirroredCommits(
             if (!curator.CanAttach(torrent.Entry, commit.Model)) continue;
             try
             {
-                var seen = MirroredNames.Restrict(listed.Describe(commit), own).Aliases
+                var seen = MirroredNames.RestrictAliases(new ModelCommit(listed, commit), own)
                     .WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs));
                 var manifest = await ReadAsync(site, listed, commit, torrent, known, cancellation);
                 var named = new NewCommit(commit.Model, commit.Revision, listed.Licence, [])
@@ -84,7 +84,8 @@ public sealed partial class MirroredCommits(
             if (declined.Match(listed with { Attachments = [commit] }).Any()) throw Reject("this node declines it");
             if (known.Contains(content.Hash)) continue;
             gate.CheckDownloads();
-            var bytes = await site.Limit(gate.OnReceivedAsync).ReadAttachedAsync(listed, content, cancellation);
+            var bytes = await site.Limit(gate.OnReceivedAsync)
+                .ReadAttachedAsync(listed.FirstCommit, content, cancellation);
             store.PutAttached(bytes ?? throw Reject("the site lacks a file"));
             known.Add(content.Hash);
         }

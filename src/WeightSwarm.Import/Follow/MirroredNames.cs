@@ -8,28 +8,31 @@ internal static class MirroredNames
 {
     /// <summary>Removes the aliases of a site's entry that already refer to entries from other sources.</summary>
     /// <exception cref="CommandException">Its name or its unproved revision refers to such an entry.</exception>
-    public static CatalogueEntry Restrict(CatalogueEntry entry, IReadOnlyCollection<CatalogueEntry> own)
+    public static CatalogueEntry Restrict(CatalogueEntry entry, IReadOnlyCollection<CatalogueEntry> own) => entry with
+    {
+        RepositoryId = ModelReferenceResolver.Find(entry.Model, own).IsEmpty ? entry.RepositoryId : "",
+        Attachments = [],
+        Aliases = RestrictAliases(entry.FirstCommit, own),
+    };
+
+    /// <summary>Like <see cref="Restrict"/>, but returns the remaining aliases of one commit.</summary>
+    public static ModelAliases RestrictAliases(ModelCommit commit, IReadOnlyCollection<CatalogueEntry> own)
     {
         bool IsTaken(string name) => !ModelReferenceResolver.Find(name, own).IsEmpty;
 
-        var (named, aliases) = (ModelReferenceResolver.FindCommits(entry.Model, own), entry.Aliases);
-        var isSameRevision = IsTaken($"{entry.Model}@{entry.Revision.Split('+')[0]}");
+        var (named, aliases) = (ModelReferenceResolver.FindCommits(commit.Model, own.ListCommits()), commit.Aliases);
+        var isSameRevision = IsTaken($"{commit.Model}@{commit.Revision.Split('+')[0]}");
         // A proof shows that files belong to a commit, but not that none is missing.
-        var isSubset = named.Any(other => other.Revision == entry.Revision && other.Bytes > entry.Bytes);
-        var isOtherRepository = named.Any(other => other.Repository != entry.Repository);
-        var isUnprovenRival = isSameRevision && entry.ProofHash is null;
+        var isSubset = named.Any(other => other.Revision == commit.Revision && other.Bytes > commit.Bytes);
+        var isOtherRepository = named.Any(other => other.Repository != commit.Repository);
+        var isUnprovenRival = isSameRevision && commit.ProofHash is null;
         if (isOtherRepository || isSubset || isUnprovenRival)
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.Rejected,
-                $"this network uses the name {ModelReferenceResolver.FormatShortName(entry)} for another entry");
-        return entry with
-        {
-            RepositoryId = named.IsEmpty ? entry.RepositoryId : "",
-            Attachments = [],
-            Aliases = ModelAliases.Create(
-                aliases.Refs.Where(one => !IsTaken($"{entry.Model}@{one.Name}")),
-                aliases.Names.Where(name => !IsTaken(name)), named.IsEmpty ? aliases.IsOffMain : !isSameRevision,
-                aliases.Commits.Where(one => !IsTaken(one.Model)), aliases.Torrents),
-        };
+                $"this network uses the name {commit.ShortName} for another entry");
+        return ModelAliases.Create(
+            aliases.Refs.Where(one => !IsTaken($"{commit.Model}@{one.Name}")),
+            aliases.Names.Where(name => !IsTaken(name)), named.IsEmpty ? aliases.IsOffMain : !isSameRevision,
+            aliases.Commits.Where(one => !IsTaken(one.Model)), aliases.Torrents);
     }
 }

@@ -41,20 +41,20 @@ internal sealed partial class ProofRetryLoop(
         var leftToJobs = jobs.List().Where(job => job.FinalProofError is not null || !job.IsFinished)
             .Select(job => (job.Stored.Model, job.Stored.Revision)).ToHashSet();
         var asked = new Dictionary<string, (int Fetches, int Failures)>();
-        foreach (var entry in ListDue(view))
+        foreach (var commit in ListDue(view))
         {
             if (gate.Fetches.IsPaused || swarm.Network != snapshot.Network) return;
-            var candidates = sources[entry.Model].Take(1).ToList();
-            if (snapshot.Held.ContainsKey(entry.ModelId) && !leftToJobs.Contains((entry.Model, entry.Revision)))
-                candidates.AddRange(hubs.List(entry, view.Policy));
+            var candidates = sources[commit.Model].Take(1).ToList();
+            if (snapshot.Held.ContainsKey(commit.ModelId) && !leftToJobs.Contains((commit.Model, commit.Revision)))
+                candidates.AddRange(hubs.List(commit, view.Policy));
             var usable = candidates.DistinctBy(access => access.Hub).Where(MayAsk)
-                .Where(access => entry.ProofHash is null || publicCommits.ShouldAsk(entry, access)).ToList();
+                .Where(access => commit.ProofHash is null || publicCommits.ShouldAsk(commit, access)).ToList();
             if (usable.Count == 0) continue;
-            Postpone(entry);
-            if (!await catalogue.IsAuthorAsync(entry, stopping)) continue;
+            Postpone(commit);
+            if (!await catalogue.IsAuthorAsync(commit, stopping)) continue;
             foreach (var access in usable)
             {
-                var isProved = await TryAddAsync(entry, access, stopping);
+                var isProved = await TryAddAsync(commit, access, stopping);
                 var (fetches, failures) = asked.GetValueOrDefault(access.Hub);
                 asked[access.Hub] = (fetches + 1, isProved ? failures : failures + 1);
                 if (isProved) break;
@@ -66,22 +66,22 @@ internal sealed partial class ProofRetryLoop(
     }
 
     /// <summary>Lists the commits that may be tried now: the least tried first, then the unproved and newest.</summary>
-    private List<CatalogueEntry> ListDue(SwarmView view) =>
+    private List<ModelCommit> ListDue(SwarmView view) =>
     [
         .. view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
-            .Where(entry => entry.ProofHash is null || !entry.IsKnownPublic())
-            .Where(entry => GitCommitProofVerifier.GetCommitId(entry.Revision) is not null)
-            .Where(entry => GetAttempts(entry).DueMs <= Clock.Now.MonotonicMs)
-            .OrderBy(entry => (GetAttempts(entry).Count, entry.ProofHash is not null)),
+            .Where(commit => commit.ProofHash is null || !commit.IsKnownPublic())
+            .Where(commit => GitCommitProofVerifier.GetCommitId(commit.Revision) is not null)
+            .Where(commit => GetAttempts(commit).DueMs <= Clock.Now.MonotonicMs)
+            .OrderBy(commit => (GetAttempts(commit).Count, commit.ProofHash is not null)),
     ];
 
-    private (int Count, long DueMs) GetAttempts(CatalogueEntry entry) =>
-        _attempts.GetValueOrDefault((entry.ModelId, entry.Revision));
+    private (int Count, long DueMs) GetAttempts(ModelCommit commit) =>
+        _attempts.GetValueOrDefault((commit.ModelId, commit.Revision));
 
-    private void Postpone(CatalogueEntry entry)
+    private void Postpone(ModelCommit commit)
     {
-        var count = GetAttempts(entry).Count;
-        _attempts[(entry.ModelId, entry.Revision)] =
+        var count = GetAttempts(commit).Count;
+        _attempts[(commit.ModelId, commit.Revision)] =
             (count + 1, Clock.Now.MonotonicMs + Backoff.Compute(IntervalMs / 2, count, MaxRetryMs));
     }
 
@@ -96,23 +96,23 @@ internal sealed partial class ProofRetryLoop(
     }
 
     /// <summary>Returns false if this node's entry still lacks its proof, or the hub fails.</summary>
-    private async Task<bool> TryAddAsync(CatalogueEntry entry, HuggingFaceConnection access, CancellationToken stopping)
+    private async Task<bool> TryAddAsync(ModelCommit commit, HuggingFaceConnection access, CancellationToken stopping)
     {
         try
         {
-            if (await proofs.AddAsync(entry, access, stopping) is { Length: > 0 } note)
+            if (await proofs.AddAsync(commit, access, stopping) is { Length: > 0 } note)
             {
-                LogResult(entry.Model, note);
-                var updated = (await swarm.GetViewAsync(stopping))?.Find(entry.ModelId)?.Entry;
-                if (updated?.FindCommit(entry.Model, entry.Revision)?.ProofHash is null) return false;
+                LogResult(commit.Model, note);
+                var updated = (await swarm.GetViewAsync(stopping))?.Find(commit.ModelId)?.Entry;
+                if (updated?.FindCommit(commit.Model, commit.Revision)?.ProofHash is null) return false;
             }
-            if (publicCommits.ShouldAsk(entry, access)) await publicCommits.RecordAsync(entry, access, stopping);
+            if (publicCommits.ShouldAsk(commit, access)) await publicCommits.RecordAsync(commit, access, stopping);
             return true;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             // The input is untrusted, and a missing proof is no reason to stop the daemon.
-            LogResult(entry.Model, e.Message);
+            LogResult(commit.Model, e.Message);
             return false;
         }
     }

@@ -50,9 +50,9 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     }
 
     /// <summary>Fetches a manifest and checks it against its entry, or throws <see cref="CommandException"/>.</summary>
-    public async Task<Manifest> ReadManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        Manifest.Parse(await GetManifestAsync(entry, cancellation)).Manifest
-        ?? throw Refuse(SiteLayout.GetPath(entry.ModelId, SiteLayout.Manifest), "is not a valid manifest");
+    public async Task<Manifest> ReadManifestAsync(ModelCommit commit, CancellationToken cancellation) =>
+        Manifest.Parse(await GetManifestAsync(commit, cancellation)).Manifest
+        ?? throw Refuse(SiteLayout.GetPath(commit.ModelId, SiteLayout.Manifest), "is not a valid manifest");
 
     /// <summary>
     /// Fetches and checks a model's manifest, .torrent and proof, or throws <see cref="CommandException"/>.
@@ -61,8 +61,9 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     public async Task<SiteModelMetadata> ReadModelAsync(
         CatalogueEntry entry, CancellationToken cancellation, bool isMirrored = true)
     {
-        var manifest = await GetManifestAsync(entry, cancellation);
-        var torrent = await GetAsync(entry, SiteLayout.Torrent, entry.MetainfoHash, entry.MetainfoBytes, cancellation);
+        var manifest = await GetManifestAsync(entry.FirstCommit, cancellation);
+        var torrent = await GetAsync(
+            entry.FirstCommit, SiteLayout.Torrent, entry.MetainfoHash, entry.MetainfoBytes, cancellation);
         var (content, problem) = ModelContentProvider.Check(entry, manifest, torrent);
         if (content is null) throw Refuse(SiteLayout.GetPath(entry.ModelId, ""), $"cannot be used: {problem}");
         if (entry.ProofHash is not { } hash) return new SiteModelMetadata(content, torrent, null);
@@ -70,7 +71,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         byte[] proof;
         try
         {
-            proof = await GetAsync(entry, SiteLayout.Proof, hash, GitCommitProof.MaxBytes, cancellation);
+            proof = await GetAsync(entry.FirstCommit, SiteLayout.Proof, hash, GitCommitProof.MaxBytes, cancellation);
         }
         catch (CommandException e) when (e.Code == ErrorCode.NotOnSite && !isMirrored)
         {
@@ -85,12 +86,12 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
 
     /// <summary>Fetches a manifest, proof or file of an attached commit; null if the site lacks it.</summary>
     public async Task<byte[]?> ReadAttachedAsync(
-        CatalogueEntry entry, AttachedContent content, CancellationToken cancellation)
+        ModelCommit commit, AttachedContent content, CancellationToken cancellation)
     {
         try
         {
             var name = CommitAttachment.GetFileName(content.Hash);
-            return await GetAsync(entry, name, content.Hash, content.MaxBytes, cancellation);
+            return await GetAsync(commit, name, content.Hash, content.MaxBytes, cancellation);
         }
         catch (CommandException e) when (e.Code == ErrorCode.NotOnSite)
         {
@@ -107,18 +108,17 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
                 "may have replaced the site; ask its publisher for the current link");
     }
 
-    private Task<byte[]> GetManifestAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        entry.Attachment is { ManifestHash: var hash }
-            ? GetAsync(entry, CommitAttachment.GetFileName(hash), hash, Manifest.MaxBytes, cancellation)
-            : GetAsync(entry, SiteLayout.Manifest, entry.ManifestHash, Manifest.MaxBytes, cancellation);
+    private Task<byte[]> GetManifestAsync(ModelCommit commit, CancellationToken cancellation) => GetAsync(
+        commit, commit.IsAttached ? CommitAttachment.GetFileName(commit.ManifestHash) : SiteLayout.Manifest,
+        commit.ManifestHash, Manifest.MaxBytes, cancellation);
 
     private async Task<byte[]> GetAsync(
-        CatalogueEntry entry, string name, Hash256 hash, long maxBytes, CancellationToken cancellation)
+        ModelCommit commit, string name, Hash256 hash, long maxBytes, CancellationToken cancellation)
     {
-        var path = SiteLayout.GetPath(entry.ModelId, name);
+        var path = SiteLayout.GetPath(commit.ModelId, name);
         var bytes = await GetAsync(path, maxBytes, cancellation);
         return Hash256.Compute(bytes) == hash ? bytes
-            : throw Refuse(path, $"does not match its hash in the signed entry of {entry.Model}");
+            : throw Refuse(path, $"does not match its hash in the signed entry of {commit.Model}");
     }
 
     private async Task<byte[]> GetAsync(string path, long maxBytes, CancellationToken cancellation)

@@ -50,7 +50,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
         // The names in a proof are another member's text, and backticks would mark a command.
         var paths = SentenceFormatter.JoinFirst([.. omission.Paths.Select(path => $"'{PlainText.Sanitise(path)}'")]);
         return new Diagnostic(
-            DiagnosticKinds.FilesOmitted, ModelReferenceResolver.FormatShortName(entry),
+            DiagnosticKinds.FilesOmitted, entry.ShortName,
             $"{entry.Model} was catalogued without {paths}{(omission.IsOnlyJunk ? ", which it does not need" : "")}",
             $"The founder or a curator completes it with `weightswarm add {omission.Arguments}`");
     }

@@ -58,7 +58,7 @@ internal sealed class GatewayChecker(
     public string? DescribeUnserved(IReadOnlyList<GatewayUrl> gateways, SwarmSnapshot snapshot)
     {
         var names = snapshot.View!.Models.Where(model => SelectServing(gateways, model.Entry).Count == 0)
-            .Select(model => ModelReferenceResolver.FormatShortName(model.Entry)).Distinct().ToList();
+            .Select(model => model.Entry.ShortName).Distinct().ToList();
         if (gateways.Count == 0 || names.Count == 0) return null;
         return $"no listed gateway serves {Plural.Format(names.Count, "model")}, which visitors therefore cannot get " +
             $"with a browser or hf: {SentenceFormatter.JoinFirst(names)}. Check `weightswarm declined` and " +

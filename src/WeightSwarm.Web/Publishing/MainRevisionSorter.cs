@@ -20,20 +20,20 @@ internal sealed class MainRevisionSorter(ImmutableArray<CatalogueEntry> entries)
         return sorted;
     }
 
-    protected override ImmutableArray<CatalogueEntry> Find(string name) => FindUntrusted(name, entries);
+    protected override ImmutableArray<ModelCommit> Find(string name) => FindUntrusted(name, entries);
 
     // A name without a quantisation needs no file list.
     protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-        CatalogueEntry entry, CancellationToken cancellation) =>
+        ModelCommit entry, CancellationToken cancellation) =>
         Task.FromResult<(IEnumerable<string>?, string)>(([], ""));
 
-    protected override string SuggestFileList(CatalogueEntry entry) => "";
+    protected override string SuggestFileList(ModelCommit entry) => "";
 
     private async Task<Hash256?> FindMainAsync(string name, CancellationToken cancellation)
     {
         try
         {
-            return entries.Length == 1 ? null : (await ResolveAsync(name, [], cancellation))?.Entry.ModelId;
+            return entries.Length == 1 ? null : (await ResolveAsync(name, [], cancellation))?.Commit.ModelId;
         }
         catch (CommandException)
         {

@@ -101,7 +101,7 @@ internal sealed class ModelCardStore(
         var folder = Path.Combine(state.FolderPath, "model-card");
         try
         {
-            var job = new RestoreJob(entry, folder, [new FileGlob(card.Path)], SwarmOnly: true);
+            var job = new RestoreJob(entry.FirstCommit, folder, [new FileGlob(card.Path)], SwarmOnly: true);
             await restorer.RestoreAsync(job, _ => { }, either.Token);
             return Put(card, await File.ReadAllBytesAsync(Path.Combine(folder, card.Path), cancellation));
         }
@@ -120,7 +120,7 @@ internal sealed class ModelCardStore(
 
     private Summary? Describe(CatalogueEntry entry)
     {
-        var hash = entry.GetLatestCommit().Attachment?.ManifestHash ?? entry.ManifestHash;
+        var hash = entry.GetLatestCommit().ManifestHash;
         if (_byManifest.TryGetValue(hash, out var known)) return known;
         if (store.Content.Read(hash).Bytes is not { } bytes
             || Manifest.Parse(bytes).Manifest?.Files is not { } files) return null;

@@ -13,7 +13,7 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
     // hf takes larger files only from Hugging Face.
     private const long MaxHubFileBytes = 50_000_000_000;
 
-    private readonly CatalogueEntry _entry = model.Entry.GetLatestCommit();
+    private readonly ModelCommit _commit = model.Entry.GetLatestCommit();
     private readonly ImmutableArray<ManifestFile> _files = content?.CommitManifest.Files ?? [];
 
     private string Folder => ShellQuoting.Quote("./" + Path.GetFileName(model.Entry.Model));
@@ -49,7 +49,7 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
                 <p>With Transmission, aria2 or rtorrent:</p>
                 <p class="chips"><a href="{model.Site.Version1Magnet}">v1 magnet link</a>
                 <a href="{SiteLayout.Version1Torrent}" rel="nofollow">v1 .torrent file</a>
-                """))}</p>{(_entry.Attachment is null ? Html.None : Html.Of($"""
+                """))}</p>{(!_commit.IsAttached ? Html.None : Html.Of($"""
                 <p class="small">The torrents have the same weights, with the small files of an earlier commit. The
                 files that have changed since are linked <a href="#files">below</a>.</p>
                 """))}
@@ -64,7 +64,7 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
     {
         var isWhole = tag.Length == 0;
         var what = $"{(isWhole ? "All files" : tag)} " +
-            $"({ByteSize.Format(isWhole ? _entry.Bytes : files.Sum(file => file.Bytes))})";
+            $"({ByteSize.Format(isWhole ? _commit.Bytes : files.Sum(file => file.Bytes))})";
         if (!isWhole && files is [var only] && model.Gateways is [var first, ..]
             && content!.Manifest.Files.Contains(only) && first.GetFolder(content) is { } folder)
             return Html.Of($"""
@@ -82,7 +82,7 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
             .Sum(file => file.Bytes);
         var usual = ModelMetadataReplyMapper.FindDefaultQuantisation([.. _files.Select(file => file.Path)]);
         // A command would take such a path for an option.
-        if (ggufBytes <= _entry.Bytes / 2 || usual is not var (tag, paths) || paths.Any(path => path.StartsWith('-')))
+        if (ggufBytes <= _commit.Bytes / 2 || usual is not var (tag, paths) || paths.Any(path => path.StartsWith('-')))
             return ("", _files);
         return (tag, _files.RemoveAll(file => !paths.Contains(file.Path)));
     }
@@ -104,8 +104,8 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
 
     private string FormatHubCommand(GatewayUrl gateway, ImmutableArray<ManifestFile> files) =>
         $"HF_HUB_DISABLE_IMPLICIT_TOKEN=1 HF_ENDPOINT={ShellQuoting.Quote($"{gateway}")} hf download "
-        + ShellQuoting.Quote(DatasetName.GetId(_entry.Repository))
+        + ShellQuoting.Quote(DatasetName.GetId(_commit.Repository))
         + string.Concat(files.Select(file => $" {ShellQuoting.Quote(file.Path)}"))
-        + (_entry.IsDataset ? " --repo-type dataset" : "")
-        + $" --revision {ShellQuoting.Quote(_entry.Revision)} --local-dir {Folder}";
+        + (_commit.IsDataset ? " --repo-type dataset" : "")
+        + $" --revision {ShellQuoting.Quote(_commit.Revision)} --local-dir {Folder}";
 }

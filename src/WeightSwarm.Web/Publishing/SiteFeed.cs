@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -43,7 +42,7 @@ internal sealed record SiteFeed(string File, string Title, bool IsVersion1, Func
         // Clients drop an item whose title or guid they have seen, or that is older than those they keep.
         var again = dateMs == model.Site.AddedMs ? "" : FormattableString.Invariant($"-{dateMs}");
         return Html.Of($"""
-            <item><title>{ModelReferenceResolver.FormatShortName(entry)} [{id[..12]}{again}]</title>
+            <item><title>{entry.ShortName} [{id[..12]}{again}]</title>
             <guid isPermaLink="false">{id}{again}</guid>
             <link>{(url.Length == 0 ? magnet : url + model.GetPath(SitePages.Index))}</link>
             <pubDate>{SitePages.FormatDate(dateMs, "r")}</pubDate>

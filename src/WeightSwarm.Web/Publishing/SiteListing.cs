@@ -87,7 +87,7 @@ internal static class SiteListing
                 OriginState = OriginStatusMapper.Map(model, view.Policy)?.State ?? "",
                 IsVanished = model.Origin.HasVanished,
             };
-            var name = ModelReferenceResolver.FormatShortName(entry);
+            var name = entry.ShortName;
             var isUnique = !name.StartsWith('-')
                 && ModelReferenceResolver.Find(name, [.. byName[entry.Model]]) is [var only]
                 && only.ModelId == entry.ModelId;

@@ -17,16 +17,16 @@ internal static class SiteModelPage
     public static Html Render(
         SitePages pages, ListedModel model, ModelContent? content, V1.ProofInfo? proof, ShownCard card)
     {
-        var (entry, site) = (model.Entry.GetLatestCommit(), model.Site);
+        var (commit, site) = (model.Entry.GetLatestCommit(), model.Site);
         // A browser checks nothing, so it gets no link to a file that may be false.
         var isContradicted = proof is { WrongFile: true };
         if (isContradicted) model = model with { Gateways = [] };
         var warnings = ListWarnings(model);
         if (proof is { Problem.Length: > 0 }) warnings = warnings.Prepend($"The commit proof fails: {proof.Problem}");
         var downloads = new SiteDownloads(pages, model, content);
-        return pages.Render(entry.Model, "../../", $"""
-            <section class="answer site-answer"><h1><bdi>{entry.Model}</bdi></h1>
-            <p class="lead">{Summarise(entry, card.Task)}</p>
+        return pages.Render(commit.Model, "../../", $"""
+            <section class="answer site-answer"><h1><bdi>{commit.Model}</bdi></h1>
+            <p class="lead">{Summarise(commit, card.Task)}</p>
             <p class="small">{SitePages.FormatCopies(site)} on {pages.Date}: {SitePages.FormatHealth(site)}.
             That says nothing about whether the model is harmless to run.</p>
             </section>
@@ -42,19 +42,19 @@ internal static class SiteModelPage
             {(content is null ? Html.None : RenderFiles(content, model.Gateways, linksAttached: !isContradicted))}
             {Html.Card("about", "Details", "", $"""
                 <dl class="facts">
-                {RenderRow("Licence", entry.Licence)}
-                {RenderRow("Size", $"{ByteSize.Format(entry.Bytes)} in {Plural.Format(entry.Files, "file")}")}
-                {RenderRow("Parameters", SiteModelList.FormatParameters(entry))}
+                {RenderRow("Licence", commit.Entry.Licence)}
+                {RenderRow("Size", $"{ByteSize.Format(commit.Bytes)} in {Plural.Format(commit.Files, "file")}")}
+                {RenderRow("Parameters", SiteModelList.FormatParameters(commit.Entry))}
                 {RenderRow("Quantisation", SiteModelList.FormatQuantisation(model))}
-                {RenderRow("Architecture", entry.WeightMetadata?.Architecture ?? "")}
-                {RenderRow("Revision", entry.Revision)}{Html.Each(
-                    model.Entry.ListCommits().Reverse().Where(commit => commit != entry),
-                    commit => RenderRow("Other commit", commit.Revision))}
+                {RenderRow("Architecture", commit.Entry.WeightMetadata?.Architecture ?? "")}
+                {RenderRow("Revision", commit.Revision)}{Html.Each(
+                    model.Entry.ListCommits().Reverse().Where(other => other != commit),
+                    other => RenderRow("Other commit", other.Revision))}
                 {RenderRow("Proof", DescribeProof(proof))}
-                {RenderRow("Origin", entry.Origin.Length > 0 ? entry.Origin : entry.Source)}
+                {RenderRow("Origin", commit.Entry.Origin.Length > 0 ? commit.Entry.Origin : commit.Entry.Source)}
                 {RenderRow("Status", SitePages.FormatOrigin(site))}
                 {RenderRow("Added", SitePages.FormatDate(site.AddedMs))}
-                {RenderRow("Model id", entry.ModelId.ToString())}
+                {RenderRow("Model id", commit.ModelId.ToString())}
                 </dl>
                 """)}
             {RenderRelatives(model)}
@@ -70,10 +70,10 @@ internal static class SiteModelPage
                 """))}</ul>
             """);
 
-    private static string Summarise(CatalogueEntry entry, string task) => SiteModelList.Join(
+    private static string Summarise(ModelCommit commit, string task) => SiteModelList.Join(
         task.Length is > 0 and <= MaxTaskLength ? SentenceFormatter.Capitalise(task.Replace('-', ' ')) : "",
-        SiteModelList.FormatParameters(entry) is { Length: > 0 } count ? $"{count} parameters" : "",
-        ByteSize.Format(entry.Bytes), entry.Licence.Length > 0 ? $"Licence: {entry.Licence}" : "");
+        SiteModelList.FormatParameters(commit.Entry) is { Length: > 0 } count ? $"{count} parameters" : "",
+        ByteSize.Format(commit.Bytes), commit.Entry.Licence.Length > 0 ? $"Licence: {commit.Entry.Licence}" : "");
 
     private static Html RenderFiles(ModelContent content, IReadOnlyList<GatewayUrl> gateways, bool linksAttached)
     {

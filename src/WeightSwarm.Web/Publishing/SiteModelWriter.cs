@@ -72,12 +72,11 @@ internal sealed class SiteModelWriter(
         return model with
         {
             Site = model.Site with { Entry = entry },
-            Reference = model.Reference == $"{entry.ModelId}"
-                ? ModelReferenceResolver.FormatExact(latest) : ModelReferenceResolver.FormatShortName(latest),
+            Reference = model.Reference == $"{entry.ModelId}" ? latest.ExactName : latest.ShortName,
         };
 
         bool HasProof(CommitAttachment commit) => commit.ProofHash is { } hash && store.Content.GetSize(hash) != null
-            && proofs.FindRejection(entry.Describe(commit)) is null;
+            && proofs.FindRejection(new ModelCommit(entry, commit)) is null;
     }
 
     /// <summary>Lists the names of all files in a model's folder.</summary>
@@ -97,7 +96,7 @@ internal sealed class SiteModelWriter(
         var inputs = string.Join(
             '\n', pages.Version, Hash256.Compute(RecordBodyCodec.MapEntry(entry).ToByteArray()), model.Reference,
             site.AddedMs, site.Health, site.Copies, site.Target, site.OriginState, site.IsVanished, CountMissing(entry),
-            proofs.FindRejection(entry), proofs.FindMismatch(entry.GetLatestCommit()),
+            proofs.FindRejection(entry.FirstCommit), proofs.FindMismatch(entry.GetLatestCommit()),
             model.IsStoredHere, cards.HasCard(entry),
             SiteModelPage.RenderRelatives(model), string.Join(' ', model.Gateways));
         if (published is not null && folder.Record[page] == ComputeStamp(published))
@@ -133,7 +132,7 @@ internal sealed class SiteModelWriter(
         {
             // Readers refuse a model whose entry names a proof that the site cannot supply.
             var lacksProof = version1.Length > 0
-                && (GetVersion(SiteLayout.Proof).Length == 0 || proofs.FindRejection(entry) is not null);
+                && (GetVersion(SiteLayout.Proof).Length == 0 || proofs.FindRejection(entry.FirstCommit) is not null);
             var listed = lacksProof ? entry with { ProofHash = null } : entry;
             return model with
             {
@@ -163,7 +162,7 @@ internal sealed class SiteModelWriter(
         }
         catch (CommandException e)
         {
-            if (proofs.FindMismatch(content.Entry) is { } mismatch)
+            if (proofs.FindMismatch(content.Commit) is { } mismatch)
                 return new() { Problem = mismatch, WrongFile = true };
             return e.Code == ErrorCode.ProofRefused ? new() { Problem = PlainText.Sanitise(e.Message) } : null;
         }

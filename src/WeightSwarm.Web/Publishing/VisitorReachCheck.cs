@@ -20,7 +20,7 @@ internal static class VisitorReachCheck
         PeerReachability reach)
     {
         var models = Find(reach, HasOpenPorts).Where(entry => checker.SelectServing(gateways, entry).Count == 0)
-            .Select(ModelReferenceResolver.FormatShortName).Distinct().Order(StringComparer.Ordinal).ToList();
+            .Select(one => one.ShortName).Distinct().Order(StringComparer.Ordinal).ToList();
         var remedy = gateways.Count > 0
             ? "No listed gateway serves these. Run `weightswarm declined` on the gateway to see its rules"
             : "Set network.gateway-port on a node with a public address, and list that gateway with " +

@@ -37,11 +37,6 @@ public sealed record CatalogueEntry
         init => Commits = value.IsEmpty ? CommitList.Empty : CommitList.Create(value);
     }
 
-    /// <summary>The attached commit that this value describes; null in every entry that is signed or stored.</summary>
-    public CommitAttachment? Attachment { get; internal init; }
-
-    internal CatalogueEntry? AttachedTo { get; init; }
-
     /// <summary>Whether the Git commit was outdated when the model was added: no branch or tag pointed at it.</summary>
     public bool IsOldCommit { get; init; }
 
@@ -114,6 +109,9 @@ public sealed record CatalogueEntry
 
     /// <summary>The name on Hugging Face: ORG/MODEL or datasets/ORG/NAME.</summary>
     public string Repository => DatasetName.ToRepository(Model, Source);
+
+    /// <inheritdoc cref="ModelCommit.ShortName"/>
+    public string ShortName => this.FirstCommit.ShortName;
 
     /// <summary>Number of slices: runs of torrent pieces that nodes fetch and store as a unit.</summary>
     public int Slices => SliceLeaves.Length;

@@ -23,7 +23,7 @@ public sealed record CatalogueProposal(
     public bool AddsOnlyCommits { get; private init; }
 
     /// <summary>The commits that accepting would add, oldest first.</summary>
-    public IEnumerable<CatalogueEntry> Commits => Entry.ListCommits().Skip(AddsOnlyCommits ? 1 : 0);
+    public IEnumerable<ModelCommit> Commits => Entry.ListCommits().Skip(AddsOnlyCommits ? 1 : 0);
 
     /// <summary>Returns what the proposal adds to the model's entry, if any; null if that is nothing.</summary>
     public CatalogueProposal? Except(CatalogueEntry? catalogued)
@@ -35,16 +35,16 @@ public sealed record CatalogueProposal(
     }
 
     /// <summary>Returns the proposed commit that a reference means. A name alone means the one last on main.</summary>
-    public CatalogueEntry FindCommit(string reference = "") =>
+    public ModelCommit FindCommit(string reference = "") =>
         ListNamed(reference).OrderBy(one => one.Aliases.FindRef(GitRef.Main)?.SeenMs).Last();
 
     /// <summary>Narrows a proposal of commits to those that a reference names. A model stays whole.</summary>
     public CatalogueProposal Select(string reference) => !AddsOnlyCommits ? this
         : this with { Entry = Entry with { Attachments = [.. ListNamed(reference).Select(one => one.Attachment!)] } };
 
-    private IEnumerable<CatalogueEntry> ListNamed(string reference)
+    private IEnumerable<ModelCommit> ListNamed(string reference)
     {
-        var named = Commits.Intersect(ModelReferenceResolver.FindCommits(reference, [Entry])).ToList();
+        var named = Commits.Intersect(ModelReferenceResolver.FindCommits(reference, [.. Entry.ListCommits()])).ToList();
         return named.Count > 0 ? named : Commits;
     }
 

@@ -1,59 +1,44 @@
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>
-/// Presents each commit of an entry as an entry, so that names, branches and ranks follow one set of rules. Such a
-/// description is only for reading files: storage and the catalogue use its <see cref="GetStored"/>.
-/// </summary>
+/// <summary>Lists and changes the commits of an entry.</summary>
 public static class EntryCommits
 {
-    /// <summary>Returns the entry that is signed and stored: the one that a commit is attached to, or itself.</summary>
-    public static CatalogueEntry GetStored(this CatalogueEntry commit) => commit.AttachedTo ?? commit;
+    extension(CatalogueEntry entry)
+    {
+        /// <summary>The commit that has exactly the files of the entry's torrent.</summary>
+        public ModelCommit FirstCommit => new(entry);
+    }
 
-    /// <summary>Lists the entry itself, and then its attached commits, oldest first.</summary>
-    public static IEnumerable<CatalogueEntry> ListCommits(this CatalogueEntry entry) =>
-        entry.Attachments.IsEmpty ? [entry] : entry.Attachments.Select(entry.Describe).Prepend(entry);
+    /// <summary>Lists the first commit of each entry.</summary>
+    public static ImmutableArray<ModelCommit> ListFirstCommits(this IEnumerable<CatalogueEntry> entries) =>
+        [.. entries.Select(entry => entry.FirstCommit)];
+
+    /// <summary>Lists the entry's first commit, and then its attached commits, oldest first.</summary>
+    public static IEnumerable<ModelCommit> ListCommits(this CatalogueEntry entry) =>
+        entry.Attachments.IsEmpty ? [entry.FirstCommit]
+            : entry.Attachments.Select(one => new ModelCommit(entry, one)).Prepend(entry.FirstCommit);
 
     /// <summary>Lists the commits of all the entries.</summary>
-    public static ImmutableArray<CatalogueEntry> ListCommits(this IEnumerable<CatalogueEntry> entries) =>
+    public static ImmutableArray<ModelCommit> ListCommits(this IEnumerable<CatalogueEntry> entries) =>
         [.. entries.SelectMany(ListCommits)];
 
     /// <summary>Returns the entries that the commits belong to, each once.</summary>
-    public static ImmutableArray<CatalogueEntry> ListStored(this IEnumerable<CatalogueEntry> commits) =>
-        [.. commits.Select(GetStored).Distinct<CatalogueEntry>(ReferenceEqualityComparer.Instance)];
+    public static ImmutableArray<CatalogueEntry> ListEntries(this IEnumerable<ModelCommit> commits) =>
+        [.. commits.Select(commit => commit.Entry).Distinct<CatalogueEntry>(ReferenceEqualityComparer.Instance)];
 
-    /// <summary>Returns the commit that was main last; the entry itself if none was.</summary>
-    public static CatalogueEntry GetLatestCommit(this CatalogueEntry entry) =>
+    /// <summary>Returns the commit that was main last; the first commit if none was.</summary>
+    public static ModelCommit GetLatestCommit(this CatalogueEntry entry) =>
         entry.ListCommits().MaxBy(commit => commit.Aliases.FindRef(GitRef.Main)?.SeenMs ?? -1)!;
 
     /// <summary>Returns an entry's commit with this name and revision, or null.</summary>
-    public static CatalogueEntry? FindCommit(this CatalogueEntry entry, string model, string revision) =>
+    public static ModelCommit? FindCommit(this CatalogueEntry entry, string model, string revision) =>
         entry.ListCommits().FirstOrDefault(commit => commit.Model == model && commit.Revision == revision);
 
-    /// <summary>Describes one attached commit.</summary>
-    public static CatalogueEntry Describe(this CatalogueEntry entry, CommitAttachment attachment) => entry with
-    {
-        AttachedTo = entry,
-        Attachment = attachment,
-        Attachments = [],
-        Model = attachment.Model,
-        Revision = attachment.Revision,
-        ProofHash = attachment.ProofHash,
-        WasPublic = attachment.WasPublic,
-        LicenceTag = attachment.LicenceTag ?? entry.LicenceTag,
-        Aliases = attachment.Aliases,
-        Bytes = attachment.Bytes,
-        Files = attachment.Files,
-        KeepsHiddenFiles = true,
-        Completeness = ModelName.IsCommit(attachment.Revision)
-            ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
-    };
-
     /// <summary>Lists the commits that were withdrawn from an entry, oldest first.</summary>
-    public static IEnumerable<CatalogueEntry> ListWithdrawnCommits(this CatalogueEntry entry) =>
-        entry.Commits.All.Where(one => one.IsWithdrawn).Select(entry.Describe);
+    public static IEnumerable<ModelCommit> ListWithdrawnCommits(this CatalogueEntry entry) =>
+        entry.Commits.All.Where(one => one.IsWithdrawn).Select(one => new ModelCommit(entry, one));
 
     /// <summary>
     /// Attaches commits, and adds their safety labels to the entry's. A commit that is attached already keeps its

@@ -8,7 +8,7 @@ public static class MainHistory
     /// first. Commits known only from other branches, tags or pull requests are dropped. Entries without a Git ref
     /// cannot be ordered, and form one last group.
     /// </summary>
-    public static List<ImmutableArray<CatalogueEntry>> List(IEnumerable<CatalogueEntry> commits)
+    public static List<ImmutableArray<ModelCommit>> List(IEnumerable<ModelCommit> commits)
     {
         var byCommit = commits.GroupBy(CommitEntryRanking.GetKey).ToList();
         var groups = byCommit.Where(same => same.Any(one => GetSeenMs(one) is not null))
@@ -23,7 +23,7 @@ public static class MainHistory
     /// Lists the other sets of weights that the name led to before a commit, most recent first, each at its last
     /// commit. Empty unless the commit was recorded as main.
     /// </summary>
-    public static IEnumerable<CatalogueEntry> ListEarlier(CatalogueEntry commit, IEnumerable<CatalogueEntry> commits) =>
+    public static IEnumerable<ModelCommit> ListEarlier(ModelCommit commit, IEnumerable<ModelCommit> commits) =>
         List(commits.Where(one => one.Model == commit.Model))
             .SkipWhile(same => CommitEntryRanking.GetKey(same[0]) != CommitEntryRanking.GetKey(commit)).Skip(1)
             .SelectMany(same => CommitEntryRanking.OrderAsSources(same))
@@ -33,22 +33,22 @@ public static class MainHistory
     /// Lists a commit, and then the commits of main with the same weights, to be tried until one's attached files are
     /// available. The torrent's own commit needs none, and ends the list.
     /// </summary>
-    public static IEnumerable<CatalogueEntry> ListFallbacks(CatalogueEntry commit) =>
-        List(commit.GetStored().ListCommits()).SelectMany(same => same).Where(one => one != commit).Prepend(commit)
-            .TakeWhile(one => one.Attachment is not null).Append(commit.GetStored());
+    public static IEnumerable<ModelCommit> ListFallbacks(ModelCommit commit) =>
+        List(commit.Entry.ListCommits()).SelectMany(same => same).Where(one => one != commit).Prepend(commit)
+            .TakeWhile(one => one.IsAttached).Append(commit.Entry.FirstCommit);
 
     /// <summary>Names the most recent earlier revision that is available, for a message; empty if none is.</summary>
     public static string SuggestEarlier(
-        CatalogueEntry commit, IEnumerable<CatalogueEntry> entries, Func<CatalogueEntry, bool> isAvailable) =>
+        ModelCommit commit, IEnumerable<CatalogueEntry> entries, Func<ModelCommit, bool> isAvailable) =>
         ListEarlier(commit, entries.ListCommits()).FirstOrDefault(isAvailable) is { } earlier
-            ? $"the earlier revision {ModelReferenceResolver.FormatShortName(earlier)} is available" : "";
+            ? $"the earlier revision {earlier.ShortName} is available" : "";
 
     /// <summary>
     /// Returns a time, in Unix milliseconds, at which a branch wins over all that the entries record, even if their
     /// authors' clocks were ahead.
     /// </summary>
-    public static long GetNextSeenMs(IEnumerable<CatalogueEntry> commits, long nowMs) =>
-        commits.SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(nowMs).Max();
+    public static long GetNextSeenMs(IEnumerable<ModelCommit> commits, long nowMs) =>
+        commits.SelectMany(commit => commit.Aliases.Refs).Select(one => one.SeenMs + 1).Append(nowMs).Max();
 
-    private static long? GetSeenMs(CatalogueEntry commit) => commit.Aliases.FindRef(GitRef.Main)?.SeenMs;
+    private static long? GetSeenMs(ModelCommit commit) => commit.Aliases.FindRef(GitRef.Main)?.SeenMs;
 }

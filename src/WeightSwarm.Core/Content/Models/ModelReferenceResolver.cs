@@ -19,12 +19,11 @@ public static class ModelReferenceResolver
     /// matches an entry's own torrent, or else the one that it came from.
     /// </summary>
     public static ImmutableArray<CatalogueEntry> Find(string text, IReadOnlyCollection<CatalogueEntry> entries) =>
-        FindCommits(text, entries).ListStored();
+        FindCommits(text, entries.ListCommits()).ListEntries();
 
-    /// <summary>Like <see cref="Find"/>, but returns the commits that match; see <see cref="EntryCommits"/>.</summary>
-    public static ImmutableArray<CatalogueEntry> FindCommits(string text, IReadOnlyCollection<CatalogueEntry> entries)
+    /// <summary>Like <see cref="Find"/>, but selects among commits.</summary>
+    public static ImmutableArray<ModelCommit> FindCommits(string text, IReadOnlyCollection<ModelCommit> entries)
     {
-        entries = entries.ListCommits();
         var hash = MagnetLink.Parse(text)?.InfoHashes.Last();
         var exact = entries.Where(entry => MatchesExactly(entry, hash ?? text)).ToImmutableArray();
         if (!exact.IsEmpty) return exact;
@@ -47,15 +46,15 @@ public static class ModelReferenceResolver
 
         if (!found.IsEmpty || address.SplitTag() is not (var untagged, { Length: > 0 } tag)) return found;
         return FilterByRevision(FindByName(untagged.Name, entries), untagged.Revision)
-            .RemoveAll(entry => !entry.Source.EndsWith($":{tag}", StringComparison.OrdinalIgnoreCase)
-                && !(entry.Source.Length > 0 && entry.Aliases.Refs.Any(one => IsSame(one.Name, tag))));
+            .RemoveAll(entry => !entry.Entry.Source.EndsWith($":{tag}", StringComparison.OrdinalIgnoreCase)
+                && !(entry.Entry.Source.Length > 0 && entry.Aliases.Refs.Any(one => IsSame(one.Name, tag))));
     }
 
     /// <summary>
     /// Returns all entries of the models that a name refers to, ignoring case. A former name counts only if no model
     /// has that name now.
     /// </summary>
-    public static List<CatalogueEntry> FindByName(string name, IReadOnlyCollection<CatalogueEntry> entries)
+    public static List<ModelCommit> FindByName(string name, IReadOnlyCollection<ModelCommit> entries)
     {
         var named = entries.Where(entry => IsSame(entry.Model, name)).ToList();
         if (named.Count > 0) return named;
@@ -70,7 +69,7 @@ public static class ModelReferenceResolver
     /// Given one model's catalogue entries, returns those for the commit that a Git branch or tag most recently pointed
     /// at. Returns none if no entry records that branch or tag.
     /// </summary>
-    public static ImmutableArray<CatalogueEntry> FindByRef(IReadOnlyCollection<CatalogueEntry> entries, string name)
+    public static ImmutableArray<ModelCommit> FindByRef(IReadOnlyCollection<ModelCommit> entries, string name)
     {
         name = GitRef.Shorten(name);
         return entries.Where(entry => entry.Aliases.FindRef(name) is not null)
@@ -82,30 +81,29 @@ public static class ModelReferenceResolver
     /// Returns those of a name's matches that are on the recorded main branch; none if they are of several models. The
     /// branch may be recorded only on one of the <paramref name="others"/>, with a subset of the same commit's files.
     /// </summary>
-    public static ImmutableArray<CatalogueEntry> SelectOnMain(
-        ImmutableArray<CatalogueEntry> found, IEnumerable<CatalogueEntry> others)
+    public static ImmutableArray<ModelCommit> SelectOnMain(
+        ImmutableArray<ModelCommit> found, IEnumerable<ModelCommit> others)
     {
         if (found.IsEmpty || found.Any(entry => entry.Model != found[0].Model)) return [];
-        List<CatalogueEntry> revisions = [.. others.Concat(found).Where(entry => entry.Model == found[0].Model)];
+        List<ModelCommit> revisions = [.. others.Concat(found).Where(entry => entry.Model == found[0].Model)];
         return [.. found.Intersect(FindByRef(revisions, GitRef.Main))];
     }
 
     /// <summary>Returns the given entry and all other entries for the same model name and Git commit.</summary>
-    public static ImmutableArray<CatalogueEntry> SelectSameRevision(
-        IEnumerable<CatalogueEntry> entries, CatalogueEntry one) =>
+    public static ImmutableArray<ModelCommit> SelectSameRevision(IEnumerable<ModelCommit> entries, ModelCommit one) =>
         [.. entries.Where(entry => CommitEntryRanking.GetKey(entry) == CommitEntryRanking.GetKey(one))];
 
     /// <summary>
     /// Given one model's catalogue entries, returns those that main may refer to: the commit recorded for it, or else
     /// every revision that is not known to be another one.
     /// </summary>
-    public static ImmutableArray<CatalogueEntry> FindMain(IReadOnlyCollection<CatalogueEntry> entries) =>
+    public static ImmutableArray<ModelCommit> FindMain(IReadOnlyCollection<ModelCommit> entries) =>
         FindByRef(entries, GitRef.Main) is { IsEmpty: false } recorded ? recorded
             : [.. entries.GroupBy(CommitEntryRanking.GetKey).Where(same => !CommitEntryRanking.IsOffMain([.. same]))
                 .SelectMany(same => same)];
 
     /// <summary>Returns the commit with an entry's files that a reference names; null if there is none.</summary>
-    public static CommitAlias? FindCommitAlias(CatalogueEntry entry, ModelReference reference) =>
+    public static CommitAlias? FindCommitAlias(ModelCommit entry, ModelReference reference) =>
         entry.Aliases.Commits.FirstOrDefault(one => IsSame(one.Model, DatasetName.ToCatalogueName(reference.Name))
             && GitRef.Shorten(reference.Revision) switch
             {
@@ -123,7 +121,7 @@ public static class ModelReferenceResolver
     {
         var address = ModelReference.Parse(text);
         if (address.Revision.Length > 0 && Find(address.Name, entries) is { IsEmpty: false } others)
-            return [.. others.Select(FormatShortName).Distinct().Take(MaxSuggestions)];
+            return [.. others.Select(one => one.ShortName).Distinct().Take(MaxSuggestions)];
         // Some programs name one file of a repository as "ORG/MODEL:Q4_K_M".
         var wanted = DatasetName.ToCatalogueName(address.Name.Split(':')[0]);
         var hasSlash = wanted.Contains('/', StringComparison.Ordinal);
@@ -132,30 +130,19 @@ public static class ModelReferenceResolver
     }
 
     /// <summary>
-    /// Formats a catalogue entry as NAME@REVISION, with a commit hash cut to 12 digits. Users can type the result to
-    /// refer to the model.
-    /// </summary>
-    public static string FormatShortName(CatalogueEntry entry) =>
-        $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
-
-    /// <summary>Returns the text that matches only this commit: ID, or ID@REVISION if it is attached.</summary>
-    public static string FormatExact(CatalogueEntry commit) =>
-        commit.Attachment is null ? $"{commit.ModelId}" : $"{commit.ModelId}@{commit.Revision}";
-
-    /// <summary>
     /// Returns a distinct label for each entry: NAME@REVISION, or an info-hash prefix with details if several entries
     /// have the same name and revision.
     /// </summary>
-    public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<CatalogueEntry> entries)
+    public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<ModelCommit> entries)
     {
-        var byName = entries.ToLookup(FormatShortName);
-        return entries.Select(entry => byName[FormatShortName(entry)].Count() == 1 ? FormatShortName(entry)
-            : entry.Attachment is not null ? FormatExact(entry)
-            : $"{entry.ModelId.ToString()[..12]} ({FormatShortName(entry)}, " +
+        var byName = entries.ToLookup(one => one.ShortName);
+        return entries.Select(entry => byName[entry.ShortName].Count() == 1 ? entry.ShortName
+            : entry.IsAttached ? entry.ExactName
+            : $"{entry.ModelId.ToString()[..12]} ({entry.ShortName}, " +
                 $"{Plural.Format(entry.Files, "file", "files")}, {ByteSize.Format(entry.Bytes)})");
     }
 
-    private static bool MatchesExactly(CatalogueEntry entry, string text)
+    private static bool MatchesExactly(ModelCommit entry, string text)
     {
         if (text.StartsWith(entry.Model, StringComparison.Ordinal))
         {
@@ -164,12 +151,11 @@ public static class ModelReferenceResolver
             if (rest.IsEmpty || namesRevision) return true;
         }
         // An info-hash alone means exactly the files of its torrent.
-        if (entry.Attachment is not null)
-            return text.EndsWith(entry.Revision, StringComparison.Ordinal) && text == FormatExact(entry);
+        if (entry.IsAttached) return text.EndsWith(entry.Revision, StringComparison.Ordinal) && text == entry.ExactName;
         if (text.Length < MinPrefixLength) return false;
         Span<byte> id = stackalloc byte[Hash256.Size];
         entry.ModelId.CopyTo(id);
-        return StartsWithHex(id, text) || StartsWithHex(entry.InfoHashV1.AsSpan(), text);
+        return StartsWithHex(id, text) || StartsWithHex(entry.Entry.InfoHashV1.AsSpan(), text);
     }
 
     private static bool StartsWithHex(ReadOnlySpan<byte> hash, string prefix)
@@ -179,7 +165,7 @@ public static class ModelReferenceResolver
             && hex[..length].StartsWith(prefix, StringComparison.OrdinalIgnoreCase);
     }
 
-    private static ImmutableArray<CatalogueEntry> FilterByRevision(List<CatalogueEntry> entries, string revision)
+    private static ImmutableArray<ModelCommit> FilterByRevision(List<ModelCommit> entries, string revision)
     {
         if (revision.Length == 0) return [.. entries];
         var same = entries.Where(entry => IsSame(entry.Revision, revision)).ToImmutableArray();

@@ -105,8 +105,6 @@ internal static class CatalogueEntryCodec
 
     private static V1.Entry MapWithoutAttachments(CatalogueEntry entry)
     {
-        if (entry.Attachment is not null)
-            throw new ArgumentException($"{entry.Revision} is an attached commit, not an entry", nameof(entry));
         var body = new V1.Entry
         {
             Model = entry.Model,

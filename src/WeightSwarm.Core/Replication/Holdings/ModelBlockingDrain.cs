@@ -17,7 +17,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
     private const int MaxDonors = 128;
 
     /// <summary>If the weights can be handed over, the commit that their other holders do not confirm.</summary>
-    public CatalogueEntry? Commit { get; init; }
+    public ModelCommit? Commit { get; init; }
 
     /// <summary>Lists the slices in this node's donated folders, which a drain hands over.</summary>
     public static IEnumerable<(Hash256 Model, int Slice)> ListDonated(SwarmView view) => view.Watched.SelectMany(
@@ -69,12 +69,12 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
         .DefaultIfEmpty().Min();
 
     /// <summary>Finds a commit that no home of some slice has, or will report once it becomes a holder.</summary>
-    private static CatalogueEntry? FindStrandedCommit(
+    private static ModelCommit? FindStrandedCommit(
         SwarmView view, ModelView model, List<List<PeerReplica>> homesBySlice)
     {
         var stranded = view.ListOwnCommits(model).FirstOrDefault(group => homesBySlice.Exists(
             homes => !homes.Exists(home => group.Confirmed.Contains(home.Node) || WillReport(home))));
-        return stranded is null ? null : model.Entry.Describe(stranded.Newest);
+        return stranded is null ? null : new ModelCommit(model.Entry, stranded.Newest);
 
         bool WillReport(PeerReplica home) =>
             model.Holders.BinarySearch(home.Node) is null && !view.Nodes[home.Node].IsBeforeVersion06;

@@ -16,13 +16,17 @@ public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string 
 public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation? Hub)
 {
     /// <summary>Returns the URL that a catalogued model came from, or null if it is unknown.</summary>
-    public static OriginLocation? FromEntry(CatalogueEntry entry, ReplicationPolicy policy)
+    public static OriginLocation? FromEntry(CatalogueEntry entry, ReplicationPolicy policy) =>
+        FromCommit(entry.FirstCommit, policy);
+
+    /// <summary>Like <see cref="FromEntry"/>, but infers a missing origin from the given commit.</summary>
+    public static OriginLocation? FromCommit(ModelCommit commit, ReplicationPolicy policy)
     {
-        var address = entry.Origin.Length > 0 ? entry.Origin : InferAddress(entry, policy);
+        var address = commit.Entry.Origin.Length > 0 ? commit.Entry.Origin : InferAddress(commit, policy);
         if (address is null || OriginUrl.Parse(address, out _) is not { } files) return null;
         return new OriginLocation(files, files.ToString().Split('/') switch
         {
-            [.. { Length: >= 3 } root, "datasets", var org, var name, "resolve", var at, ""] when entry.IsDataset =>
+            [.. { Length: >= 3 } root, "datasets", var org, var name, "resolve", var at, ""] when commit.IsDataset =>
                 Locate(root, $"{DatasetName.Prefix}{org}/{name}", at),
             [.. { Length: >= 3 } root, var org, var name, "resolve", var at, ""] => Locate(root, $"{org}/{name}", at),
             _ => null,
@@ -33,11 +37,11 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
     }
 
     /// <summary>Whether an entry has the name and the revision of a commit on Hugging Face.</summary>
-    public static bool NamesHubCommit(CatalogueEntry entry)
+    public static bool NamesHubCommit(ModelCommit commit)
     {
-        var mayBeFromHub = entry.Source.Length == 0 || entry.IsDataset;
-        return mayBeFromHub && ModelName.IsCommit(entry.Revision.Split('+')[0])
-            && ModelName.Parse(entry.Model, out _) is not null;
+        var mayBeFromHub = commit.Entry.Source.Length == 0 || commit.IsDataset;
+        return mayBeFromHub && ModelName.IsCommit(commit.Revision.Split('+')[0])
+            && ModelName.Parse(commit.Model, out _) is not null;
     }
 
     /// <summary>
@@ -45,7 +49,7 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
     /// local cache or clone. Returns null in private networks, whose model names must not leak, and in test networks,
     /// whose names are fictitious.
     /// </summary>
-    private static string? InferAddress(CatalogueEntry entry, ReplicationPolicy policy) =>
-        !policy.IsPrivate && policy.Timings == TimingProfile.Real && NamesHubCommit(entry)
-            ? $"https://huggingface.co/{entry.Repository}/resolve/{entry.Revision.Split('+')[0]}/" : null;
+    private static string? InferAddress(ModelCommit commit, ReplicationPolicy policy) =>
+        !policy.IsPrivate && policy.Timings == TimingProfile.Real && NamesHubCommit(commit)
+            ? $"https://huggingface.co/{commit.Repository}/resolve/{commit.Revision.Split('+')[0]}/" : null;
 }

@@ -12,13 +12,13 @@ public static class PublicCommits
         [".local", ".localdomain", ".lan", ".home", ".internal", ".intranet", ".corp", ".arpa", ".box", ".ts.net"];
 
     /// <summary>Whether a public hub offered a commit without a login. It may be gated or gone by now.</summary>
-    public static bool IsKnownPublic(this CatalogueEntry commit)
+    public static bool IsKnownPublic(this ModelCommit commit)
     {
         if (commit.WasPublic) return true;
         // A download records its URL only if the model is not gated. An attached commit has no URL of its own.
         var path = $"/{commit.Repository}/resolve/{GitCommitProofVerifier.GetCommitId(commit.Revision)}/";
-        return commit.Attachment is null && commit.Origin.EndsWith(path, StringComparison.OrdinalIgnoreCase)
-            && OriginUrl.Parse(commit.Origin, out _) is { } origin && IsPublicHost(origin.Host);
+        return !commit.IsAttached && commit.Entry.Origin.EndsWith(path, StringComparison.OrdinalIgnoreCase)
+            && OriginUrl.Parse(commit.Entry.Origin, out _) is { } origin && IsPublicHost(origin.Host);
     }
 
     /// <summary>Whether a lower-case host or an address looks like one on the internet. Resolves nothing.</summary>

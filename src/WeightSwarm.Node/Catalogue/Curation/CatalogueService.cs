@@ -372,10 +372,10 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     }
 
     /// <summary>Whether the key that this node would sign with has an entry that lists the model.</summary>
-    public async Task<bool> IsAuthorAsync(CatalogueEntry entry, CancellationToken cancellation)
+    public async Task<bool> IsAuthorAsync(ModelCommit commit, CancellationToken cancellation)
     {
-        using var key = keys.FindForModel(entry.Model);
-        return key is not null && await IsAuthorAsync(key, entry, cancellation);
+        using var key = keys.FindForModel(commit.Model);
+        return key is not null && await IsAuthorAsync(key, commit.Entry, cancellation);
     }
 
     internal async Task<bool> IsAuthorAsync(

@@ -20,16 +20,17 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
     /// node signs an entry of its own.
     /// </summary>
     /// <exception cref="CommandException">The model was withdrawn, or does not fit in the budget.</exception>
-    public async Task<CatalogueEntry> AttachAsync(
+    public async Task<ModelCommit> AttachAsync(
         CatalogueEntry entry, CommitAttachment commit, CancellationToken cancellation)
     {
         using var key = keys.RequireForModel(entry.Model);
         if (!await TakesEffectAsync(key, entry, commit, cancellation))
-            throw CreateWithdrawnCommitError(entry.Describe(commit));
+            throw CreateWithdrawnCommitError(new ModelCommit(entry, commit));
         if (!await catalogue.IsAuthorAsync(key, entry, cancellation))
             await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         // Older versions see no attachments, so after a revert the entry itself must take main back for them.
-        var named = (await swarm.ListEntriesAsync(cancellation)).Where(one => one.Model == entry.Model).ToList();
+        var named = (await swarm.ListEntriesAsync(cancellation)).Where(one => one.Model == entry.Model)
+            .ListFirstCommits();
         var seen = ModelAliases.None;
         if (commit.Aliases.FindRef(GitRef.Main) is { } main
             && ModelReferenceResolver.FindMain(named).All(one => one.ModelId != entry.ModelId))
@@ -46,28 +47,26 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
 
     /// <summary>Withdraws one attached commit. The model's other commits stay, and no file is deleted.</summary>
     /// <exception cref="CommandException">This node is not the founder, and another key lists the commit.</exception>
-    public async Task WithdrawCommitAsync(CatalogueEntry commit, CancellationToken cancellation)
+    public async Task WithdrawCommitAsync(ModelCommit commit, CancellationToken cancellation)
     {
         using var key = keys.RequireForModel(commit.Model);
         var withdrawal = commit.Attachment!.Withdraw();
-        if (!await TakesEffectAsync(key, commit, withdrawal, cancellation))
+        if (!await TakesEffectAsync(key, commit.Entry, withdrawal, cancellation))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.NotYours,
-                $"{ModelReferenceResolver.FormatShortName(commit)} was catalogued by another node: ask the founder " +
-                "to withdraw it");
+                $"{commit.ShortName} was catalogued by another node: ask the founder to withdraw it");
         await catalogue.WriteCommitsAsync(key, commit.ModelId, _ => [withdrawal], cancellation);
     }
 
     /// <summary>Lists a withdrawn commit again, with the branches and tags that it had.</summary>
     /// <exception cref="CommandException">This node may not, or the model is withdrawn too.</exception>
-    public Task UndoCommitWithdrawalAsync(CatalogueEntry commit, CancellationToken cancellation) => AttachAsync(
-        commit.GetStored(), (commit.Attachment! with { Round = 0 }).Replace(commit.Attachment), cancellation);
+    public Task UndoCommitWithdrawalAsync(ModelCommit commit, CancellationToken cancellation) => AttachAsync(
+        commit.Entry, (commit.Attachment! with { Round = 0 }).Replace(commit.Attachment), cancellation);
 
     /// <summary>Creates the error for a withdrawn commit that this node may not list again.</summary>
-    public static CommandException CreateWithdrawnCommitError(CatalogueEntry commit) => new(
+    public static CommandException CreateWithdrawnCommitError(ModelCommit commit) => new(
         CommandExitCode.Refused, ErrorCode.Withdrawn,
-        $"{ModelReferenceResolver.FormatShortName(commit)} was withdrawn from the catalogue; ask the founder to add " +
-        "it again");
+        $"{commit.ShortName} was withdrawn from the catalogue; ask the founder to add it again");
 
     private Task<bool> TakesEffectAsync(
         CatalogueSigningKey key, CatalogueEntry entry, CommitAttachment statement, CancellationToken cancellation) =>

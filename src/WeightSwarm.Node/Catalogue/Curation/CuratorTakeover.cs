@@ -60,7 +60,7 @@ internal sealed class CuratorTakeover(CatalogueService catalogue, SwarmHandle sw
             if (core.View?.Find(model)?.Entry is { } entry)
                 withdrawn.AddRange(statements
                     .Where(one => one.IsWithdrawn && entry.Commits.Find(one) is { IsWithdrawn: false })
-                    .Select(one => ModelReferenceResolver.FormatShortName(entry.Describe(one))));
+                    .Select(one => new ModelCommit(entry, one).ShortName));
             return statements;
         }
 

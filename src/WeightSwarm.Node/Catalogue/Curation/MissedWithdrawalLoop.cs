@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -31,7 +32,7 @@ internal sealed partial class MissedWithdrawalLoop(
             if (added.Get() is not { } addedMs) continue;
             var wasMissed = byName[entry.Model]
                 .Any(one => one.WithdrawnMs < addedMs && store.Values.WithdrawnHere(one.Entry.ModelId).Get() is null);
-            if (!wasMissed || !await catalogue.IsAuthorAsync(entry, stopping)) continue;
+            if (!wasMissed || !await catalogue.IsAuthorAsync(entry.FirstCommit, stopping)) continue;
             await catalogue.WithdrawAsync(entry, stopping);
             added.Save(null);
             LogWithdrawn(entry.Model, entry.Revision);

@@ -29,7 +29,7 @@ public sealed class ModelProposalService(
         var entry = proposals[0].ToAcceptedEntry(clock.Now.UnixMs, content.Manifest);
         foreach (var commit in entry.Attachments)
         {
-            (var listed, problem) = await contents.GetAsync(entry.Describe(commit), sources, cancellation);
+            (var listed, problem) = await contents.GetAsync(new ModelCommit(entry, commit), sources, cancellation);
             if (listed is null) return (null, problem);
             entry = entry.Attach([commit.WithImpliedHazards(listed.CommitManifest, content.Manifest)]);
         }
@@ -64,7 +64,7 @@ public sealed class ModelProposalService(
         if (copies > 0) entry = entry with { Copies = copies };
         await proofs.GetAsync(content, sources, cancellation);
         // An invalid commit proof is no reason to reject the model.
-        if (proofs.FindRejection(entry) is not null) entry = entry with { ProofHash = null };
+        if (proofs.FindRejection(entry.FirstCommit) is not null) entry = entry with { ProofHash = null };
         await catalogue.WriteAsync(key, entry, cancellation);
     }
 
@@ -72,18 +72,17 @@ public sealed class ModelProposalService(
     private async Task FetchCommitAsync(
         ModelContent torrent, CommitAttachment attached, IReadOnlyList<NodeId> sources, CancellationToken cancellation)
     {
-        var (entry, commit) = (torrent.Entry, torrent.Entry.Describe(attached));
-        var name = ModelReferenceResolver.FormatShortName(commit);
+        var (entry, commit) = (torrent.Entry, new ModelCommit(torrent.Entry, attached));
         // An entry can exceed its limit by one commit.
         var maxBytes = 2 * CommitAttachment.MaxTotalBytes - store.Attachments.CountBytes(entry);
         if (!await attachments.FetchAsync(entry, attached, sources, maxBytes, cancellation)
             || torrent.ForCommit(commit, store.Read(attached.ManifestHash).Bytes) is not { } content)
-            throw CreateUnavailableError(entry, $"the files of {name} could not be fetched");
+            throw CreateUnavailableError(entry, $"the files of {commit.ShortName} could not be fetched");
         var proof = await proofs.VerifyAsync(content, sources, store.Attachments.FindPath, false, cancellation);
         if (proof.IsRejected)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
-                $"cannot accept {name}: {PlainText.Sanitise(proof.Problem)}; refuse it with " +
+                $"cannot accept {commit.ShortName}: {PlainText.Sanitise(proof.Problem)}; refuse it with " +
                 $"`weightswarm proposals refuse {entry.ModelId} --reason 'contradicts its proof'`");
     }
 

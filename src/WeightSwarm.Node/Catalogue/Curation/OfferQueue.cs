@@ -54,14 +54,14 @@ public sealed partial class OfferQueue(
     /// Queues a proposal of one commit of a catalogued or proposed model, and returns the commit. The caller must hold
     /// <see cref="NetworkMembershipService.LockAsync"/>.
     /// </summary>
-    public async Task<CatalogueEntry> ProposeCommitAsync(
+    public async Task<ModelCommit> ProposeCommitAsync(
         CatalogueEntry entry, CommitAttachment commit, CancellationToken cancellation)
     {
         // The local copy keeps it even if it is refused, so there it must not take the name.
         store.Entries.Attach(entry.ModelId, [commit with { Aliases = ModelAliases.None.WithoutMain() }]);
         var proposed = (entry with { Attachments = [] }).Attach([commit]);
         await ProposeAsync(proposed, cancellation);
-        return proposed.Describe(commit);
+        return new ModelCommit(proposed, commit);
     }
 
     /// <summary>Lists the entries of this node's offers that have not been refused.</summary>

@@ -36,7 +36,7 @@ public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningK
         throw new CommandException(
             CommandExitCode.Usage, ErrorCode.Ambiguous,
             $"'{model}' is ambiguous; specify one of " +
-            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct))}");
+            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct.ListFirstCommits()))}");
     }
 
     /// <summary>

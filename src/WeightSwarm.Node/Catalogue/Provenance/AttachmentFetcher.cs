@@ -31,33 +31,32 @@ public sealed class AttachmentFetcher(
     /// <param name="commit">Any commit; one that is not attached needs nothing.</param>
     /// <param name="dials">Whether to connect to holders, instead of asking only the connected nodes.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<bool> FetchAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation) =>
+    public async Task<bool> FetchAsync(ModelCommit commit, bool dials, CancellationToken cancellation) =>
         await FetchSharedAsync(commit, dials, cancellation) == Outcome.Complete;
 
     /// <summary>
     /// Fetches a commit in the same way, and returns whether a name should still lead to it: it is complete, or only a
     /// pause keeps its files away.
     /// </summary>
-    public async Task<bool> IsObtainableAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation) =>
+    public async Task<bool> IsObtainableAsync(ModelCommit commit, bool dials, CancellationToken cancellation) =>
         await FetchSharedAsync(commit, dials, cancellation) != Outcome.Unavailable;
 
     /// <summary>Fetches a commit for the owner's own command, which runs even while this node is paused.</summary>
     /// <exception cref="TransferPausedException">Only a paused node has one of the files.</exception>
-    public async Task<bool> FetchForOwnerAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation)
+    public async Task<bool> FetchForOwnerAsync(ModelCommit commit, bool dials, CancellationToken cancellation)
     {
-        if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit, attached)) return true;
+        if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit.Entry, attached)) return true;
         var holders = dials ? await swarm.GetHoldersAsync(commit.ModelId, cancellation) : [];
         try
         {
             return await FetchFilesAsync(
-                commit.GetStored(), attached, holders, long.MaxValue, FetchLimits.Rate, cancellation);
+                commit.Entry, attached, holders, long.MaxValue, FetchLimits.Rate, cancellation);
         }
         catch (TransferPausedException e)
         {
             throw new TransferPausedException(
-                $"{e.Message}, and no other has the files of {ModelReferenceResolver.FormatShortName(commit)}; try " +
-                $"again when it has resumed, or use {ModelReferenceResolver.FormatShortName(commit.GetStored())}, " +
-                "which has the same weights");
+                $"{e.Message}, and no other has the files of {commit.ShortName}; try again when it has resumed, " +
+                $"or use {commit.Entry.ShortName}, which has the same weights");
         }
         catch (CommandException e) when (e.Code == ErrorCode.NoSpace)
         {
@@ -72,7 +71,7 @@ public sealed class AttachmentFetcher(
         await TryGetAsync(content, await swarm.GetHoldersAsync(model, cancellation), FetchLimits.Rate, cancellation);
 
     /// <summary>Opens an attached file that has just been verified; null if no reachable node has it.</summary>
-    public async Task<FileStream?> OpenAsync(CatalogueEntry commit, ManifestFile file, CancellationToken cancellation)
+    public async Task<FileStream?> OpenAsync(ModelCommit commit, ManifestFile file, CancellationToken cancellation)
     {
         if (store.Open(file.Sha256) is { } stored) return stored;
         await FetchAsync(commit, dials: true, cancellation);
@@ -94,9 +93,9 @@ public sealed class AttachmentFetcher(
         }
     }
 
-    private async Task<Outcome> FetchSharedAsync(CatalogueEntry commit, bool dials, CancellationToken cancellation)
+    private async Task<Outcome> FetchSharedAsync(ModelCommit commit, bool dials, CancellationToken cancellation)
     {
-        if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit, attached))
+        if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit.Entry, attached))
             return Outcome.Complete;
         var key = (commit.ModelId, attached.ManifestHash);
         var holders = dials ? await swarm.GetHoldersAsync(commit.ModelId, cancellation) : [];
@@ -107,7 +106,7 @@ public sealed class AttachmentFetcher(
             try
             {
                 var isComplete = await FetchFilesAsync(
-                    commit.GetStored(), attached, holders, long.MaxValue, FetchLimits.RateAndPause,
+                    commit.Entry, attached, holders, long.MaxValue, FetchLimits.RateAndPause,
                     lifetime.ApplicationStopping);
                 return isComplete ? Outcome.Complete : Outcome.Unavailable;
             }

@@ -153,7 +153,7 @@ internal sealed class AttachmentKeeper(
         {
             var state = error.Length > 0 ? AlertState.Due : alerts.CheckMissingCommit(group);
             if (state == AlertState.None || store.Content.Attachments.IsComplete(model.Entry, group.Newest)) continue;
-            var (name, commit) = (model.Entry.Model, model.Entry.Describe(group.Newest));
+            var (name, commit) = (model.Entry.Model, new ModelCommit(model.Entry, group.Newest));
             return new Diagnostic(
                 DiagnosticKinds.CommitMissing, name,
                 $"This node stores {name}, but lacks the small files of its commit {commit.Revision[..12]}",

@@ -22,7 +22,7 @@ public sealed record CommitProofPolicy(string Reference = "")
     public IReadOnlyList<string> Sources { get; init; } = [];
 
     /// <exception cref="CommandException">The files that were checked must not be handed out.</exception>
-    public void Enforce(CatalogueEntry commit, CommitProofResult result)
+    public void Enforce(ModelCommit commit, CommitProofResult result)
     {
         var isInvalid = result is { IsRejected: true, Proof: null };
         var failsStrangerCheck = IsFromStranger && result.Problem.Length > 0;
@@ -34,16 +34,15 @@ public sealed record CommitProofPolicy(string Reference = "")
     }
 
     /// <summary>Explains that a file is refused because of a problem, and how to get it anyway.</summary>
-    public string DescribeRefusal(CatalogueEntry commit, string problem)
+    public string DescribeRefusal(ModelCommit commit, string problem)
     {
-        var id = ShellQuoting.Quote(ModelReferenceResolver.FormatExact(commit));
+        var id = ShellQuoting.Quote(commit.ExactName);
         var from = Sources.Count == 0 ? "" : $" --from {string.Join(' ', Sources.Select(ShellQuoting.Quote))}";
-        return $"{ModelReferenceResolver.FormatShortName(commit)} contradicts its commit proof: " +
-            $"{PlainText.Sanitise(problem)}; to get the preserved files anyway, run " +
-            $"`weightswarm restore {id} DIR{from}`";
+        return $"{commit.ShortName} contradicts its commit proof: {PlainText.Sanitise(problem)}; to get the " +
+            $"preserved files anyway, run `weightswarm restore {id} DIR{from}`";
     }
 
-    private bool IsId(CatalogueEntry commit)
+    private bool IsId(ModelCommit commit)
     {
         var isPrefix = Reference.Length >= ModelReferenceResolver.MinPrefixLength
             && $"{commit.ModelId}".StartsWith(Reference, StringComparison.OrdinalIgnoreCase);

@@ -56,10 +56,10 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
         ModelContent content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> getPath,
         bool isHashed, CancellationToken cancellation, IEnumerable<ManifestFile>? files = null)
     {
-        if (await GetAsync(content, holders, cancellation) is not { } proof) return DescribeMissing(content.Entry);
+        if (await GetAsync(content, holders, cancellation) is not { } proof) return DescribeMissing(content.Commit);
         var matches = files is null ? proof.Chain.Files : proof.Chain.Files.IntersectBy(files, match => match.File);
         return CommitProofResult.Create(proof, await Task.Run(
-            () => Compare(content.Entry, matches, GetParts, isHashed, cancellation), cancellation));
+            () => Compare(content.Commit, matches, GetParts, isHashed, cancellation), cancellation));
 
         IReadOnlyList<string> GetParts(ManifestFile file) => getPath(file) is { } path ? [path] : [];
     }
@@ -69,7 +69,7 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
     /// that make up a file. <paramref name="isHashed"/> means that they have just been verified against the manifest.
     /// </summary>
     public CommitComparisonResult Compare(
-        CatalogueEntry commit, IEnumerable<CommitFileMatch> files, Func<ManifestFile, IReadOnlyList<string>> getParts,
+        ModelCommit commit, IEnumerable<CommitFileMatch> files, Func<ManifestFile, IReadOnlyList<string>> getParts,
         bool isHashed, CancellationToken cancellation) => GitCommitFileVerifier.Run(files, file =>
         {
             var status = GetStatus(commit, file);
@@ -84,22 +84,22 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
     public async Task<VerifiedCommitProof?> GetAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
-        var entry = content.Entry;
-        if (entry.ProofHash is not { } hash || FindRejection(entry) is not null) return null;
+        var commit = content.Commit;
+        if (commit.ProofHash is not { } hash || FindRejection(commit) is not null) return null;
         VerifiedCommitProof? found = null;
         await fetcher.GetAsync(hash, GitCommitProof.MaxBytes, holders, cancellation, bytes =>
         {
-            (found, var problem) = Open(bytes, entry.Revision, content.CommitManifest);
-            if (found is null && _rejected.TryAdd(Claim.From(entry), problem)) LogRejected(entry.Model, problem);
+            (found, var problem) = Open(bytes, commit.Revision, content.CommitManifest);
+            if (found is null && _rejected.TryAdd(Claim.From(commit), problem)) LogRejected(commit.Model, problem);
             return found is not null;
         });
-        if (found?.Chain.Files.FirstOrDefault(file => GetStatus(entry, file) == CommitFileStatus.Mismatch) is { } bad)
-            Record(entry, bad, CommitFileStatus.Mismatch);
+        if (found?.Chain.Files.FirstOrDefault(file => GetStatus(commit, file) == CommitFileStatus.Mismatch) is { } bad)
+            Record(commit, bad, CommitFileStatus.Mismatch);
         return found;
     }
 
     /// <summary>Returns the result for a commit whose proof <see cref="GetAsync"/> did not supply.</summary>
-    public CommitProofResult DescribeMissing(CatalogueEntry commit)
+    public CommitProofResult DescribeMissing(ModelCommit commit)
     {
         if (FindRejection(commit) is { } rejection) return CreateInvalidResult(rejection);
         return CommitProofResult.CreateUnavailable(
@@ -107,18 +107,18 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
     }
 
     /// <summary>Returns why an entry's proof is not that of its commit; null unless it was rejected.</summary>
-    public string? FindRejection(CatalogueEntry entry) => _rejected.GetValueOrDefault(Claim.From(entry));
+    public string? FindRejection(ModelCommit commit) => _rejected.GetValueOrDefault(Claim.From(commit));
 
     /// <summary>Describes a file that is known to contradict a commit's proof; null if there is none.</summary>
-    public string? FindMismatch(CatalogueEntry commit) => _contradicted.GetValueOrDefault(Claim.From(commit));
+    public string? FindMismatch(ModelCommit commit) => _contradicted.GetValueOrDefault(Claim.From(commit));
 
     /// <summary>Returns what is known of a preserved file without reading it.</summary>
-    public CommitFileStatus GetStatus(CatalogueEntry commit, CommitFileMatch file) =>
+    public CommitFileStatus GetStatus(ModelCommit commit, CommitFileMatch file) =>
         file.Fault.Length > 0 || _failed.ContainsKey((commit.ModelId, file))
             ? CommitFileStatus.Mismatch : _passed.GetValueOrDefault((commit.ModelId, file));
 
     /// <summary>Remembers how a preserved file compared with its commit, until the daemon stops.</summary>
-    public void Record(CatalogueEntry commit, CommitFileMatch file, CommitFileStatus status)
+    public void Record(ModelCommit commit, CommitFileMatch file, CommitFileStatus status)
     {
         if (status == CommitFileStatus.Mismatch)
         {
@@ -179,7 +179,7 @@ public sealed partial class CommitProofProvider(PeerMetadataFetcher fetcher, ILo
     // A proof that fails for one list of files may be valid for another.
     private readonly record struct Claim(Hash256? Proof, Hash256 Model, Hash256 Manifest, string Revision)
     {
-        public static Claim From(CatalogueEntry commit) => new(
-            commit.ProofHash, commit.ModelId, commit.Attachment?.ManifestHash ?? commit.ManifestHash, commit.Revision);
+        public static Claim From(ModelCommit commit) => new(
+            commit.ProofHash, commit.ModelId, commit.ManifestHash, commit.Revision);
     }
 }

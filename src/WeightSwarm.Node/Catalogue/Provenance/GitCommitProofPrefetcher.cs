@@ -46,8 +46,8 @@ internal sealed class GitCommitProofPrefetcher(
         _nextRetryMs = Clock.Now.MonotonicMs + swarm.Timings.CommitProofRetryMs;
     }
 
-    private bool LacksProof(CatalogueEntry entry) =>
-        entry.ProofHash is { } proof && store.Content.GetSize(proof) is null && proofs.FindRejection(entry) is null;
+    private bool LacksProof(CatalogueEntry entry) => entry.ProofHash is { } proof
+        && store.Content.GetSize(proof) is null && proofs.FindRejection(entry.FirstCommit) is null;
 
     /// <summary>
     /// Keeps the proof of a model that other nodes store, if it is small. Should they all go, an outside seeder can

@@ -14,7 +14,7 @@ public static class LocalModelFileLocator
         IStoredModelSource storedModels, ModelContent content, ContentAddressedStore store)
     {
         var inTorrent = CreatePathResolver(storedModels, content.Entry.ModelId);
-        if (content.Entry.Attachment is null) return inTorrent;
+        if (!content.Commit.IsAttached) return inTorrent;
         // An empty file is never fetched, but a caller may want to copy it.
         var attached = content.CommitManifest.Files.Except(content.Manifest.Files).ToHashSet();
         if (attached.Any(file => file.Bytes == 0)) store.Put([]);

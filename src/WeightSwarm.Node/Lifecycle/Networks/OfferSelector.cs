@@ -12,8 +12,11 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// node. A model with a <c>Restriction</c> is offered only if the user names it on the command line. <c>IsUnshared</c>
 /// means that the user ran <c>unshare</c> on it.
 /// </summary>
-public sealed record OfferCandidate(
-    CatalogueEntry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared);
+public sealed record OfferCandidate(CatalogueEntry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared)
+{
+    /// <summary>The commit that a reply shows for the model.</summary>
+    public ModelCommit Commit { get; init; } = Entry.FirstCommit;
+}
 
 /// <summary>Selects the local models that the user asked to offer to a network's catalogue.</summary>
 public static class OfferSelector
@@ -73,7 +76,7 @@ public static class OfferSelector
         .Select(model => model.Entry);
 
     /// <summary>Creates the error for a name that matches several models.</summary>
-    public static CommandException CreateAmbiguousError(string name, ImmutableArray<CatalogueEntry> found) =>
+    public static CommandException CreateAmbiguousError(string name, ImmutableArray<ModelCommit> found) =>
         CommandException.Usage(
             ErrorCode.Ambiguous,
             $"'{name}' is ambiguous and matches " +
@@ -89,7 +92,7 @@ public static class OfferSelector
                 $"this node holds no model '{name}'; " +
                 $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
                     + "`weightswarm ls` lists its models");
-        if (found.Length > 1) throw CreateAmbiguousError(name, found);
+        if (found.Length > 1) throw CreateAmbiguousError(name, found.ListFirstCommits());
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new CommandException(

@@ -85,7 +85,7 @@ internal sealed class RequiredFileVerifier(
 
     private async Task FetchAsync(CatalogueEntry entry, RequiredFile file, bool dials, CancellationToken cancellation)
     {
-        var commit = GetCommit(entry, file);
+        var commit = new ModelCommit(entry, file.Commit);
         if (file is { Commit: not null, Kind: not RequiredFileKind.Proof })
         {
             await attachments.FetchAsync(commit, dials, cancellation);
@@ -106,8 +106,5 @@ internal sealed class RequiredFileVerifier(
 
     // A node does not keep a proof that it has found to be false.
     private bool IsRejectedProof(CatalogueEntry entry, RequiredFile? file) =>
-        file is { Kind: RequiredFileKind.Proof } && proofs.FindRejection(GetCommit(entry, file)) is not null;
-
-    private static CatalogueEntry GetCommit(CatalogueEntry entry, RequiredFile file) =>
-        file.Commit is null ? entry : entry.Describe(file.Commit);
+        file is { Kind: RequiredFileKind.Proof } && proofs.FindRejection(new(entry, file.Commit)) is not null;
 }

@@ -58,7 +58,7 @@ internal sealed class ModelDiagnostics(
         {
             var first = commits.First().Health;
             var text = $"The commit {CommitMessages.Describe(first, reach.View)}";
-            var others = commits.Skip(1).Select(one => ModelReferenceResolver.FormatShortName(one.Health.Commit));
+            var others = commits.Skip(1).Select(one => one.Health.Commit.ShortName);
             if (commits.Count() > 1) text += $". Also affected: {SentenceFormatter.JoinFirst([.. others])}";
             // The items are models, so that each further commit of one does not send another alert.
             yield return new Diagnostic(commits.Key, "", text, CommitMessages.SuggestRemedy(first, reach))

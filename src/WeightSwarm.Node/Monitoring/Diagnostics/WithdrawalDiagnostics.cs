@@ -27,7 +27,7 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
         var isEmpty = reach.View.Models.IsEmpty;
         var kind = isEmpty || reach.Now.UnixMs - held[0].WithdrawnMs < AttentionMs
             ? DiagnosticKinds.ModelsWithdrawn : DiagnosticKinds.ModelsWithdrawn with { Severity = Severity.Note };
-        var names = held.ConvertAll(one => ModelReferenceResolver.FormatShortName(one.Entry));
+        var names = held.ConvertAll(one => one.Entry.ShortName);
         yield return new Diagnostic(
             kind, "",
             $"{Plural.Format(names.Count, "model")} on this node {(names.Count == 1 ? "was" : "were")} withdrawn " +

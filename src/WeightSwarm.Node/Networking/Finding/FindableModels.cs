@@ -63,13 +63,13 @@ public sealed class FindableModels(
         Licence = entry.Licence,
         WeightMetadata = entry.WeightMetadata,
         Attachments =
-            [.. entry.Attachments.Where(one => HasCommit(one.Revision, commit) && IsPublic(entry.Describe(one)))],
+            [.. entry.Attachments.Where(one => HasCommit(one.Revision, commit) && IsPublic(new(entry, one)))],
     };
 
     private static bool HasCommit(string revision, string commit) =>
         commit.Length == 0 || GitCommitProofVerifier.GetCommitId(revision) == commit;
 
-    private static bool IsPublic(CatalogueEntry commit) => commit.ProofHash is not null && commit.IsKnownPublic();
+    private static bool IsPublic(ModelCommit commit) => commit.ProofHash is not null && commit.IsKnownPublic();
 
     private bool IsServed(SwarmSnapshot snapshot, CatalogueEntry entry) =>
         snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 }
@@ -85,7 +85,7 @@ public sealed class FindableModels(
 
     private sealed record NameIndex(ImmutableArray<CatalogueEntry> Entries)
     {
-        public ILookup<string, CatalogueEntry> ByName { get; } = Entries.Where(IsPublic)
+        public ILookup<string, CatalogueEntry> ByName { get; } = Entries.Where(entry => IsPublic(entry.FirstCommit))
             .SelectMany(GetNames, (entry, name) => (entry, name)).ToLookup(one => one.name, one => one.entry);
 
         // Code that pins a commit keeps using the name from before a rename.

@@ -24,10 +24,10 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     /// Returns the models with matching files, and the models that could not be searched because their manifests are
     /// not stored locally. Pass the whole catalogue, because manifests outside it are dropped from the index.
     /// </summary>
-    public (List<(CatalogueEntry, ImmutableArray<ManifestFile>)> Matches, List<CatalogueEntry> Absent) Find(
+    public (List<(ModelCommit, ImmutableArray<ManifestFile>)> Matches, List<CatalogueEntry> Absent) Find(
         IReadOnlyCollection<CatalogueEntry> catalogue, ManifestFileQuery query, CancellationToken cancellation)
     {
-        List<(CatalogueEntry, ImmutableArray<ManifestFile>)> matches = [];
+        List<(ModelCommit, ImmutableArray<ManifestFile>)> matches = [];
         List<CatalogueEntry> absent = [];
         lock (_lock)
         {
@@ -36,7 +36,7 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
             {
                 cancellation.ThrowIfCancellationRequested();
                 var files = Search(entry.ManifestHash, query);
-                if (files is [_, ..]) matches.Add((entry, files.Value));
+                if (files is [_, ..]) matches.Add((entry.FirstCommit, files.Value));
                 else if (SearchAttached(entry, query) is { } attached) matches.Add(attached);
                 else if (files is null) absent.Add(entry);
             }
@@ -45,12 +45,11 @@ internal sealed class ManifestFileIndex(ContentAddressedStore store, int maxByte
     }
 
     /// <summary>Returns the latest attached commit that has matching files, or null.</summary>
-    private (CatalogueEntry, ImmutableArray<ManifestFile>)? SearchAttached(
-        CatalogueEntry entry, ManifestFileQuery query)
+    private (ModelCommit, ImmutableArray<ManifestFile>)? SearchAttached(CatalogueEntry entry, ManifestFileQuery query)
     {
         for (var at = entry.Attachments.Length - 1; at >= 0; at--)
             if (Search(entry.Attachments[at].ManifestHash, query) is [_, ..] files)
-                return (entry.Describe(entry.Attachments[at]), files);
+                return (new ModelCommit(entry, entry.Attachments[at]), files);
         return null;
     }
 

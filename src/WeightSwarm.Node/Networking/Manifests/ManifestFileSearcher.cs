@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>The matching models and files, and the number of manifests that no node supplied in time.</summary>
 public sealed record ManifestSearchResult(
-    ImmutableArray<(CatalogueEntry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
+    ImmutableArray<(ModelCommit Commit, ImmutableArray<ManifestFile> Files)> Models, int Unread);
 
 /// <summary>
 /// Searches the catalogue's manifests for files. A node has the manifests of the models that it stores. It fetches the
@@ -49,7 +49,7 @@ public sealed class ManifestFileSearcher(
     private async Task<ManifestSearchResult> FetchAndSearchAsync(
         List<CatalogueEntry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
     {
-        var found = new ConcurrentBag<(CatalogueEntry, ImmutableArray<ManifestFile>)>();
+        var found = new ConcurrentBag<(ModelCommit, ImmutableArray<ManifestFile>)>();
         var read = 0;
         using var deadline = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
@@ -67,7 +67,7 @@ public sealed class ManifestFileSearcher(
                 if (bytes is null) return;
                 Interlocked.Increment(ref read);
                 var files = (Manifest.Parse(bytes).Manifest?.Files ?? []).RemoveAll(file => !isWanted(file));
-                if (!files.IsEmpty) found.Add((entry, files));
+                if (!files.IsEmpty) found.Add((entry.FirstCommit, files));
             });
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

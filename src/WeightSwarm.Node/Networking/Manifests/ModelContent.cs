@@ -10,16 +10,21 @@ namespace WeightSwarm.Node.Networking.Manifests;
 /// <summary>The metadata a node needs to store or restore a model, already checked for consistency.</summary>
 public sealed record ModelContent(CatalogueEntry Entry, Manifest Manifest, Metainfo Metainfo)
 {
-    /// <summary>The files of the commit that <see cref="Entry"/> describes: the torrent's, unless attached.</summary>
+    private CommitAttachment? Attachment { get; init; }
+
+    /// <summary>The commit that this metadata was loaded for.</summary>
+    public ModelCommit Commit => new(Entry, Attachment);
+
+    /// <summary>The files of <see cref="Commit"/>: the torrent's, unless attached.</summary>
     public Manifest CommitManifest { get => field ?? Manifest; private init; }
 
     /// <summary>Returns the metadata of one of this model's attached commits; null if its manifest is bad.</summary>
-    public ModelContent? ForCommit(CatalogueEntry commit, byte[]? manifest) =>
+    public ModelContent? ForCommit(ModelCommit commit, byte[]? manifest) =>
         manifest is not null && commit.Attachment!.ParseManifest(manifest, Manifest) is { } files
-            ? this with { Entry = commit, CommitManifest = files } : null;
+            ? this with { Entry = commit.Entry, Attachment = commit.Attachment, CommitManifest = files } : null;
 
     /// <summary>Returns the metadata of the torrent's own commit.</summary>
-    public ModelContent GetStored() => Entry.Attachment is null ? this : new(Entry.GetStored(), Manifest, Metainfo);
+    public ModelContent ForFirstCommit() => Attachment is null ? this : new(Entry, Manifest, Metainfo);
 
     /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
     internal ModelContent Detach(ContentAddressedStore store) =>
@@ -44,11 +49,23 @@ public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandl
         if (manifestBytes is null) return (null, $"no reachable node has the manifest {entry.ManifestHash}");
         var torrentBytes = await fetcher.GetAsync(entry.MetainfoHash, entry.MetainfoBytes, holders, cancellation);
         if (torrentBytes is null) return (null, $"no reachable node has the .torrent {entry.MetainfoHash}");
-        var stored = Check(entry.GetStored(), manifestBytes, torrentBytes);
-        if (stored.Content is null || entry.Attachment is not { } attached) return stored;
-        var listed = await fetcher.GetAsync(attached.ManifestHash, MaxManifestBytes, holders, cancellation);
-        return stored.Content.ForCommit(entry, listed) is { } commit ? (commit, "")
-            : (null, $"no reachable node has a valid file list of the commit {entry.Revision}");
+        return Check(entry, manifestBytes, torrentBytes);
+    }
+
+    /// <summary>Gets a commit's metadata from this node or online holders; null and the reason on failure.</summary>
+    public async Task<(ModelContent? Content, string Problem)> GetAsync(
+        ModelCommit commit, CancellationToken cancellation) =>
+        await GetAsync(commit, await swarm.GetHoldersAsync(commit.ModelId, cancellation), cancellation);
+
+    /// <summary>Returns a model's metadata with a commit's manifest, or null and the reason for the failure.</summary>
+    public async Task<(ModelContent? Content, string Problem)> GetAsync(
+        ModelCommit commit, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
+    {
+        var stored = await GetAsync(commit.Entry, holders, cancellation);
+        if (stored.Content is null || !commit.IsAttached) return stored;
+        var listed = await fetcher.GetAsync(commit.ManifestHash, MaxManifestBytes, holders, cancellation);
+        return stored.Content.ForCommit(commit, listed) is { } content ? (content, "")
+            : (null, $"no reachable node has a valid file list of the commit {commit.Revision}");
     }
 
     /// <summary>

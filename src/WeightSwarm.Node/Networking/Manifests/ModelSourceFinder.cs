@@ -101,9 +101,9 @@ public static class ModelSourceFinder
     }
 
     /// <summary>If no node can supply all of a commit, names an earlier one that some can; otherwise empty.</summary>
-    public static string SuggestEarlier(SwarmSnapshot? snapshot, CatalogueEntry commit)
+    public static string SuggestEarlier(SwarmSnapshot? snapshot, ModelCommit commit)
     {
-        bool IsAvailable(CatalogueEntry one) => GetSlicesWithoutSource(snapshot, one.ModelId).IsEmpty;
+        bool IsAvailable(ModelCommit one) => GetSlicesWithoutSource(snapshot, one.ModelId).IsEmpty;
         return IsAvailable(commit) ? ""
             : MainHistory.SuggestEarlier(commit, snapshot!.View!.Models.Select(model => model.Entry), IsAvailable);
     }

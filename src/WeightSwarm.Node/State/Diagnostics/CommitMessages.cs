@@ -22,9 +22,9 @@ public static class CommitMessages
         .Select(commit => $"The commit {Describe(commit, reach.View)}. {SuggestRemedy(commit, reach)}");
 
     /// <summary>Explains that a handover waits for some commits, at least one.</summary>
-    public static string ExplainHandover(IReadOnlyList<CatalogueEntry> commits) =>
+    public static string ExplainHandover(IReadOnlyList<ModelCommit> commits) =>
         "This node may have the last copy of " +
-        $"{SentenceFormatter.JoinFirst([.. commits.Select(ModelReferenceResolver.FormatShortName)])}, and is needed " +
+        $"{SentenceFormatter.JoinFirst([.. commits.Select(one => one.ShortName)])}, and is needed " +
         "until another node with the weights confirms its own. Such a node must be online, not be paused, and run " +
         "version 0.6 or later. Resume or upgrade one, or run " +
         $"`weightswarm pin {commits[0].ModelId.ToString()[..12]}` on another node";
@@ -32,7 +32,7 @@ public static class CommitMessages
     /// <summary>Describes a commit's copies, starting with its name.</summary>
     internal static string Describe(CommitHealth health, SwarmView view)
     {
-        var (name, others) = (ModelReferenceResolver.FormatShortName(health.Commit), health.Group.Commits.Length - 1);
+        var (name, others) = (health.Commit.ShortName, health.Group.Commits.Length - 1);
         if (others > 0) name += $", like {Plural.Format(others, "earlier one")},";
         else if (health.Group.IsMain) name += ", which the name leads to,";
         return health.Risk == ModelLossRisk.Lost
@@ -64,7 +64,7 @@ public static class CommitMessages
     }
 
     /// <summary>Says how to get the files of a commit that no online node supplies.</summary>
-    internal static string SuggestFetch(CatalogueEntry commit)
+    internal static string SuggestFetch(ModelCommit commit)
     {
         const string Start = "Bring a node that has the commit online, or";
         // Adding a selection's commit would download all of its files.

@@ -44,8 +44,7 @@ public static class RiskyRemedy
     public static IReadOnlyList<string> ListCommits(IEnumerable<CatalogueEntry> versions)
     {
         var names = versions.ListCommits().SelectMany(commit => commit.Aliases.Commits
-                .Select(alias => $"{alias.Model}@{Shorten(alias.Commit)}")
-                .Prepend(ModelReferenceResolver.FormatShortName(commit)))
+                .Select(alias => $"{alias.Model}@{Shorten(alias.Commit)}").Prepend(commit.ShortName))
             .Distinct().Reverse().ToList();
         return names.Count > 1 ? names : [];
     }

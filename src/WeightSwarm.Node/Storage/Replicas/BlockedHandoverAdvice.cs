@@ -29,7 +29,7 @@ public static class BlockedHandoverAdvice
                 "new nodes ends and their copies count. It then continues by itself. An approval by the founder or " +
                 "a curator ends a node's probation at once");
         }
-        if (obstacles.Select(o => o.Commit).OfType<CatalogueEntry>().ToList() is [_, ..] commits)
+        if (obstacles.Select(o => o.Commit).OfType<ModelCommit>().ToList() is [_, ..] commits)
             advice.Add(CommitMessages.ExplainHandover(commits));
         return advice;
     }

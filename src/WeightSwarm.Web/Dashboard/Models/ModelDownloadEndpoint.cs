@@ -71,9 +71,9 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
-        var entry = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry.GetLatestCommit();
-        var holders = await swarm.GetHoldersAsync(entry.ModelId, cancellation);
-        var (content, problem) = await metadata.GetAsync(entry, holders, cancellation);
+        var commit = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry.GetLatestCommit();
+        var holders = await swarm.GetHoldersAsync(commit.ModelId, cancellation);
+        var (content, problem) = await metadata.GetAsync(commit, holders, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
             : [.. await library.GetFilesAsync(content, holders, cancellation)];
     }

@@ -36,7 +36,7 @@ internal sealed class ModelPage(
         var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
         var places = FailureDomainNodeGroup.GroupNodes(
             view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
-        var commit = ModelReferenceResolver.FormatExact(found.Entry.GetLatestCommit());
+        var commit = found.Entry.GetLatestCommit().ExactName;
         var show = await models.ShowAsync(new ShowRequest { Model = commit }, cancellation);
         var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();

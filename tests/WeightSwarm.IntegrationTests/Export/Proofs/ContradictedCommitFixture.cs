@@ -17,7 +17,7 @@ using WeightSwarm.Tests.Core.Content.Provenance;
 namespace WeightSwarm.IntegrationTests.Export.Proofs;
 
 /// <summary>A commit with its real proof, and the text that is preserved for one of its paths.</summary>
-internal sealed record PreservedCommit(CatalogueEntry Entry, string Path, string Text, byte[] Proof);
+internal sealed record PreservedCommit(ModelCommit Commit, string Path, string Text, byte[] Proof);
 
 /// <summary>
 /// A restarted holder of commits that each have one questionable file, a gateway without copies, a shelf and a site.
@@ -59,8 +59,8 @@ public sealed class ContradictedCommitFixture : IAsyncLifetime
         await Swarm.JoinAsync([Swarm[1]]);
         foreach (var commit in Commits.Values)
         {
-            var id = ModelReferenceResolver.FormatExact(commit.Entry);
-            await Swarm.WaitForCopyCountAsync(Swarm[1], commit.Entry.Model, 1);
+            var id = commit.Commit.ExactName;
+            await Swarm.WaitForCopyCountAsync(Swarm[1], commit.Commit.Model, 1);
             await Swarm.UntilAsync(async () => (await Swarm[1].RunAsync("show", id)).ExitCode == 0, id);
         }
         await Swarm[0].AskAsync("restore", "--archive", "--all", Shelf);
@@ -104,13 +104,13 @@ public sealed class ContradictedCommitFixture : IAsyncLifetime
         entry = entry with { ProofHash = Hash256.Compute(proof) };
         store.Entries.Save(entry);
         await _services.GetRequiredService<CatalogueService>().WriteMirroredAsync(entry, [], default);
-        Commits[name] = new(entry, path, text, proof);
+        Commits[name] = new(entry.FirstCommit, path, text, proof);
     }
 
     private async Task AttachAsync(InProcessDaemon founder, string name, string path, string text)
     {
         await AddAsync(founder, name, "modeling.py", "original");
-        var (entry, store) = (Commits[name].Entry, _services.GetRequiredService<NodeStore>().Content);
+        var (entry, store) = (Commits[name].Commit.Entry, _services.GetRequiredService<NodeStore>().Content);
         var (repository, hash) = (CreateRepository(name, "corrected"), store.Put(Encoding.ASCII.GetBytes(text)));
         var torrent = Manifest.Parse(store.Read(entry.ManifestHash).Bytes).Manifest!.Files;
         var file = torrent.FirstOrDefault(one => one.Sha256 == hash, new(path, text.Length, hash, hash));
@@ -124,6 +124,6 @@ public sealed class ContradictedCommitFixture : IAsyncLifetime
             Aliases = ModelAliases.Create([new GitRef(GitRef.Main, IsTag: false, nowMs)], []),
         };
         await _services.GetRequiredService<CommitCurator>().AttachAsync(entry, commit, default);
-        Commits[name] = new(entry.Describe(commit), path, text, proof);
+        Commits[name] = new(new ModelCommit(entry, commit), path, text, proof);
     }
 }

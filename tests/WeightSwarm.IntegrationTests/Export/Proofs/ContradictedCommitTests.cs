@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Web;
 using WeightSwarm.Node.State.Store;
@@ -24,17 +23,17 @@ public sealed class ContradictedCommitTests(ContradictedCommitFixture rig) : ICl
     public async Task EveryWayOut_RefusesOnlyAFileThatContradictsTheProof(string name, bool isRefused)
     {
         var commit = rig.Commits[name];
-        var remedy = $"restore {ModelReferenceResolver.FormatExact(commit.Entry)} DIR";
+        var remedy = $"restore {commit.Commit.ExactName} DIR";
         foreach (var (way, get) in ListWays(commit))
         {
             var (isDelivered, text) = await get();
             var isExplained = Has(text, commit.Path) && Has(text, remedy);
             // A shelf keeps an attached commit by hash, and refuses it when it is restored.
-            if (way == "archive" && commit.Entry.Attachment is not null) Assert.True(Has(text, commit.Path), text);
+            if (way == "archive" && commit.Commit.IsAttached) Assert.True(Has(text, commit.Path), text);
             else Assert.True(isRefused ? !isDelivered && isExplained : isDelivered, $"{way}: {text}");
         }
 
-        var (model, good) = (commit.Entry.Model, ContradictedCommitFixture.GoodFile);
+        var (model, good) = (commit.Commit.Model, ContradictedCommitFixture.GoodFile);
         Assert.Equal((true, name), await RequestAsync($"{rig.Gateway}/{model}/resolve/main/{good}"));
         await rig.Swarm[0].AskAsync("restore", model, CreateTarget(), "--files", good);
         await rig.Swarm[0].AskAsync("export", model, CreateTarget(), "--to", "hf-cache", "--files", good);
@@ -50,7 +49,7 @@ public sealed class ContradictedCommitTests(ContradictedCommitFixture rig) : ICl
         var commit = rig.Commits[name];
         foreach (var source in new string[][] { [], ["--from", rig.Shelf], ["--from", rig.Site] })
         {
-            var (id, target) = (ModelReferenceResolver.FormatExact(commit.Entry), CreateTarget());
+            var (id, target) = (commit.Commit.ExactName, CreateTarget());
             var (isDelivered, text) = await RunAsync(["restore", id, target, .. source]);
             Assert.True(isDelivered && Has(text, $"Warning: '{commit.Path}'") && !Has(text, "verified"), text);
             Assert.Equal(commit.Text, await File.ReadAllTextAsync(Path.Combine(target, commit.Path)));
@@ -67,7 +66,7 @@ public sealed class ContradictedCommitTests(ContradictedCommitFixture rig) : ICl
             var warns = Has(text, Pointer) || Has(way, "dashboard");
             Assert.True(isDelivered && warns && !Has(text, "verified"), $"{way}: {text}");
         }
-        (await rig.Swarm[0].RunAsync("show", commit.Entry.Model, "--proof")).Failed(6, "proof-refused", Pointer);
+        (await rig.Swarm[0].RunAsync("show", commit.Commit.Model, "--proof")).Failed(6, "proof-refused", Pointer);
         Assert.True(Has(ReadSitePage(commit), Pointer));
     }
 
@@ -83,14 +82,14 @@ public sealed class ContradictedCommitTests(ContradictedCommitFixture rig) : ICl
 
         new ContentAddressedStore(rig.Swarm[0].State).Put(commit.Proof);
 
-        var url = $"{rig.Endpoint}/{commit.Entry.Model}/resolve/main/{commit.Path}";
+        var url = $"{rig.Endpoint}/{commit.Commit.Model}/resolve/main/{commit.Path}";
         await rig.Swarm.UntilAsync(async () => Has((await RequestAsync(url)).Text, "contradicts"), "a refusal");
     }
 
     private Dictionary<string, Func<Task<(bool IsDelivered, string Text)>>> ListWays(PreservedCommit commit)
     {
-        var (model, id) = (commit.Entry.Model, commit.Entry.ModelId);
-        var pinned = $"{model}/resolve/{commit.Entry.Revision}/{commit.Path}";
+        var (model, id) = (commit.Commit.Model, commit.Commit.ModelId);
+        var pinned = $"{model}/resolve/{commit.Commit.Revision}/{commit.Path}";
         var digest = Hash256.Compute(Encoding.ASCII.GetBytes(commit.Text));
         return new()
         {
@@ -117,7 +116,7 @@ public sealed class ContradictedCommitTests(ContradictedCommitFixture rig) : ICl
     private string CreateTarget() => rig.Swarm.At(Path.GetRandomFileName());
 
     private string ReadSitePage(PreservedCommit commit) =>
-        File.ReadAllText(rig.Swarm.At("site", "models", $"{commit.Entry.ModelId}", "index.html"));
+        File.ReadAllText(rig.Swarm.At("site", "models", $"{commit.Commit.ModelId}", "index.html"));
 
     private async Task<(bool, string)> RunAsync(params string[] command)
     {

@@ -112,10 +112,10 @@ public sealed class ModelAliasesTests
                 "org/m", $"{whole.Revision}+a", 7) with
             { Completeness = ModelFileSetCompleteness.Selection };
 
-        Assert.True(ModelAliasRecorder.CanStandIn(part, GetCommit(9), [part, _old]));
-        Assert.True(ModelAliasRecorder.CanStandIn(whole, GetCommit(9), [part, whole]));
-        Assert.True(ModelAliasRecorder.CanStandIn(part, whole.Revision, [part, whole]));
-        Assert.False(ModelAliasRecorder.CanStandIn(part, GetCommit(9), [part, whole]));
+        Assert.True(ModelAliasRecorder.CanStandIn(part.FirstCommit, GetCommit(9), [part, _old]));
+        Assert.True(ModelAliasRecorder.CanStandIn(whole.FirstCommit, GetCommit(9), [part, whole]));
+        Assert.True(ModelAliasRecorder.CanStandIn(part.FirstCommit, whole.Revision, [part, whole]));
+        Assert.False(ModelAliasRecorder.CanStandIn(part.FirstCommit, GetCommit(9), [part, whole]));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class ModelFileResolverTests
     {
         var globs = patterns.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pattern => new FileGlob(pattern));
         var found = await new Resolver().ResolveAsync(tag.Length > 0 ? $"org/m:{tag}" : "org/m", [.. globs], default);
-        return Assert.NotNull(found).Entry;
+        return Assert.NotNull(found).Commit.Entry;
     }
 
     private static CatalogueEntry Create(byte number, string branch, long seenMs) =>
@@ -53,13 +53,13 @@ public sealed class ModelFileResolverTests
 
     private sealed class Resolver : ModelFileResolver
     {
-        protected override ImmutableArray<CatalogueEntry> Find(string name) =>
+        protected override ImmutableArray<ModelCommit> Find(string name) =>
             FindUntrusted(name, [.. _catalogue.Select(one => one.Entry)]);
 
         protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            CatalogueEntry entry, CancellationToken cancellation) => Task.FromResult<(IEnumerable<string>?, string)>(
-            (_catalogue.Single(one => one.Entry == entry).Files.Split(' '), ""));
+            ModelCommit entry, CancellationToken cancellation) => Task.FromResult<(IEnumerable<string>?, string)>(
+            (_catalogue.Single(one => one.Entry.FirstCommit == entry).Files.Split(' '), ""));
 
-        protected override string SuggestFileList(CatalogueEntry entry) => "";
+        protected override string SuggestFileList(ModelCommit entry) => "";
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Support;
@@ -36,7 +37,7 @@ public sealed class CopyTrialsTests
     public async Task Run_FalseFileListWithTheRealTorrent_KeepsItsDataForTheHonestHolder()
     {
         var (liar, honest) = (CreateCopy(1, "real"), CreateCopy(2, "real"));
-        liar = liar with { Commit = liar.Commit with { ManifestHash = default } };
+        liar = liar with { Commit = new(liar.Commit.Entry with { ManifestHash = default }) };
         _download.Outcomes[liar] = Fail(ErrorCode.VerificationFailed);
         _download.Outcomes[honest] = Fail(ErrorCode.NoSpace);
 
@@ -50,7 +51,7 @@ public sealed class CopyTrialsTests
     public async Task Run_FalseFileListAfterAnHonestFailure_KeepsTheDataForTheNextRun()
     {
         var (liar, honest) = (CreateCopy(1, "real"), CreateCopy(2, "real"));
-        liar = liar with { Commit = liar.Commit with { ManifestHash = default } };
+        liar = liar with { Commit = new(liar.Commit.Entry with { ManifestHash = default }) };
         _download.Outcomes[liar] = Fail(ErrorCode.VerificationFailed);
         _download.Outcomes[honest] = Fail(ErrorCode.NoMetainfo);
 
@@ -76,7 +77,7 @@ public sealed class CopyTrialsTests
     private static FoundCopy CreateCopy(int host, string torrent)
     {
         var address = IPEndPoint.Parse($"45.{host}.1.1:6890");
-        return new(address, address, new SparseModel(torrent, [1], 1 << 30).Entry, new(0, [], true, []));
+        return new(address, address, new SparseModel(torrent, [1], 1 << 30).Entry.FirstCommit, new(0, [], true, []));
     }
 
     private Task<FoundCopy> RunAsync(params FoundCopy[] copies) =>

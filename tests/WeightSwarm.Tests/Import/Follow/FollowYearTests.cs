@@ -129,9 +129,9 @@ public sealed class FollowYearTests(ITestOutputHelper output)
         Assert.Empty(superseded);
     }
 
-    private static CatalogueEntry? Resolve(string name, List<CatalogueEntry> entries)
+    private static ModelCommit? Resolve(string name, List<CatalogueEntry> entries)
     {
-        var found = ModelReferenceResolver.FindCommits(name, entries);
+        var found = ModelReferenceResolver.FindCommits(name, entries.ListCommits());
         return ModelReferenceResolver.SelectOnMain(found, entries.ListCommits()) is [var main]
             ? main : found.FirstOrDefault();
     }

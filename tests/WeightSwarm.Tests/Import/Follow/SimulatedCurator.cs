@@ -269,7 +269,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
             Task.FromResult($"{LabCommit.GetHash(file)}");
 
         public Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(
-            CatalogueEntry entry, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<ManifestFile>>(
-            published.Single(one => one.Model.Entry.ModelId == entry.ModelId).Commit.ListManifestFiles());
+            ModelCommit commit, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<ManifestFile>>(
+            published.Single(one => one.Model.Entry.ModelId == commit.ModelId).Commit.ListManifestFiles());
     }
 }

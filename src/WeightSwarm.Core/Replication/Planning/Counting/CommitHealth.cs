@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 public sealed record CommitHealth(ModelView Model, CommitGroup Group, int Counted, ModelLossRisk Risk)
 {
     /// <summary>The commit that stands for the group in messages.</summary>
-    public CatalogueEntry Commit => Model.Entry.Describe(Group.Newest);
+    public ModelCommit Commit => new(Model.Entry, Group.Newest);
 
     /// <summary>The holders of weights that have not confirmed the commits.</summary>
     public IEnumerable<NodeId> Awaited => ListAwaited(Model, Group);

@@ -15,9 +15,9 @@ public static class CommitHolderLookup
     private const int MaxAdvertisedSpares = 3;
 
     /// <summary>Lists the commits that this node may have, and that no online, staying holder confirms.</summary>
-    public static IEnumerable<CatalogueEntry> ListLastCommits(this SwarmView view, ModelView model) =>
+    public static IEnumerable<ModelCommit> ListLastCommits(this SwarmView view, ModelView model) =>
         view.ListOwnCommits(model).Where(group => !view.IsKept(model, group, Enumerable.Range(0, model.Entry.Slices)))
-            .SelectMany(group => group.Commits).Select(model.Entry.Describe);
+            .SelectMany(group => group.Commits).Select(one => new ModelCommit(model.Entry, one));
 
     /// <summary>
     /// Whether this node's copy of a slice must stay for the sake of a commit, which no online node that keeps the

@@ -70,11 +70,11 @@ public static class OtherHolderLookup
     /// Lists the models with a <paramref name="held"/> slice of which at most <paramref name="others"/> independent
     /// replicas are readable on other nodes, and then the attached commits of which this node has the last copy.
     /// </summary>
-    public static IEnumerable<CatalogueEntry> FindLastCopies(
+    public static IEnumerable<ModelCommit> FindLastCopies(
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0) => view.Models
         .Where(model => held.TryGetValue(model.Entry.ModelId, out var own)
             && view.GetSlicesWithFewerCopies(model, others + 1).Slices.Any(own.Contains))
-        .Select(model => model.Entry).Concat(view.Watched.SelectMany(view.ListLastCommits));
+        .Select(model => model.Entry.FirstCommit).Concat(view.Watched.SelectMany(view.ListLastCommits));
 
     /// <summary>Like <see cref="FindLastCopies"/>, but without the slices whose volume is unavailable here.</summary>
     public static int CountLastOnlineCopies(

@@ -26,10 +26,6 @@ public sealed class CommitAttachmentTests
     }
 
     [Fact]
-    public void AttachedCommit_CannotBeSignedOrStoredAsAnEntry() =>
-        Assert.Throws<ArgumentException>(() => RecordBodyCodec.MapEntry(_entry.Describe(Create(1))));
-
-    [Fact]
     public void Attach_NeverReplacesTheFilesOfACommit()
     {
         var rival = Create(1) with { ManifestHash = Hash256.Compute("other"u8), AddedMs = 9, Aliases = OnMain(9) };
@@ -43,7 +39,8 @@ public sealed class CommitAttachmentTests
     public void Name_FindsOneModel_AndAnInfoHashOnlyItsTorrent()
     {
         var entry = _entry.Attach([Create(1), Create(2)]);
-        string Resolve(string text) => Assert.Single(ModelReferenceResolver.FindCommits(text, [entry])).Revision;
+        string Resolve(string text) =>
+            Assert.Single(ModelReferenceResolver.FindCommits(text, [.. entry.ListCommits()])).Revision;
 
         Assert.Same(entry, Assert.Single(ModelReferenceResolver.Find("org/m", [entry])));
         Assert.Equal(Commit(2), Resolve("org/m@main"));

@@ -30,7 +30,8 @@ public sealed class CommitEntryRankingTests
         Assert.Equal(Get(sources).ToList(), CommitEntryRanking.OrderAsSources(Get(catalogue)).ToList());
     }
 
-    private static ImmutableArray<CatalogueEntry> Get(string names) => [.. names.Split(' ').Select(n => _entries[n])];
+    private static ImmutableArray<ModelCommit> Get(string names) =>
+        [.. names.Split(' ').Select(n => _entries[n].FirstCommit)];
 
     private static CatalogueEntry Create(
         byte id, int files, bool isProved, ModelFileSetCompleteness extent = ModelFileSetCompleteness.Commit,

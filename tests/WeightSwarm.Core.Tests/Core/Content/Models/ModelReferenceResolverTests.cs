@@ -67,7 +67,7 @@ public sealed class ModelReferenceResolverTests
             NamedEntry.Create("a/b", Commit, 0xAB), NamedEntry.Create("a/b", Commit, 0xCD),
             NamedEntry.Create("a/b", "r1", 3),
         ];
-        var texts = ModelReferenceResolver.FormatDistinctNames(entries).ToList();
+        var texts = ModelReferenceResolver.FormatDistinctNames(entries.ListFirstCommits()).ToList();
         Assert.Equal("a/b@r1", texts[2]);
         Assert.All(entries.Zip(texts), pair =>
             Assert.Same(pair.First, Assert.Single(ModelReferenceResolver.Find(pair.Second.Split(' ')[0], entries))));

@@ -83,7 +83,7 @@ public sealed class CommitProofProviderTests : IDisposable
         var pointer = GitObject.CreateLfsPointer(default, 5);
         var text = System.Text.Encoding.ASCII.GetString(pointer);
         _repository.AddFile("config.json", text).SetModelFile("config.json", Hash256.Compute(pointer), pointer.Length);
-        var (result, entry) = (await VerifyAsync(_repository.BuildProof().ToBytes(), text), CreateContent(null).Entry);
+        var (result, entry) = (await VerifyAsync(_repository.BuildProof().ToBytes(), text), CreateContent(null).Commit);
 
         new CommitProofPolicy().Enforce(entry, result);
         Assert.Throws<CommandException>(() => new CommitProofPolicy { IsFromStranger = true }.Enforce(entry, result));
@@ -95,7 +95,7 @@ public sealed class CommitProofProviderTests : IDisposable
         _repository.AddLfsFile("weights.bin", 30);
         var content = CreateContent(_store.Put(_repository.BuildProof().ToBytes()));
         var expected = (await _proofs.GetAsync(content, [], default))!.Chain.Files[2];
-        var file = new ServedModelFile(content, 2, content.Entry, expected);
+        var file = new ServedModelFile(content, 2, content.Commit, expected);
         using var source = new ZeroSource();
         using var sent = new MemoryStream();
         var streamer = new VerifiedFileStreamer(source, _proofs, null!, new Clock(TimeProvider.System));

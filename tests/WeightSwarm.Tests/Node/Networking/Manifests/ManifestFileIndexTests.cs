@@ -30,7 +30,7 @@ public sealed class ManifestFileIndexTests : IDisposable
             var examined = 0;
             var counting = query with { Matches = file => ++examined > 0 && query.Matches(file) };
             var (entry, files) = Assert.Single(index.Find(entries, counting, default).Matches);
-            Assert.Equal((entries[7], "q4/w7.gguf"), (entry, Assert.Single(files).Path));
+            Assert.Equal((entries[7].FirstCommit, "q4/w7.gguf"), (entry, Assert.Single(files).Path));
             // The match accounts for four; the rest allows for false positives.
             Assert.InRange(examined, 1, 20);
         }
@@ -61,7 +61,7 @@ public sealed class ManifestFileIndexTests : IDisposable
         _store.Put(CreateManifest(1));
 
         var (matches, absent) = index.Find([invalid, late], query, default);
-        Assert.Equal(late, Assert.Single(matches).Item1);
+        Assert.Equal(late.FirstCommit, Assert.Single(matches).Item1);
         Assert.Empty(absent);
     }
 
