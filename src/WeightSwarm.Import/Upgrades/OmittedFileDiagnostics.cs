@@ -37,7 +37,8 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
         if (newer.Count > 0) older.RemoveAll(entry => newer[entry.Model].Any(other => Completes(other, entry)));
         if (older.FindAll(entry => _examined.TryAdd(entry.ModelId, null)) is [_, ..] pending)
         {
-            var examination = Task.Run(() => ExamineAll(pending));
+            var examination = Task.Factory.StartNew(
+                () => ExamineAll(pending), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             if (Task.WaitAny([examination], _maxWait) == 0) examination.GetAwaiter().GetResult();
         }
         return older.Where(entry => _examined[entry.ModelId] is not null)
