@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;

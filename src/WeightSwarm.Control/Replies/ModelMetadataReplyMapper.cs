@@ -19,7 +19,7 @@ public static class ModelMetadataReplyMapper
     {
         if (entry.WeightMetadata is not { } facts) return null;
         var inferred = WeightShardFileInventory.FromPaths(
-            paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing;
+            paths.Where(path => ModelFileNames.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing;
         var count = facts.ShardsExpected - facts.ShardsPresent;
         return Map(facts, facts.Missing.Union(inferred).Take(count).Order(StringComparer.Ordinal));
     }

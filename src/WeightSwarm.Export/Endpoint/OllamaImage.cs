@@ -1,5 +1,5 @@
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.ToolCaches;
-using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;

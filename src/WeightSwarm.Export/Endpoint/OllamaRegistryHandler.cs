@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Export.Endpoint;

@@ -1,9 +1,8 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Formats.Files;
-using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Formats.Files;
-using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Restore;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Formats.Files;
 

@@ -18,15 +18,15 @@ internal sealed partial class ModelCompleteness
     public ModelCompleteness(IReadOnlyList<FileInspectionResult> files, IEnumerable<string> unfinished)
     {
         _paths = ToSet(files.Select(file => file.Path));
-        _weights = ToSet(files.Where(file => ModelFileClassifier.IsWeights(file.Kind)).Select(file => file.Path));
+        _weights = ToSet(files.Where(file => ModelFileNames.IsWeights(file.Kind)).Select(file => file.Path));
         Leftovers = FindLeftovers(files);
         _weights.ExceptWith(Leftovers);
         Indexed = [.. files.Where(IsRelevantIndex).SelectMany(index => index.Shards)];
         var declared = ToSet(Indexed.Select(shard => shard.File));
-        var indexedSets = ToSet(declared.Select(WeightFileSelector.GetSetKey));
+        var indexedSets = ToSet(declared.Select(ModelFileNames.GetSetKey));
         var numbered = WeightShardFileInventory.FromPaths(_weights);
         var unindexed = WeightShardFileInventory.FromPaths(
-            _weights.Where(path => !indexedSets.Contains(WeightFileSelector.GetSetKey(path))));
+            _weights.Where(path => !indexedSets.Contains(ModelFileNames.GetSetKey(path))));
         declared.UnionWith(files.SelectMany(file => file.RequiredFiles).Select(required => required.Path));
 
         var missing = ToSet([.. declared, .. unfinished, .. SelectRequired(files), .. _paths.SelectMany(ListImplied)]);
@@ -34,9 +34,9 @@ internal sealed partial class ModelCompleteness
         missing.UnionWith(unindexed.Missing);
         missing.UnionWith([.. files.SelectMany(pipeline => ListMissingComponents(pipeline, missing))]);
         // The inventory names only its first missing shards, and a checksum list may have named the others.
-        var numberedSets = ToSet(unindexed.Present.Select(WeightFileSelector.GetSetKey));
+        var numberedSets = ToSet(unindexed.Present.Select(ModelFileNames.GetSetKey));
         var named = missing.Count(
-            path => unindexed.Missing.Contains(path) || numberedSets.Contains(WeightFileSelector.GetSetKey(path)));
+            path => unindexed.Missing.Contains(path) || numberedSets.Contains(ModelFileNames.GetSetKey(path)));
         MissingCount = missing.Count + Math.Max(0, unindexed.MissingCount - named) + CountMissingSplits(files);
         (Missing, Duplicates) = ([.. missing], numbered.Duplicates);
 
@@ -70,12 +70,12 @@ internal sealed partial class ModelCompleteness
     {
         var indexed = ToSet(files.SelectMany(index => index.Shards).Select(shard => shard.File));
         var sets = files.Where(file => file.IsReleased && _weights.Contains(file.Path))
-            .GroupBy(file => WeightFileSelector.GetSetKey(file.Path))
+            .GroupBy(file => ModelFileNames.GetSetKey(file.Path))
             .ToLookup(set => WeightShardFileInventory.FromPaths(set.Select(file => file.Path)).MissingCount == 0);
         // A small file, such as an encoder's, does not replace the shards of a large model that are still arriving.
         bool Replaces(IGrouping<string, FileInspectionResult> complete, FileInspectionResult shard) =>
             complete.First() is { Kind: ModelFileKind.Safetensors } first && first.Folder == shard.Folder
-            && !WeightFileSelector.IsSideFile(first.Path) && complete.Sum(file => file.Bytes) >= shard.Bytes;
+            && !ModelFileNames.IsSideFile(first.Path) && complete.Sum(file => file.Bytes) >= shard.Bytes;
         // Each set of GGUF files is a quantisation of its own, and an index says which safetensors a loader reads.
         bool MayBeLeftover(FileInspectionResult shard) => ShardFileName.Parse(shard.Path) is not null
             && shard.Kind != ModelFileKind.Gguf
@@ -93,8 +93,8 @@ internal sealed partial class ModelCompleteness
         && (index.Shards.Any(shard => _weights.Contains(shard.File)) || !HasOwnWeights(index.Folder));
 
     private bool HasOwnWeights(string folder) => ListBelow(_weights, folder).Select(path => path[folder.Length..])
-        .Any(path => (!path.Contains('/') || WeightFileSelector.IsAlternativeFormatFolder(path))
-            && !WeightFileSelector.IsSideFile(path));
+        .Any(path => (!path.Contains('/') || ModelFileNames.IsAlternativeFormatFolder(path))
+            && !ModelFileNames.IsSideFile(path));
 
     /// <summary>
     /// Selects the files in checksum lists that the model needs. A list may also cover documents, training state, and
@@ -102,31 +102,31 @@ internal sealed partial class ModelCompleteness
     /// </summary>
     private IEnumerable<string> SelectRequired(IReadOnlyList<FileInspectionResult> files)
     {
-        var (sets, stems) = (ToSet(_weights.Select(WeightFileSelector.GetSetKey)), ToSet(_weights.Select(GetStem)));
-        var formats = ToSet(_weights.Where(path => !WeightFileSelector.IsSideFile(path)).Select(GetFormat));
+        var (sets, stems) = (ToSet(_weights.Select(ModelFileNames.GetSetKey)), ToSet(_weights.Select(GetStem)));
+        var formats = ToSet(_weights.Where(path => !ModelFileNames.IsSideFile(path)).Select(GetFormat));
         // A list that names nothing here was written for another layout.
         return files.Where(list => formats.Count == 0 || list.Listed.Any(_paths.Contains))
             .SelectMany(list => list.Listed).Where(path => !_paths.Contains(path) && IsRequired(path));
 
         bool IsRequired(string path)
         {
-            if (sets.Contains(WeightFileSelector.GetSetKey(path))) return true;
+            if (sets.Contains(ModelFileNames.GetSetKey(path))) return true;
             var isHidden = path.Split('/').Any(name => name[0] == '.');
             if (isHidden) return false;
-            if (!ModelFileClassifier.IsWeightsName(path)) return IsRequiredConfig(path);
+            if (!ModelFileNames.IsWeightsName(path)) return IsRequiredConfig(path);
             if (formats.Count == 0) return true;
             return formats.Contains(GetFormat(path)) && !stems.Contains(GetStem(path))
-                && ModelFileNames.GetExtension(path) != ".gguf" && !WeightFileSelector.IsSideFile(path);
+                && ModelFileNames.GetExtension(path) != ".gguf" && !ModelFileNames.IsSideFile(path);
         }
 
         static bool IsRequiredConfig(string path) =>
-            ModelFileClassifier.IsConfigOrScriptName(path) && !WeightFileSelector.IsAlternativeFormatFolder(path)
+            ModelFileNames.IsConfigOrScriptName(path) && !ModelFileNames.IsAlternativeFormatFolder(path)
             && ModelFileClassifier.Classify(path, []) != ModelFileKind.ShardIndex;
 
         static string GetStem(string path) => ModelPath.GetFolder(path) + ModelPath.GetFileName(path).Split('.')[0];
 
         static string GetFormat(string path) => ModelFileNames.GetExtension(path)
-            + (WeightFileSelector.IsAlternativeFormatFolder(path) ? ModelPath.GetFolder(path) : "");
+            + (ModelFileNames.IsAlternativeFormatFolder(path) ? ModelPath.GetFolder(path) : "");
     }
 
     /// <summary>Lists the index of a PyTorch distributed checkpoint, and the earlier shards in Meta's layout.</summary>
@@ -148,7 +148,7 @@ internal sealed partial class ModelCompleteness
             yield break;
         foreach (var folder in empty.Where(folder => !ListBelow(missing, folder + "/").Any()))
             if (!ListBelow(_paths, folder + "/").Any()) yield return folder;
-            else if (_paths.Contains(folder + "/config.json") && !WeightFileSelector.IsSideFile(folder)
+            else if (_paths.Contains(folder + "/config.json") && !ModelFileNames.IsSideFile(folder)
                 && !folder.EndsWith("processor", StringComparison.Ordinal)) yield return folder + "/*.safetensors";
     }
 

@@ -29,7 +29,7 @@ public sealed record ModelInspectionResult(
         var needed = files.SelectMany(f => f.RequiredFiles).ToList();
         // A publisher may name a file "notes.part", but "model.gguf.part" was uploaded before it was complete.
         var paths = files.Where(f => !f.IsReleased || PartialDownloadFile.Parse(f.Path, _ => true) is not { } partial
-            || (f.Path[0] != '.' && ModelFileClassifier.IsWeightsName(partial.TargetPath ?? ""))).Select(f => f.Path);
+            || (f.Path[0] != '.' && ModelFileNames.IsWeightsName(partial.TargetPath ?? ""))).Select(f => f.Path);
         var tensors = TensorTotals.Sum(WeightFileSelector.SelectCountedFiles(files).Select(f => f.Tensors));
         var hazards = CollectHazards(files, needed);
         var errors = files.Select(f => f.Error).OfType<FormatError>()
@@ -51,7 +51,7 @@ public sealed record ModelInspectionResult(
             metadata, errors, [.. completeness.Missing.Take(WeightShardFileInventory.MaxNamed)], hazards,
             [.. CollectNotes(files, completeness)])
         {
-            LacksWeights = completeness.Present == 0 && !files.Any(f => ModelFileClassifier.MayBeWeights(f.Path)),
+            LacksWeights = completeness.Present == 0 && !files.Any(f => ModelFileNames.MayBeWeights(f.Path)),
         };
     }
 

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Formats.Files;
 
@@ -37,7 +38,7 @@ internal sealed record PartialDownloadFile(string? TargetPath)
         if (ParseSyncTempName(name) is { } synced) return new PartialDownloadFile(folder + synced);
         foreach (var suffix in _ambiguousSuffixes)
             if (StripSuffix(name, suffix) is { Length: > 0 } target
-                && (exists(folder + target) || ModelFileClassifier.IsWeightsName(target)))
+                && (exists(folder + target) || ModelFileNames.IsWeightsName(target)))
                 return new PartialDownloadFile(folder + target);
         return ParseTempFolder(path);
     }
@@ -107,7 +108,7 @@ internal sealed record PartialDownloadFile(string? TargetPath)
         // Safari downloads NAME into a folder called NAME.download.
         const string safari = ".download/";
         var end = path.IndexOf(safari, StringComparison.OrdinalIgnoreCase);
-        if (end > 0 && ModelFileClassifier.IsWeightsName(path[..end]))
+        if (end > 0 && ModelFileNames.IsWeightsName(path[..end]))
             return new PartialDownloadFile(path[..end]);
         foreach (var folder in _folders)
         {

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Content.Weights;
+
 namespace WeightSwarm.Formats.Files;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Formats.Files;
 

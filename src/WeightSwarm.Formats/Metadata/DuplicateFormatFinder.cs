@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Weights;
-using WeightSwarm.Formats.Files;
 
 namespace WeightSwarm.Formats.Metadata;
 
@@ -21,7 +20,7 @@ public static class DuplicateFormatFinder
         {
             var filter = new ModelFileFilter([], [pattern]);
             var matches = files.ToLookup(file => filter.IsExcluded(file.Path));
-            var weights = matches[true].Select(file => file.Path).Where(ModelFileClassifier.IsWeightsName).ToList();
+            var weights = matches[true].Select(file => file.Path).Where(ModelFileNames.IsWeightsName).ToList();
             if (weights.Count == 0) continue;
             var kept = matches[false].Select(file => file.Path).Where(IsMainWeights).ToLookup(ModelPath.GetFolder);
             if (!weights.All(path => kept.Contains(pattern.Contains('/') ? "" : ModelPath.GetFolder(path)))) continue;

@@ -53,7 +53,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
     public string? GgufPath => paths.Where(path => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
         .Order(StringComparer.Ordinal).FirstOrDefault();
 
-    private bool HasFullWeights => paths.Any(path => ModelFileClassifier.IsWeightsName(path)
+    private bool HasFullWeights => paths.Any(path => ModelFileNames.IsWeightsName(path)
             && _fullWeightsPrefixes.Any(
                 start => ModelPath.GetFileName(path).StartsWith(start, StringComparison.Ordinal)))
         || (GgufPath is { } header && !header.Contains("lora", StringComparison.OrdinalIgnoreCase));

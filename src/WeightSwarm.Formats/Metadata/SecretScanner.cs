@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Formats.Metadata;
 

@@ -100,7 +100,7 @@ public sealed record AddModelPlan(
         // Edited files are not the commit, and edited weights are not the publisher's model.
         var (isCommit, isSameName) = (GitCommitProofVerifier.GetCommitId(revision) != null, $"{name}" == source.Name);
         scan = RecordedChecksums.AddTo(
-            scan, released, filter, path => isCommit || (isSameName && ModelFileClassifier.IsWeightsName(path)));
+            scan, released, filter, path => isCommit || (isSameName && ModelFileNames.IsWeightsName(path)));
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
@@ -126,7 +126,7 @@ public sealed record AddModelPlan(
     {
         if (force || Match is not null) return;
         HuggingFaceCache.CheckComplete(Path);
-        if (!Paths.Any(ModelFileClassifier.MayBeWeights)) HuggingFaceCache.CheckNoSnapshotHasWeights(Path);
+        if (!Paths.Any(ModelFileNames.MayBeWeights)) HuggingFaceCache.CheckNoSnapshotHasWeights(Path);
     }
 
     internal RelatedModels ReadRelated()

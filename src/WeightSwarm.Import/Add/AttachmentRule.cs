@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.HuggingFace;
 
 namespace WeightSwarm.Import.Add;
@@ -37,7 +37,7 @@ public static class AttachmentRule
         if (changed.Exists(file => file.IsWeights)) return false;
         if (!CommitAttachment.AreSmall(changed.ConvertAll(file => file.Bytes))) return false;
         if (commit.Any(file => file.IsWeights)) return isWhole || !OnlyRemovesWeights(commit, torrent);
-        return !changed.Exists(file => ModelFileClassifier.MayBeWeights(file.Path))
+        return !changed.Exists(file => ModelFileNames.MayBeWeights(file.Path))
             && changed.Sum(file => file.Bytes) <= commit.Sum(file => file.Bytes) / BytesPerChangedByte;
     }
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Platform.Linux;
@@ -63,7 +63,7 @@ internal static class GitCloneReader
                 {
                     IsGitId = true,
                     // Git may convert the line endings of text on checkout.
-                    IsAdvisory = !isUnchanged || !ModelFileClassifier.IsWeightsName(path),
+                    IsAdvisory = !isUnchanged || !ModelFileNames.IsWeightsName(path),
                 },
             };
         }

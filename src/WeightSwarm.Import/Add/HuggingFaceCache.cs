@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -160,7 +160,7 @@ public static class HuggingFaceCache
     /// </summary>
     internal static void CheckNoSnapshotHasWeights(string path)
     {
-        static bool HasWeights(string folder) => FolderLister.ListTree(folder).Any(ModelFileClassifier.MayBeWeights);
+        static bool HasWeights(string folder) => FolderLister.ListTree(folder).Any(ModelFileNames.MayBeWeights);
 
         if (FindRepository(path) is not { } repository || ListSnapshots(repository) is not [var main, .. var others]
             || main != path || HasWeights(main) || others.FirstOrDefault(HasWeights) is not { } other) return;

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
@@ -108,7 +109,7 @@ internal static class ModelFolderSearch
     }
 
     private static bool HasWeightFormat(string path) =>
-        ModelFileClassifier.IsWeightsName(path) || Path.GetFileName(path) is ".zarray" or "zarr.json" or "_METADATA";
+        ModelFileNames.IsWeightsName(path) || Path.GetFileName(path) is ".zarray" or "zarr.json" or "_METADATA";
 
     /// <summary>Whether a file name almost certainly denotes weights.</summary>
     private static bool IsWeightFile(string path)

@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.OriginChecks;
-using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;

@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;

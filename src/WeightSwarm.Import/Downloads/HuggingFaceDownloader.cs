@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;

@@ -97,9 +97,9 @@ internal sealed class HuggingFaceModelInspector(
     }
 
     private static bool HasWeights(HuggingFaceModel commit) =>
-        commit.Files.Any(file => ModelFileClassifier.MayBeWeights(file.Path));
+        commit.Files.Any(file => ModelFileNames.MayBeWeights(file.Path));
 
-    private static bool IsUsedByOtherModels(string path) => ModelFileClassifier.IsConfigOrScriptName(path)
+    private static bool IsUsedByOtherModels(string path) => ModelFileNames.IsConfigOrScriptName(path)
         && !IsIndex(path) && !ModelFileFilter.IsHidden(path)
         && path is not ("config.json" or "generation_config.json" or "measurement.json");
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -125,7 +125,7 @@ public sealed record ModelDownloadFolder(string Path)
         List<HuggingFaceFile> complete = [];
         foreach (var (index, file) in model.Files.Index())
         {
-            if (file.Bytes == 0 || !ModelFileClassifier.IsWeightsName(file.Path)) continue;
+            if (file.Bytes == 0 || !ModelFileNames.IsWeightsName(file.Path)) continue;
             if (DiskFiles.ReadMetadata(Locate(file.Path)) is not { } stored) continue;
             // A file that was linked from a stored model is not in the log.
             if (stored.Links > 1 || ranges[index].Count() == ModelDownload.CountRanges(file.Bytes)) complete.Add(file);

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 

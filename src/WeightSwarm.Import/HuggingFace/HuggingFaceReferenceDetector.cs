@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Import.HuggingFace;
 
@@ -18,7 +18,7 @@ public static class HuggingFaceReferenceDetector
     // Early models have no organisation. A trailing slash or the extension of a weight file marks a path.
     private static bool IsSingleWord(string name, string text) =>
         !name.Contains('/', StringComparison.Ordinal) && !text.EndsWith('/')
-        && !text.Contains("--", StringComparison.Ordinal) && !ModelFileClassifier.IsWeightsName(text);
+        && !text.Contains("--", StringComparison.Ordinal) && !ModelFileNames.IsWeightsName(text);
 
     /// <summary>The file or folder of the repository that a URL points at; empty if there is none.</summary>
     public static string GetPath(string text) => ModelReference.Parse(text).Path;

@@ -1,5 +1,5 @@
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.ToolCaches;
-using WeightSwarm.Formats.Files;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;

@@ -194,9 +194,9 @@ internal sealed class ModelFileInspector(
     private string? DescribePlaceholder(ModelFileKind kind, ReadOnlySpan<byte> head)
     {
         if (PlaceholderFileDetector.DescribePointer(head, bytes.Length) is { } pointer) return pointer;
-        var isWeights = ModelFileClassifier.IsWeights(kind) || ModelFileClassifier.IsWeightsName(path);
+        var isWeights = ModelFileNames.IsWeights(kind) || ModelFileNames.IsWeightsName(path);
         if (isWeights && bytes.Length == 0) return "it is empty";
-        var response = isWeights || ModelFileClassifier.IsConfigOrScriptName(path)
+        var response = isWeights || ModelFileNames.IsConfigOrScriptName(path)
             ? PlaceholderFileDetector.DescribeServerResponse(head, bytes.Length, isWeights) : null;
         if (path.EndsWith(".json", StringComparison.Ordinal)
             && PlaceholderFileDetector.IsBareJsonError(head, bytes.Length))

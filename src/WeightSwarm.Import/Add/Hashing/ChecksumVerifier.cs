@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 
 namespace WeightSwarm.Import.Add.Hashing;

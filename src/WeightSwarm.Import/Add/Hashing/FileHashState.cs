@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 
 namespace WeightSwarm.Import.Add.Hashing;

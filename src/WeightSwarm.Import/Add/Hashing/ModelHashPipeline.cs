@@ -1,6 +1,6 @@
 using System.Buffers;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Disks;

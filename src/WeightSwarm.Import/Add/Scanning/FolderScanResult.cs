@@ -1,4 +1,4 @@
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;

@@ -1,4 +1,4 @@
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Tests.Formats.Files;
 

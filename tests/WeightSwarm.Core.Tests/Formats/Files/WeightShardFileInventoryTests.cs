@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 
 namespace WeightSwarm.Tests.Formats.Files;

@@ -1,4 +1,5 @@
 using System.Text;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;

@@ -1,8 +1,7 @@
 using System.Text.RegularExpressions;
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Files;
+using WeightSwarm.Core.Content.Weights;
 
-namespace WeightSwarm.Formats.Metadata;
+namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
 /// Finds the files to keep when only some of a repository's weights are selected, such as its licence.
@@ -41,7 +40,8 @@ public static partial class CompanionFileFinder
     {
         var named = paths.Where(path => ModelReference.Selects(selected, path)).ToList();
         if (named.Count == 0) return [];
-        var set = ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(selected, [])) ? GetSet(selected) : null;
+        var whole = SplitFilePartName.Parse(selected)?.OriginalPath ?? selected;
+        var set = ModelFileNames.IsWeightsName(whole) ? GetSet(selected) : null;
         var isGraph = selected.EndsWith(".onnx", StringComparison.OrdinalIgnoreCase);
         var siblings = paths.Where(path => (set is not null && GetSet(path) == set)
             || (isGraph && path.StartsWith(selected, StringComparison.Ordinal)
@@ -50,7 +50,7 @@ public static partial class CompanionFileFinder
 
         // Outside Meta's layout, a number between dots is more often a version or a training step.
         static string GetSet(string path) => SplitFilePartName.Parse(path)?.SetKey ?? ShardFileName.Parse(path)?.SetKey
-            ?? (path.Contains("consolidated.", StringComparison.Ordinal) ? WeightFileSelector.GetSetKey(path) : path);
+            ?? (path.Contains("consolidated.", StringComparison.Ordinal) ? ModelFileNames.GetSetKey(path) : path);
     }
 
     [GeneratedRegex(

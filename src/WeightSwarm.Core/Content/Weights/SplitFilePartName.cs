@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace WeightSwarm.Formats.Files;
+namespace WeightSwarm.Core.Content.Weights;
 
 /// <summary>
 /// The name of one part of a file that was split to fit a size limit: X.gguf.part1of2, X.gguf-split-a, X.gguf.001 or
@@ -13,7 +13,7 @@ namespace WeightSwarm.Formats.Files;
 /// <param name="HasLetters">Whether the number is written in letters: a, b or aa, ab.</param>
 /// <param name="Total">Number of parts; 0 if the name does not give it.</param>
 /// <param name="Suffix">The text after the number, such as "of2".</param>
-internal sealed record SplitFilePartName(
+public sealed record SplitFilePartName(
     string OriginalPath, string Separator, int Number, int Width, bool HasLetters, int Total, string Suffix)
 {
     // Right to left, most names fail at their last character. A model may have 100,000 names.
@@ -40,7 +40,7 @@ internal sealed record SplitFilePartName(
         foreach (var pattern in _patterns)
         {
             var match = pattern.Match(name);
-            if (!match.Success || !ModelFileClassifier.IsWeightsName(match.Groups[1].Value)) continue;
+            if (!match.Success || !ModelFileNames.IsWeightsName(match.Groups[1].Value)) continue;
             var number = match.Groups[3].Value;
             var hasLetters = !char.IsAsciiDigit(number[0]);
             return new SplitFilePartName(

@@ -1,4 +1,4 @@
-namespace WeightSwarm.Formats.Metadata;
+namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
 /// Maps the names of early Hugging Face models, which had no organisation, to their current ones. Thousands of adapters

@@ -1,4 +1,4 @@
-namespace WeightSwarm.Formats.Files;
+namespace WeightSwarm.Core.Content.Weights;
 
 /// <summary>
 /// A weight shard's file name: PREFIX-00001-of-00003.EXT. Each number has five or six digits, and their widths may

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Common.Names;
 
-namespace WeightSwarm.Formats.Files;
+namespace WeightSwarm.Core.Content.Weights;
 
 /// <summary>Judges by names and sizes whether a repository has a model in it.</summary>
 public static class ReleaseFiles
@@ -9,9 +9,9 @@ public static class ReleaseFiles
     private const long MinUnknownWeightBytes = 100_000_000;
 
     /// <summary>Whether a file holds weights, rather than a tokenizer or a small piece of training state.</summary>
-    public static bool IsWeights(string path, long bytes) => ModelFileClassifier.MayBeWeights(path)
-        && (bytes >= MinUnknownWeightBytes || (ModelFileClassifier.IsWeightsName(path)
-            && (!WeightFileSelector.IsSideFile(path) || HasWord(path, "adapter", "lora", "mmproj"))));
+    public static bool IsWeights(string path, long bytes) => ModelFileNames.MayBeWeights(path)
+        && (bytes >= MinUnknownWeightBytes || (ModelFileNames.IsWeightsName(path)
+            && (!ModelFileNames.IsSideFile(path) || HasWord(path, "adapter", "lora", "mmproj"))));
 
     private static bool HasWord(string path, params string[] words) =>
         words.Any(word => ModelPath.GetFileName(path).Contains(word, StringComparison.OrdinalIgnoreCase));

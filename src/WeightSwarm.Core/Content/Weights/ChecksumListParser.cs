@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Common.Names;
 
-namespace WeightSwarm.Formats.Files;
+namespace WeightSwarm.Core.Content.Weights;
 
 /// <summary>A hash that a download program or a publisher recorded for a file.</summary>
 /// <param name="Hex">Lower case. Its length gives the algorithm: MD5, SHA-1, SHA-256 or SHA-512.</param>

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Common.Names;
 
-namespace WeightSwarm.Formats.Files;
+namespace WeightSwarm.Core.Content.Weights;
 
 /// <summary>Selects the GGUF files of a repository that a name such as ORG/MODEL:Q4_K_M refers to.</summary>
 public static partial class GgufQuantisationSelector
