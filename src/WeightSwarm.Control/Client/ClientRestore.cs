@@ -26,6 +26,9 @@ internal sealed record RestoreSource(ModelContent Content, byte[]? Proof, Restor
     /// <summary>The files to restore; empty for all.</summary>
     public required ImmutableArray<FileGlob> Globs { get; init; }
 
+    /// <summary>The resolved name, unless a daemon resolved it.</summary>
+    public ResolvedName? Name { get; init; }
+
     /// <summary>The result to report if the entry refers to a proof that is unavailable.</summary>
     public CommitProofResult? MissingProof { get; init; }
 
@@ -110,6 +113,7 @@ public sealed record ClientRestore(
         }
         var result = RestoreReplyMapper.Map(folder, outcome, inspects: source.Model?.GetState() == ModelState.Proposed);
         result.Model = source.Model ?? ModelReplyMapper.Map(null, [content.Commit])[0];
+        if (source.Name is { } name) ModelReplyMapper.AddOthers(result.Model, name, warns: !IsArchive);
         foreach (var commit in shelf?.OmittedCommits ?? [])
             result.Model.Warnings.Add($"the small files of its commit {commit} are unavailable, and were not archived");
         return result;

@@ -77,6 +77,10 @@ public sealed class PublishedSitesHandler : IDisposable
         var text = _sites.Aggregate(request.Text, (current, site) => site.ResolveVersion1(current));
         var named = new CatalogueSearchIndex([.. listed.Select(one => one.Model.Entry)]).Find(text, out var by)
             .Select(entry => entry.ModelId).ToHashSet();
+        HashSet<Hash256> resolved = [];
+        foreach (var site in _sites)
+            resolved.UnionWith((await site.ResolveAsync(text, [], cancellation)).Matches.Select(one => one.ModelId));
+        if (resolved.Count > 0) (named, by) = (resolved, CatalogueMatchKind.Name);
         var output = new FindSitesOutput { By = FindModelHandler.FormatFoundBy(by), Sites = { Sites } };
         var found = new ConcurrentBag<ModelOnSite>(
             listed.Where(one => named.Contains(one.Model.Entry.ModelId)).Select(one => Map(one.Site, one.Model)));
@@ -96,7 +100,7 @@ public sealed class PublishedSitesHandler : IDisposable
     public async Task<RestoreResult> RestoreAsync(ClientRestore restore, StandaloneOptions options)
     {
         var cancellation = restore.Cancellation;
-        var (matches, globs) = await ChooseAsync(restore.Request.Model, restore.Globs, cancellation);
+        var (matches, name) = await ChooseAsync(restore);
         CheckRequestedCommit(restore.Request.Model, matches.Select(match => match.Commit));
         var (site, (content, _, proof)) = await ReadModelAsync(matches, cancellation);
         CheckRequestedHash(restore.Request.Model, site, content);
@@ -114,7 +118,8 @@ public sealed class PublishedSitesHandler : IDisposable
         return await restore.RunAsync(new RestoreSource(content, proof, FetchAsync, ReadAsync)
         {
             Commit = commit.Attachment,
-            Globs = globs,
+            Globs = name.Files,
+            Name = name,
             Policy = new() { IsFromSite = true, Sources = [site.PinnedLink] },
             MissingProof = CommitProofResult.CreateUnavailable("the site lacks the proof that its catalogue lists"),
             Model = Map(site, GetModel(commit), commit).Model,
@@ -142,18 +147,22 @@ public sealed class PublishedSitesHandler : IDisposable
         error is { Exit: CommandExitCode.VerificationFailed } and not NoCatalogueException;
 
     /// <summary>Finds the one model that a name means on each site that has it, and the files to restore.</summary>
-    private async Task<(List<(PublishedSite Site, ModelCommit Commit)>, ImmutableArray<FileGlob>)> ChooseAsync(
-        string name, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    private async Task<(List<(PublishedSite Site, ModelCommit Commit)>, ResolvedName)> ChooseAsync(
+        ClientRestore restore)
     {
-        List<(PublishedSite Site, ModelCommit Commit, ImmutableArray<FileGlob> Globs)> matches = [];
+        var (name, cancellation) = (restore.Request.Model, restore.Cancellation);
+        List<(PublishedSite Site, ModelCommit Commit, ResolvedName Name)> matches = [];
         List<(PublishedSite Site, CommandException Error)> failures = [];
         // Each site is searched separately, so that one site's entry cannot supersede another's.
         foreach (var site in _sites)
         {
             try
             {
-                if (await site.ResolveAsync(name, globs, _warn, cancellation) is var (entry, files))
-                    matches.Add((site, entry, files));
+                var found = await site.ResolveAsync(name, restore.Globs, cancellation);
+                if (found.Revision is null) continue;
+                found = await new RestoreChoice(_warn, restore.IsArchive)
+                    .ChooseAsync(found, _ => Task.FromResult(true), "its page on the site lists its files");
+                matches.Add((site, found.Commit!, found));
             }
             catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
             {
@@ -161,15 +170,16 @@ public sealed class PublishedSitesHandler : IDisposable
             }
         }
         ImmutableArray<ModelCommit> models = [.. matches.Select(match => match.Commit).DistinctBy(e => e.ModelId)];
-        if (models.Length > 1) throw ModelFileResolver.CreateAmbiguousError(name, models);
+        if (models.Length > 1) throw NameLookup.CreateAmbiguousError(name, models);
         foreach (var (site, error) in failures)
         {
             // A site that knows the name must not be overruled by another site's model.
             if (models.IsEmpty) throw error;
             var untagged = MagnetLink.IsMagnetLink(name)
                 ? name : ModelReference.Parse(name).SplitTag().Reference.Format();
-            var known = await site.ResolveAsync(untagged, [], _warn, cancellation);
-            if (known?.Commit.ModelId != models[0].ModelId) throw error;
+            var known = await site.ResolveAsync(untagged, [], cancellation);
+            if (known.Revision is null || known.RequireEntries().Any(one => one.ModelId != models[0].ModelId))
+                throw error;
             _warn(error.Message);
         }
         if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
@@ -177,7 +187,7 @@ public sealed class PublishedSitesHandler : IDisposable
         var commit = matches.OrderBy(match => match.Site.Address.Key is null).First().Commit.Attachment?.ManifestHash;
         matches.RemoveAll(match => match.Commit.Attachment?.ManifestHash != commit);
         matches = [.. matches.OrderBy(match => (match.Commit.ProofHash is null, match.Site.Address.Key is null))];
-        return (matches.ConvertAll(match => (match.Site, match.Commit)), matches[0].Globs);
+        return (matches.ConvertAll(match => (match.Site, match.Commit)), matches[0].Name);
     }
 
     private async Task<(PublishedSite, SiteModelMetadata)> ReadModelAsync(
@@ -202,6 +212,7 @@ public sealed class PublishedSitesHandler : IDisposable
         var commit = reference.Revision;
         if (commit.Length < MinCommitDigits || !commit.All(char.IsAsciiHexDigit)) return;
         if (entries.FirstOrDefault(entry => !entry.Revision.StartsWith(commit, StringComparison.OrdinalIgnoreCase)
+            && !SubstituteCommitId.StandsFor(commit, entry.Id)
             && !$"{entry.ModelId}".StartsWith(commit, StringComparison.OrdinalIgnoreCase)) is { } other)
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
@@ -256,7 +267,7 @@ public sealed class PublishedSitesHandler : IDisposable
     private CommandException CreateNotFoundError(ErrorCode code, string name) => new(
         CommandExitCode.NotFound, code,
         $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
-        NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
+        NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
         $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
         $"lists the models{NameQuery.Suggest(name)}");
 

@@ -27,14 +27,15 @@ public sealed class RestoreFromDisksHandler(
     /// <exception cref="IOException">The target's disk fails.</exception>
     public async Task<RestoreResult> RunAsync(ClientRestore restore)
     {
-        var (restorer, commit, globs) = await OfflineDiskRestorer.OpenAsync(
-            restore.Request.Model, restore.Globs, _models, disks, restore.Report, warn);
+        var (restorer, name) = await OfflineDiskRestorer.OpenAsync(
+            restore.Request.Model, restore.Globs, _models, disks, restore.Report, new(warn, restore.IsArchive));
         if (!restore.Request.Verify) restorer.CheckOutsideSources(restore.Request.Folder);
         var source = new RestoreSource(
             restorer.Content, restorer.ReadProof(), AssembleAsync, restorer.ReadAttachedAsync)
         {
-            Commit = commit,
-            Globs = globs,
+            Commit = name.Commit?.Attachment,
+            Globs = name.Files,
+            Name = name,
             Policy = new() { Sources = disks },
             MissingProof = CommitProofResult.CreateUnavailable(
                 "these disks lack the proof that the model's files match its Git commit"),

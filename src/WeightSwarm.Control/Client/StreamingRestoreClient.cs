@@ -43,13 +43,13 @@ public sealed class StreamingRestoreClient
     /// <exception cref="CommandException">The metadata is invalid.</exception>
     public static async Task<StreamingRestoreClient> OpenAsync(
         AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreRequest request,
-        CancellationToken cancellation, Action? onHolderPaused = null)
+        CancellationToken cancellation, Action? onHolderPaused = null, bool isArchive = false)
     {
         try
         {
-            await call.RequestStream.WriteAsync(
-                new() { Model = request.Model, Files = { request.Files }, ReadsAttachments = true, ReadsPauses = true },
-                cancellation);
+            var first = new TransferRequest { Model = request.Model, Files = { request.Files }, IsArchive = isArchive };
+            first.ReadsAttachments = first.ReadsPauses = true;
+            await call.RequestStream.WriteAsync(first, cancellation);
         }
         catch (Exception e) when (e is RpcException or InvalidOperationException)
         {

@@ -39,32 +39,32 @@ public sealed class ModelHealthHandler(
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Health", ReadAsync)];
 
-    /// <summary>Rates the named model, or all catalogued ones.</summary>
+    /// <summary>Rates the models that a name covers, or all catalogued ones.</summary>
     public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
-        var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : (Hash256?)null;
-        var report = await reports.ReadAsync(only, cancellation);
+        var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : null;
+        var report = await reports.ReadAsync(only is [var one] ? one : null, cancellation);
         var reply = report is null ? DescribeNotJoined() : DescribeModels(report, only);
         if (report is not null) AddNetworkProblems(reply, report.Reach, only);
         if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
         return reply;
     }
 
-    private async Task<Hash256> FindCataloguedAsync(string name, CancellationToken cancellation)
+    private async Task<Hash256[]> FindCataloguedAsync(string name, CancellationToken cancellation)
     {
-        var entry = await lookup.FindForCheckAsync(name, cancellation);
-        var model = await lookup.DescribeAsync(entry.FirstCommit, cancellation);
-        if (model.GetState() == ModelState.Active) return entry.ModelId;
+        var entries = await lookup.FindEntriesAsync(name, cancellation);
+        var model = await lookup.DescribeAsync(entries[0].FirstCommit, cancellation);
+        if (model.GetState() == ModelState.Active) return [.. entries.Select(entry => entry.ModelId).Order()];
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-            $"{entry.Model} is not in the catalogue ({model.State}), so its copies are " +
+            $"{model.Name} is not in the catalogue ({model.State}), so its copies are " +
             $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
             "of it");
     }
 
-    /// <summary>Narrows the view to one model, unless <paramref name="only"/> is null.</summary>
-    private static PeerReachability Select(PeerReachability reach, Hash256? only) => only is null ? reach
-        : reach.WithView(reach.View with { Models = reach.View.Find(only.Value) is { } one ? [one] : [] });
+    /// <summary>Narrows the view to some models, unless <paramref name="only"/> is null.</summary>
+    private static PeerReachability Select(PeerReachability reach, Hash256[]? only) => only is null ? reach
+        : reach.WithView(reach.View with { Models = [.. only.Select(reach.View.Find).OfType<ModelView>()] });
 
     private HealthReply DescribeNotJoined()
     {
@@ -74,7 +74,7 @@ public sealed class ModelHealthHandler(
         return reply;
     }
 
-    private HealthReply DescribeModels(ModelReportSnapshot report, Hash256? only)
+    private HealthReply DescribeModels(ModelReportSnapshot report, Hash256[]? only)
     {
         var (reach, view, now) = (report.Reach, report.View, report.Reach.Now);
         var lastDrills = testRestores.GetLatest().ToDictionary(d => d.Model);
@@ -128,7 +128,7 @@ public sealed class ModelHealthHandler(
     }
 
     /// <summary>Adds the problems of the network that explain poor health.</summary>
-    private void AddNetworkProblems(HealthReply reply, PeerReachability reach, Hash256? only)
+    private void AddNetworkProblems(HealthReply reply, PeerReachability reach, Hash256[]? only)
     {
         var portAdvice = ports.Text;
         reply.CutOff = !reach.Connectivity.HasPeers && reach.View.Nodes.Keys.Any(node => node != reach.View.Self);
@@ -136,7 +136,7 @@ public sealed class ModelHealthHandler(
             Add(NetworkDiagnostics.CreateIsolated(reach, portAdvice));
         else if (!reach.Others.Any() && portAdvice.Length > 0 && !acknowledgement.IsAccepted(reach))
             Add(NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice));
-        if (only is null || reach.View.Unchecked.ContainsKey(only.Value)) Add(checks.Note);
+        if (only is null || only.Any(reach.View.Unchecked.ContainsKey)) Add(checks.Note);
         Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
         if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))
             Add(SharedSubnetCheck.Check(reach.View, reach.Now, network.IsFounder));

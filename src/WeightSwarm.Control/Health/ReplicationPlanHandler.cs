@@ -9,6 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
@@ -21,7 +22,7 @@ namespace WeightSwarm.Control.Health;
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 public sealed class ReplicationPlanHandler(
     SwarmHandle swarm, ModelReportReader reports, Clock clock, OriginRegistry webSeeds, PortForwardingAdvice ports,
-    NodeStore store) : IControlHandler
+    NodeStore store, ModelLookup lookup) : IControlHandler
 {
     private const string NoTaker = "no node will take a copy: ";
 
@@ -51,19 +52,20 @@ public sealed class ReplicationPlanHandler(
     /// <summary>Explains which of a model's replicas count, and what is being done about the rest.</summary>
     public async Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation)
     {
-        var id = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), request.Model).Entry.ModelId;
-        var report = await reports.ReadAsync(id, cancellation);
-        // The second lookup fails with the usual error if the model has left the catalogue since the first.
-        var model = report?.View.Find(id) ?? ModelLookup.Find(report?.Swarm, id.ToString());
+        var name = await lookup.FindCataloguedAsync(request.Model, cancellation);
+        var entry = name.RequireEntries()[0];
+        var report = await reports.ReadAsync(entry.ModelId, cancellation);
+        var model = ModelLookup.RequireView(report?.Swarm, entry);
         var reply = new WhyReply
         {
             Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry.FirstCommit),
             Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",
-            AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(id),
+            AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(entry.ModelId),
             CommitNotes = { CommitMessages.Explain(report.Reach, model) },
         };
+        ModelReplyMapper.AddOthers(reply.Model, name);
         if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         ExplainObstacles(report.Reach, model, reply);

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Export.Restore;
+using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -14,15 +14,40 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Control.Lookup;
 
 /// <summary>Finds the model that a command names, in the catalogue or on this node, and describes it.</summary>
-public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyReplicaTable table)
+public sealed class ModelLookup(
+    SwarmHandle swarm, NodeStore store, IReadOnlyReplicaTable table, ModelContentProvider contents,
+    ServedModelLibrary library)
 {
-    /// <summary>Finds the catalogued or local model that <c>unshare</c> names.</summary>
-    internal async Task<RemovalTarget> FindRemovableAsync(string name, CancellationToken cancellation) =>
-        ForRemoval(name, FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue: false));
+    /// <summary>Resolves a name in the catalogue or, if nothing there fits, among this node's other models.</summary>
+    /// <exception cref="CommandException">There is no such model or revision.</exception>
+    internal async Task<ResolvedName> FindAsync(
+        string text, CancellationToken cancellation, params ImmutableArray<FileGlob> globs)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        return await RequireAsync(text, snapshot, ListPreferred(snapshot, text), cancellation, globs);
+    }
 
-    /// <summary>Interprets a name that has matched a model, for a command that deletes or withdraws it.</summary>
-    private RemovalTarget ForRemoval(string name, CatalogueEntry model) =>
-        new(name, model, store.Entries.Snapshot.GetValueOrDefault(model.ModelId));
+    /// <summary>Like <see cref="FindAsync"/>, but only in the catalogue.</summary>
+    public async Task<ResolvedName> FindCataloguedAsync(string text, CancellationToken cancellation) =>
+        await RequireAsync(
+            text, await swarm.GetSnapshotAsync(cancellation), await ListCataloguedAsync(cancellation), cancellation);
+
+    /// <summary>Like <see cref="FindAsync"/>, but returns the entries that the name covers.</summary>
+    public async Task<ImmutableArray<CatalogueEntry>> FindEntriesAsync(string text, CancellationToken cancellation)
+    {
+        // With only one entry, `health` need not wait for file lists from holders that may be failing.
+        var name = ModelReferenceResolver.Resolve(
+            text, new(ListAll(await swarm.GetSnapshotAsync(cancellation), store).ListCommits()));
+        return name.Commit is not null && name.Revisions.SelectMany(one => one.Entries).ListEntries() is [var only]
+            ? [only] : (await FindAsync(text, cancellation)).RequireEntries();
+    }
+
+    /// <summary>Finds the catalogued or local model that <c>unshare</c> names.</summary>
+    internal async Task<RemovalTarget> FindRemovableAsync(string text, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        return new(await RequireAsync(text, snapshot, ListAll(snapshot, store), cancellation), store);
+    }
 
     /// <inheritdoc cref="RequireModels"/>
     public async Task<List<CatalogueEntry>> ListCataloguedAsync(CancellationToken cancellation) =>
@@ -54,83 +79,21 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
     internal Task<List<V1.ModelInfo>> MapAsync(IReadOnlyList<ModelCommit> commits, CancellationToken cancellation) =>
         swarm.QueryAsync(core => ModelReplyMapper.Map(core, commits), cancellation);
 
-    /// <summary>Finds the model for a check, whose success for main would say nothing about other revisions.</summary>
-    internal async Task<CatalogueEntry> FindForCheckAsync(string name, CancellationToken cancellation) =>
-        FindEntry(await swarm.GetSnapshotAsync(cancellation), store, name, prefersMain: false);
-
-    /// <summary>
-    /// Finds the one catalogued model that matches a name; see <see cref="ModelReferenceResolver"/>. A command that can
-    /// cause deletions clears <paramref name="prefersMain"/>, so that the user has to choose among revisions.
-    /// </summary>
-    public static ModelView Find(SwarmSnapshot? snapshot, string name, bool prefersMain = true)
-    {
-        var entries = RequireModels(snapshot).Select(m => m.Entry).ToList();
-        var found = ModelReferenceResolver.Find(name, entries);
-        found = prefersMain ? SelectDefault(snapshot, name, found) : SelectBest(found);
-        return snapshot!.View!.Find(GetSingle(name, found, entries).ModelId)!;
-    }
-
-    /// <summary>
-    /// Finds a model by name, in the catalogue or on this node. <paramref name="snapshot"/> is null if the node has no
-    /// network. If several models match and <paramref name="prefersCatalogue"/> is set, catalogued models take priority
-    /// over local ones, and <see cref="SelectDefault"/> decides between them.
-    /// </summary>
-    public static CatalogueEntry FindEntry(
-        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true, bool prefersMain = true)
-    {
-        var found = FindAll(snapshot, store, name, prefersCatalogue);
-        if (prefersCatalogue) found = prefersMain ? SelectDefault(snapshot, name, found) : SelectBest(found);
-        if (found is [var only]) return only;
-        var entries = ListAll(snapshot, store);
-        // A missing network or charter explains more than "no such model".
-        if (found.IsEmpty && (snapshot is not null || entries.Count == 0)) _ = RequireModels(snapshot);
-        return GetSingle(name, found, entries);
-    }
-
-    /// <summary>Narrows a name's matches to main if it has no revision, and to each commit's best entry.</summary>
-    internal static ImmutableArray<CatalogueEntry> SelectDefault(
-        SwarmSnapshot? snapshot, string name, ImmutableArray<CatalogueEntry> found)
-    {
-        if (found.Length > 1 && ModelReference.Parse(name).Revision.Length == 0)
-        {
-            var catalogued = (snapshot?.View?.Models ?? []).Select(model => model.Entry);
-            var commits = ModelReferenceResolver.FindCommits(name, found.ListCommits());
-            if (ModelReferenceResolver.SelectOnMain(commits, catalogued.ListCommits()) is [_, ..] main)
-                found = CommitEntryRanking.SelectBest(main).ListEntries();
-        }
-        return SelectBest(found);
-    }
-
-    private static ImmutableArray<CatalogueEntry> SelectBest(ImmutableArray<CatalogueEntry> entries) =>
-        CommitEntryRanking.SelectBest(entries.ListFirstCommits()).ListEntries();
-
-    /// <summary>Returns the models that match a name, including superseded entries of a commit.</summary>
-    internal static ImmutableArray<CatalogueEntry> FindAll(
-        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true) =>
-        FindCommits(snapshot, store, name, prefersCatalogue).ListEntries();
-
-    /// <summary>Like <see cref="FindAll"/>, but returns the commits that match.</summary>
-    internal static ImmutableArray<ModelCommit> FindCommits(
-        SwarmSnapshot? snapshot, NodeStore store, string name, bool prefersCatalogue = true)
-    {
-        var found = ModelReferenceResolver.FindCommits(name, ListAll(snapshot, store).ListCommits());
-        var catalogued = found.RemoveAll(commit => snapshot?.View?.Find(commit.ModelId) is null);
-        return prefersCatalogue && !catalogued.IsEmpty ? catalogued : found;
-    }
-
     /// <summary>
     /// Finds the model that <c>withdraw</c> names. If no catalogued model matches, also searches those that only a
     /// curator has withdrawn: they are still seeded until the founder withdraws them too.
     /// </summary>
-    internal RemovalTarget FindWithdrawable(SwarmCore? core, string name)
+    internal async Task<RemovalTarget> FindWithdrawableAsync(string text, CancellationToken cancellation)
     {
-        var entries = RequireModels(core?.Snapshot).Select(m => m.Entry).ToList();
-        if (ModelReferenceResolver.Find(name, entries).IsEmpty)
-            entries.AddRange(core!.ListRecords(record => record.Kind == RecordKind.Entry)
+        var entries = await ListCataloguedAsync(cancellation);
+        if ((await contents.ResolveAsync(text, new(entries.ListCommits()), cancellation)).Matches.IsEmpty)
+            entries.AddRange(await swarm.QueryNetworkAsync(ListWithdrawnByCurator, cancellation));
+        return new(await RequireAsync(text, await swarm.GetSnapshotAsync(cancellation), entries, cancellation), store);
+
+        static List<CatalogueEntry> ListWithdrawnByCurator(SwarmCore core) =>
+            [.. core.ListRecords(record => record.Kind == RecordKind.Entry)
                 .Select(RecordBodyCodec.GetModel).Distinct().Select(model => ModelListing.Find(core, model))
-                .Where(listing => listing.State == ListingState.WithdrawnByCurator)
-                .Select(listing => listing.Entry!));
-        return ForRemoval(name, GetSingle(name, ModelReferenceResolver.Find(name, entries), entries));
+                .Where(listing => listing.State == ListingState.WithdrawnByCurator).Select(listing => listing.Entry!)];
     }
 
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
@@ -170,19 +133,42 @@ public sealed class ModelLookup(SwarmHandle swarm, NodeStore store, IReadOnlyRep
         };
     }
 
-    /// <summary>Returns the only match. Otherwise throws an error that lists the matches or suggests names.</summary>
-    internal static CatalogueEntry GetSingle(
-        string name, ImmutableArray<CatalogueEntry> found, List<CatalogueEntry> entries)
+    private List<CatalogueEntry> ListPreferred(SwarmSnapshot? snapshot, string text)
     {
-        if (found.Length == 1) return found[0];
-        if (found.IsEmpty)
-            throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-                $"no model '{name}' in the catalogue; " +
-                $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}`weightswarm ls` " +
-                $"lists the models{NameQuery.Suggest(name)}");
-        throw ModelFileResolver.CreateAmbiguousError(name, found.ListFirstCommits());
+        bool IsCatalogued(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId) is not null;
+        var entries = ListAll(snapshot, store);
+        var name = ModelReferenceResolver.Resolve(text, new(entries.ListCommits()));
+        var fitting = name.Commit is null ? name.Revision?.Entries ?? [] : name.Matches;
+        return fitting.ListEntries().Any(IsCatalogued) ? entries.FindAll(IsCatalogued) : entries;
     }
+
+    private async Task<ResolvedName> RequireAsync(
+        string text, SwarmSnapshot? snapshot, List<CatalogueEntry> entries, CancellationToken cancellation,
+        params ImmutableArray<FileGlob> globs)
+    {
+        var scope = new NameScope(entries.ListCommits())
+        {
+            GetAddedMs = entry => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0,
+            IsStored = entry => store.Entries.Get(entry.ModelId) is not null,
+        };
+        if (ModelReferenceResolver.Resolve(text, scope).Revision is { Entries: var claims })
+        {
+            var untrue = claims.RemoveRange(await library.RemoveFalseClaimsAsync(claims, cancellation));
+            return await contents.ResolveAsync(text, scope with { FalseClaims = untrue }, cancellation, globs);
+        }
+        // A missing network or charter explains more than "no such model".
+        if (snapshot is not null || entries.Count == 0) _ = RequireModels(snapshot);
+        throw CreateNotFoundError(text, entries);
+    }
+
+    /// <summary>Returns a model that was found in the catalogue; throws if it has left it since.</summary>
+    public static ModelView RequireView(SwarmSnapshot? snapshot, CatalogueEntry entry) =>
+        snapshot?.View?.Find(entry.ModelId) ?? throw CreateNotFoundError(entry.Model, []);
+
+    private static CommandException CreateNotFoundError(string text, List<CatalogueEntry> entries) => new(
+        CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+        $"no model '{text}' in the catalogue; {NameSuggestions.FormatQuestion(ModelNameHints.Suggest(text, entries))}" +
+        $"`weightswarm ls` lists the models{NameQuery.Suggest(text)}");
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
     internal static ImmutableArray<ModelView> RequireModels(SwarmSnapshot? snapshot)

@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Lookup;
@@ -11,26 +13,26 @@ namespace WeightSwarm.Control.Lookup;
 /// </summary>
 internal sealed class RemovalTarget
 {
-    private readonly string _name;
+    private readonly ResolvedName _name;
     private readonly CatalogueEntry _model;
 
-    /// <summary>Interprets a name that has matched a model. The local entry may have further commits.</summary>
-    public RemovalTarget(string name, CatalogueEntry model, CatalogueEntry? local)
+    /// <exception cref="CommandException">The name does not mean exactly one entry.</exception>
+    public RemovalTarget(ResolvedName name, NodeStore store)
     {
-        (_name, _model) = (name, model);
-        Commits = RiskyRemedy.ListCommits(local is null ? [model] : [model, local]);
+        (_name, _model) = (name, name.RequireOnlyEntry());
+        // The local entry may have further commits.
+        var local = store.Entries.Snapshot.GetValueOrDefault(_model.ModelId);
+        Commits = RiskyRemedy.ListCommits(local is null ? [_model] : [_model, local]);
     }
 
     /// <summary>Every commit of the model as NAME@REVISION; empty if it has only one.</summary>
     public IReadOnlyList<string> Commits { get; }
 
     /// <summary>The attached commit that the name singles out; null if it means the first commit, or all.</summary>
-    public ModelCommit? AttachedCommit =>
-        HasRevision && ModelReferenceResolver.FindCommits(_name, [.. _model.ListCommits()])
-            is [{ IsAttached: true } only] ? only : null;
+    public ModelCommit? AttachedCommit => HasRevision && _name.Matches is [{ IsAttached: true } only] ? only : null;
 
     private bool HasRevision =>
-        !MagnetLink.IsMagnetLink(_name) && ModelReference.Parse(_name).Revision.Length > 0;
+        !MagnetLink.IsMagnetLink(_name.Text) && ModelReference.Parse(_name.Text).Revision.Length > 0;
 
     /// <summary>Returns the model, for a command that acts on all of its commits.</summary>
     /// <param name="command">The command's words before the model, such as <c>unshare</c>.</param>
@@ -40,7 +42,7 @@ internal sealed class RemovalTarget
         if (!HasRevision || Commits.Count == 0) return _model;
         throw CommandException.Usage(
             ErrorCode.Ambiguous,
-            $"nothing was changed: '{_name}' is only one commit of a model, and this would act on " +
+            $"nothing was changed: '{_name.Text}' is only one commit of a model, and this would act on " +
             $"{RiskyRemedy.FormatCommits(Commits)}. {RiskyRemedy.ActOnAllCommits(command, $"{_model.ModelId}")}");
     }
 }

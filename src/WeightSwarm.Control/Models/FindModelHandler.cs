@@ -16,7 +16,8 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
-internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, Clock clock) : IControlHandler
+internal sealed class FindModelHandler(
+    SwarmHandle swarm, ModelContentProvider contents, ManifestFileSearcher files, Clock clock) : IControlHandler
 {
     internal const string ByFile = "file";
 
@@ -31,6 +32,10 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var index = GetIndex(ModelLookup.RequireModels(snapshot));
         var named = index.Find(request.Text, out var by);
+        // Only file lists show which entries have a quantisation or a file.
+        if (await contents.ResolveAsync(request.Text, new(index.Entries.ListCommits()), cancellation)
+            is { Matches: [_, ..] matches })
+            (named, by) = (matches.ListEntries(), CatalogueMatchKind.Name);
         if (!named.IsEmpty)
             return BuildReply(snapshot!, FormatFoundBy(by), [.. named.Select(one => (one.FirstCommit, NoFiles))], 0);
         if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, index.Entries, 0);
@@ -69,7 +74,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
         return new CommandException(
             CommandExitCode.NotFound, ErrorCode.NotFound,
             $"no node in this network has {what}, as far as this node knows; {more}"
-                + NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(request.Text, entries))
+                + NameSuggestions.FormatQuestion(ModelNameHints.Suggest(request.Text, entries))
                 + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`"
                 + NameQuery.Suggest(request.Text));
     }

@@ -2,6 +2,7 @@ using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Monitoring.History;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -29,7 +30,8 @@ public static class HistoryFormatter
 }
 
 /// <summary>Handles <c>history</c>.</summary>
-public sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, SwarmHandle swarm) : IControlHandler
+public sealed class HistoryHandler(
+    HistoryRecorder recorder, NodeStore store, SwarmHandle swarm, ModelContentProvider contents) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("History", ListAsync)];
@@ -63,7 +65,8 @@ public sealed class HistoryHandler(HistoryRecorder recorder, NodeStore store, Sw
         List<HistoryEvent> events, string name, CancellationToken cancellation)
     {
         const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
-        var ids = ModelLookup.FindAll(await swarm.GetSnapshotAsync(cancellation), store, name, prefersCatalogue: false)
+        var entries = ModelLookup.ListAll(await swarm.GetSnapshotAsync(cancellation), store);
+        var ids = (await contents.ResolveAsync(name, new(entries.ListCommits()), cancellation)).Matches
             .Select(entry => entry.ModelId.ToString()).ToHashSet();
         var found = events.FindAll(item => ids.Contains(item.InfoHashV2) || item.Model.Equals(name, AnyCase)
             || (name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase)));

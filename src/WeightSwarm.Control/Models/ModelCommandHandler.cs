@@ -5,6 +5,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -20,8 +21,14 @@ public sealed class ModelCommandHandler(
     public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync)];
 
     /// <summary>Describes a catalogued or local model.</summary>
-    public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation) =>
-        await ShowAsync(request, (await files.FindAsync(request.Model, [], null, cancellation)).Commit, cancellation);
+    public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
+    {
+        var name = await lookup.FindAsync(request.Model, cancellation);
+        var reply = await ShowAsync(request, name.RequireCommit(), cancellation);
+        ModelReplyMapper.AddOthers(reply.Model, name);
+        reply.Notes.Add(ModelWarnings.ListOthers(name));
+        return reply;
+    }
 
     internal async Task<ShowReply> ShowAsync(ShowRequest request, ModelCommit commit, CancellationToken cancellation)
     {
@@ -52,8 +59,9 @@ public sealed class ModelCommandHandler(
         if (entry.Attachments.IsEmpty) return [];
         var byName = (view?.Models ?? []).Select(model => model.Entry).Append(entry).ListCommits()
             .ToLookup(commit => commit.Model);
-        bool LeadsTo(string name, ModelCommit commit) =>
-            ModelReferenceResolver.FindByRef([.. byName[commit.Model]], name).Contains(commit);
+        var heads = entry.ListCommits().SelectMany(one => one.Aliases.Refs, (one, seen) => (one.Model, seen.Name))
+            .Distinct().ToDictionary(key => key, key => MainHistory.FindByRef(byName[key.Model], key.Name));
+        bool LeadsTo(string name, ModelCommit commit) => heads[(commit.Model, name)].Contains(commit);
         return entry.ListCommits().Select(commit => new CommitInfo
         {
             Name = commit.Model,

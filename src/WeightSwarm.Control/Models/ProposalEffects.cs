@@ -40,33 +40,33 @@ internal static class ProposalEffects
         List<ModelCommit> commits, SwarmView view, ImmutableArray<ModelView> accepted)
     {
         var entry = commits[0];
-        var before = CataloguedModelRevision.FindAll(entry.Repository, view.Models);
+        var before = ServedModelLibrary.Resolve(view.Models, entry.Repository).Revisions;
         var isOwnName = view.Find(entry.ModelId)?.Entry.Model == entry.Model;
         if (!isOwnName && DescribeName(entry.Model, view, before) is { } clash) yield return clash;
-        if (before.Count == 0) yield break;
-        // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
-        var after = CataloguedModelRevision.FindAll(entry.Repository, accepted);
+        if (before.IsEmpty) yield break;
         var ids = commits.ConvertAll(one => one.Id);
         foreach (var commit in ids.Intersect(before.Select(revision => revision.Commit)))
             yield return $"claims the catalogued commit {commit[..12]}, and may be served for it";
         var refs = commits.SelectMany(commit => commit.Aliases.Refs, (_, one) => one.Name);
         foreach (var name in refs.Union([GitRef.Main, entry.Revision]))
         {
-            var (old, next) = (CataloguedModelRevision.Find(before, name), CataloguedModelRevision.Find(after, name));
+            // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
+            var old = ServedModelLibrary.Resolve(view.Models, entry.Repository, name).Revision;
+            var next = ServedModelLibrary.Resolve(accepted, entry.Repository, name).Revision;
             if (old?.Commit == next?.Commit || (old is null && name != GitRef.Main)) continue;
             yield return (ids.Contains(next?.Commit ?? "") ? "becomes" : "changes") + $" {name} of {entry.Model}"
                 + (old is null ? "" : $", which is now {old.Best.ShortName}");
         }
     }
 
-    private static string? DescribeName(string name, SwarmView view, IReadOnlyList<CataloguedModelRevision> served)
+    private static string? DescribeName(string name, SwarmView view, ImmutableArray<ModelRevision> served)
     {
         const StringComparison anyCase = StringComparison.OrdinalIgnoreCase;
         var names = view.Models.Select(model => model.Entry.Model).ToList();
         var (organisation, shortName) = (ModelPath.GetFolder(name), name[name.IndexOf('/')..]);
         if (names.Contains(name)) return "adds a revision to a catalogued name";
         if (names.Find(other => other.Equals(name, anyCase)) is { } twin) return $"differs only in case from {twin}";
-        if (served.Count > 0) return $"takes a name that now refers to {served[0].Best.Model}";
+        if (!served.IsEmpty) return $"takes a name that now refers to {served[0].Best.Model}";
         if (!names.Exists(other => other.StartsWith(organisation, StringComparison.Ordinal))
             && names.Find(other => other.StartsWith(organisation, anyCase)) is { } sibling)
             return $"has an organisation that differs only in case from that of {sibling}";

@@ -2,7 +2,7 @@ using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
-using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -10,14 +10,13 @@ namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>withdraw</c>, which takes a model or one attached commit out of the catalogue.</summary>
 internal sealed class WithdrawHandler(
-    SwarmHandle swarm, ModelLookup lookup, ModelFileLookup files, CatalogueService catalogue,
-    CommitCurator curator) : IControlHandler
+    ModelLookup lookup, CatalogueService catalogue, CommitCurator curator) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync)];
 
     private async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
     {
-        var target = await swarm.QueryAsync(core => lookup.FindWithdrawable(core, request.Model), cancellation);
+        var target = await lookup.FindWithdrawableAsync(request.Model, cancellation);
         if (target.AttachedCommit is { Entry.Active: true } commit)
             return await WithdrawCommitAsync(commit, cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(target.RequireWholeModel("withdraw"), cancellation);
@@ -37,8 +36,7 @@ internal sealed class WithdrawHandler(
         var reply = new WithdrawReply { Name = commit.Model, Revision = commit.Revision, OnlyCommit = true };
         try
         {
-            var (current, _) = await files.FindAsync(commit.Model, [], warn: null, cancellation);
-            reply.Current = current.ShortName;
+            reply.Current = (await lookup.FindAsync(commit.Model, cancellation)).RequireCommit().ShortName;
         }
         catch (CommandException)
         {

@@ -1,8 +1,10 @@
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -14,7 +16,7 @@ namespace WeightSwarm.Control.Networks;
 /// <summary>Handles <c>network show</c>, <c>network set</c> and <c>invite</c>.</summary>
 public sealed class NetworkCommandHandler(
     SwarmHandle swarm, Clock clock, NodeKey key, NetworkMembershipService network, NetworkRuleEditor rules,
-    InviteBuilder invites) : IControlHandler, IStatusSource
+    InviteBuilder invites, ModelLookup lookup) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -56,10 +58,12 @@ public sealed class NetworkCommandHandler(
         SetModelCopiesRequest request, CancellationToken cancellation)
     {
         var copies = CheckCopies(request.Copies);
+        var name = await lookup.FindCataloguedAsync(request.Model, cancellation);
+        var entry = (name with { Matches = CommitEntryRanking.SelectBest(name.Matches) }).RequireOnlyEntry();
         var before = await rules.SetCopiesAsync(
-            core => ModelLookup.Find(core.Snapshot, request.Model, prefersMain: false), copies, cancellation);
+            core => ModelLookup.RequireView(core.Snapshot, entry), copies, cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
-        var (after, policy) = (ModelLookup.Find(snapshot, before.Entry.ModelId.ToString()), snapshot.View!.Policy);
+        var (after, policy) = (ModelLookup.RequireView(snapshot, entry), snapshot.View!.Policy);
         var reply = new ModelCopiesReply
         {
             Name = after.Entry.Model,

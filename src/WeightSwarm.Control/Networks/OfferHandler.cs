@@ -19,7 +19,7 @@ namespace WeightSwarm.Control.Networks;
 public sealed class OfferHandler(
     NetworkMembershipService network, OfferQueue queue, ReplicaWorkQueue replicas, CatalogueService catalogue,
     CommitCurator curator, SigningKeySelector keys, SwarmHandle swarm, OfferReporter reporter,
-    Clock clock) : IControlHandler
+    ModelContentProvider contents, Clock clock) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("OfferModels", OfferAsync)];
@@ -35,7 +35,7 @@ public sealed class OfferHandler(
         var models = reporter.LoadCandidates();
         var offers = reporter.LoadOffers();
         var (relisted, rest) = await SelectWithdrawnAsync(selection, models, cancellation);
-        var named = OfferSelector.SelectNamed(models, rest);
+        var named = await OfferSelector.SelectNamedAsync(models, rest, contents, cancellation);
         // A refused model is offered again only if it is named explicitly.
         var others = OfferSelector.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
@@ -70,15 +70,10 @@ public sealed class OfferHandler(
         var local = new OfferSelection();
         foreach (var name in selection.Models)
         {
-            if (WithdrawalSelector.FindCommit(name, [.. known.Values.Where(one => one.Active)]) is { } commit)
-            {
-                relisted.Add(commit);
-                continue;
-            }
-            var entry = WithdrawalSelector.FindNamed(name, known, models);
+            var found = await WithdrawalSelector.FindAsync(name, known, models, contents, cancellation);
             // A model that is already back is accepted, so that the command can be repeated.
-            if (isFounder && entry is not null) relisted.Add(entry.FirstCommit);
-            else if (entry is { Active: false }) throw CreateWithdrawnError(entry);
+            if (found is not null && (isFounder || found.IsAttached)) relisted.Add(found);
+            else if (found is { Entry.Active: false }) throw CreateWithdrawnError(found.Entry);
             else local.Models.Add(name);
         }
         return ([.. relisted.DistinctBy(one => one.ExactName)], local);

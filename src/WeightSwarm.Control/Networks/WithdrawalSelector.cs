@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Networks;
@@ -14,29 +15,26 @@ internal static class WithdrawalSelector
             .OrderByDescending(one => one.WithdrawnMs).Select(one => one.Entry),
     ];
 
-    /// <summary>Finds the withdrawn commit of a catalogued model that a name means; null if there is none.</summary>
-    /// <exception cref="CommandException">The name matches several.</exception>
-    public static ModelCommit? FindCommit(string name, IReadOnlyCollection<CatalogueEntry> catalogued)
-    {
-        if (!ModelReferenceResolver.Find(name, catalogued).IsEmpty) return null;
-        var found = ModelReferenceResolver.FindCommits(
-            name, [.. catalogued.SelectMany(entry => entry.ListWithdrawnCommits())]);
-        return found.Length > 1 ? throw OfferSelector.CreateAmbiguousError(name, found) : found.FirstOrDefault();
-    }
-
     /// <summary>
-    /// Finds the one withdrawn or catalogued model that a name means. Returns null if the name is for
-    /// <see cref="OfferSelector"/>: it matches a model that only this node knows, or nothing definite.
+    /// Finds the one withdrawn commit, or withdrawn or catalogued model, that a name means. Returns null if the name is
+    /// for <see cref="OfferSelector"/>: it matches a model that only this node knows, or nothing definite.
     /// </summary>
-    /// <exception cref="CommandException">The name matches a withdrawn model and another.</exception>
-    public static CatalogueEntry? FindNamed(
-        string name, IReadOnlyDictionary<Hash256, CatalogueEntry> known, IEnumerable<OfferCandidate> local)
+    /// <exception cref="CommandException">The name matches something withdrawn and something else.</exception>
+    public static async Task<ModelCommit?> FindAsync(
+        string text, IReadOnlyDictionary<Hash256, CatalogueEntry> known, IEnumerable<OfferCandidate> local,
+        ModelContentProvider contents, CancellationToken cancellation)
     {
+        Task<ResolvedName> ResolveAsync(IEnumerable<ModelCommit> commits) =>
+            contents.ResolveAsync(text, new([.. commits]), cancellation);
+
+        var catalogued = known.Values.Where(entry => entry.Active).ToList();
+        if ((await ResolveAsync(catalogued.ListCommits())).Matches.IsEmpty
+            && await ResolveAsync(catalogued.SelectMany(EntryCommits.ListWithdrawnCommits)) is { Matches: [_, ..] all })
+            return all is [var only] ? only : throw NameLookup.CreateAmbiguousError(text, all);
         var unknown = local.Select(model => model.Entry).Where(entry => !known.ContainsKey(entry.ModelId));
-        var found = ModelReferenceResolver.Find(name, [.. known.Values, .. unknown]);
+        var name = await ResolveAsync(known.Values.Concat(unknown).ListCommits());
+        var found = name.Matches.ListEntries();
         if (found.Any(entry => !known.ContainsKey(entry.ModelId))) return null;
-        if (found is [var only]) return only;
-        return found.All(entry => entry.Active) ? null
-            : throw OfferSelector.CreateAmbiguousError(name, found.ListFirstCommits());
+        return found.Length != 1 && found.All(entry => entry.Active) ? null : name.RequireOnlyEntry().FirstCommit;
     }
 }

@@ -107,4 +107,11 @@ internal static class ModelReplyMapper
             };
         });
     }
+
+    /// <summary>Adds the other entries that a name covers, with warnings unless the command acts on them too.</summary>
+    internal static void AddOthers(ModelInfo model, ResolvedName name, bool warns = true)
+    {
+        model.AlsoCovers.Add(name.Others.Select(other => other.Commit.ExactName));
+        if (warns) model.Warnings.Add(ModelWarnings.ListOthers(name));
+    }
 }

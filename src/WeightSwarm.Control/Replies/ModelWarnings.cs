@@ -27,4 +27,9 @@ public static class ModelWarnings
         if (commit.Completeness == ModelFileSetCompleteness.Selection)
             yield return "Only selected files of this commit are preserved";
     }
+
+    /// <summary>Names the entries that a name covers, for a command that acts only on its commit.</summary>
+    public static IEnumerable<string> ListOthers(ResolvedName name) => name.Others.Select(other =>
+        $"the name also covers {(other.Path is { } path ? $"'{PlainText.Sanitise(path)}'" : "other files")}, not " +
+        $"included here; for that, specify {$"{other.Commit.ModelId}"[..12]} ({other.Commit.Entry.ShortName})");
 }

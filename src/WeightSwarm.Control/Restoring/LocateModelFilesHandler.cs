@@ -1,7 +1,9 @@
 using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Endpoint;
+using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
@@ -28,20 +30,19 @@ internal sealed class LocateModelFilesHandler(
         // An empty or overlong pattern cannot match any file, which the command reports.
         var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
         List<string> warnings = [];
-        var (commit, globs) = await fileLookup.FindAsync(request.Model, patterns, warnings.Add, cancellation);
+        var choice = new RestoreChoice(warnings.Add, IsArchive: false);
+        var name = await fileLookup.FindAsync(request.Model, patterns, choice, cancellation);
+        var (commit, globs) = (name.Commit!, name.Files);
         var reply = new LocateReply { Model = await lookup.DescribeAsync(commit, cancellation) };
         reply.Model.Warnings.Add(warnings);
+        ModelReplyMapper.AddOthers(reply.Model, name);
         // Programs will ask their cache for the commit that the user named.
-        var alias = ModelReferenceResolver.FindCommitAlias(
-            commit, ModelReference.Parse(request.Model).SplitTag().Reference);
-        reply.Model.Name = alias?.Model ?? commit.Model;
-        reply.Commit = alias?.Commit ?? commit.Id;
-        var catalogue = await library.GetCatalogueAsync(cancellation);
-        var revisions = CataloguedModelRevision.FindAll(
-            DatasetName.ToRepository(reply.Model.Name, commit.Entry.Source), catalogue);
-        reply.Newest = revisions.Count == 0 ? !CommitEntryRanking.IsOffMain([commit])
-            : CataloguedModelRevision.Find(revisions, "main")?.Commit == reply.Commit;
-        reply.Refs.AddRange(revisions.Where(revision => revision.Commit == reply.Commit)
+        (reply.Model.Name, reply.Commit) = (name.Revision!.Name, name.Revision.BaseCommit);
+        var main = ServedModelLibrary.Resolve(
+            await library.GetCatalogueAsync(cancellation),
+            DatasetName.ToRepository(reply.Model.Name, commit.Entry.Source));
+        reply.Newest = main.Revisions.IsEmpty ? !name.Revision.IsOffMain : main.Revision?.Commit == reply.Commit;
+        reply.Refs.AddRange(main.Revisions.Where(revision => revision.Commit == reply.Commit)
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
         reply.OllamaLayers.AddRange(commit.Entry.OllamaLayers);
         reply.Architecture = commit.Entry.WeightMetadata?.Architecture ?? "";

@@ -42,19 +42,20 @@ internal sealed class RestoreHandler(
         void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
         List<string> warnings = [];
         // A drill must not fall back on an older commit.
-        Action<string>? warn = request.Drill ? null : warnings.Add;
-        var (commit, globs, proposal) = request is { Drill: true, Model: "" }
-            ? (testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder), [], null)
+        var choice = request.Drill ? null : new RestoreChoice(warnings.Add, IsArchive: false);
+        var (name, proposal) = request is { Drill: true, Model: "" } ? (new ResolvedName(""), null)
             : await WaitForHolderAsync(
-                () => files.FindOrProposedAsync(request.Model, request.Files, warn, cancellation),
+                () => files.FindOrProposedAsync(request.Model, request.Files, choice, cancellation),
                 () => responseStream.WriteAsync(
                     new RestoreEvent { Progress = new() { Phase = RestorePhase.HolderPaused.ToName() } }, cancellation),
                 cancellation);
+        var commit = name.Commit
+            ?? testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder);
         RestoreResult result;
         if (request.Drill) result = await DrillAsync(commit, request.Folder, Report, warnings, cancellation);
         else
         {
-            var job = new RestoreJob(commit, Path.GetFullPath(request.Folder), globs)
+            var job = new RestoreJob(commit, Path.GetFullPath(request.Folder), name.Files)
             {
                 OnlyVerifies = request.Verify,
                 ProofPolicy = new(request.Model),
@@ -65,6 +66,7 @@ internal sealed class RestoreHandler(
         result.Milliseconds = (ulong)clock.Now.Since(started);
         result.Model = await lookup.DescribeAsync(commit, cancellation);
         result.Model.Warnings.Add(warnings);
+        ModelReplyMapper.AddOthers(result.Model, name);
         if (proposal is not null) result.Model.State = ModelState.Proposed.ToName();
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
@@ -80,13 +82,13 @@ internal sealed class RestoreHandler(
         if (!await requests.MoveNext(cancellation)) return;
         var (first, warnings) = (requests.Current, new List<string>());
         CheckGlobs(first.Files);
-        var (commit, globs, proposal) = await WaitForHolderAsync(
-            () => files.FindOrProposedAsync(first.Model, first.Files, warnings.Add, cancellation),
+        var (name, proposal) = await WaitForHolderAsync(
+            () => files.FindOrProposedAsync(first.Model, first.Files, new(warnings.Add, first.IsArchive), cancellation),
             () => first.ReadsPauses
                 ? responseStream.WriteAsync(new TransferEvent { HolderPaused = true }, cancellation)
                 : Task.CompletedTask,
             cancellation);
-        var entry = commit.Entry;
+        var (commit, entry) = (name.Commit!, name.Commit!.Entry);
         if (commit.IsAttached && !first.ReadsAttachments)
         {
             warnings.Add($"this program is too old for commit {commit.Revision}; {entry.Revision} has its weights");
@@ -95,6 +97,7 @@ internal sealed class RestoreHandler(
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var model = await lookup.DescribeAsync(commit, cancellation);
         model.Warnings.Add(warnings);
+        ModelReplyMapper.AddOthers(model, name, warns: !first.IsArchive);
         if (proposal is not null) model.State = ModelState.Proposed.ToName();
         await responseStream.WriteAsync(new TransferEvent
         {
@@ -104,7 +107,7 @@ internal sealed class RestoreHandler(
                 Entry = RecordBodyCodec.MapEntry(entry).ToByteString(),
                 Manifest = UnsafeByteOperations.UnsafeWrap(content.Manifest.ToBytes()),
                 Metainfo = UnsafeByteOperations.UnsafeWrap(content.Metainfo.ToEngineBytes()),
-                Files = { globs.Select(glob => glob.Pattern) },
+                Files = { name.Files.Select(glob => glob.Pattern) },
                 Proof = UnsafeByteOperations.UnsafeWrap(proof?.Proof?.Proof.ToBytes() ?? []),
                 ProofProblem = proof?.Problem ?? "",
                 ProofRejected = proof?.IsRejected ?? false,

@@ -40,7 +40,7 @@ public sealed class ModelDeclineRuleHandler(
             return await ListDeclinedAsync(rules.Decline(rule), cancellation);
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var hash = new DeclinedHash(request.InfoHash.ToLowerInvariant(), request.FileHash.ToLowerInvariant());
-        if (hash.InfoHash.Length > 0 && ModelLookup.FindAll(snapshot, store, hash.InfoHash) is [var known])
+        if (ModelReferenceResolver.Find(hash.InfoHash, ModelLookup.ListAll(snapshot, store)) is [var known])
             hash = hash with { Manifest = $"{known.ManifestHash}" };
         var number = rules.DeclineHash(rule, hash);
         await hashes.FetchManifestsAsync(await swarm.ListEntriesAsync(cancellation), cancellation);

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>pin</c> and <c>unpin</c>, which choose the models that this node keeps whole.</summary>
 public sealed class PinHandler(
     SwarmHandle swarm, NodeStore store, DonationLedger ledger, IReadOnlyReplicaTable table, ReplicaWorkQueue replicas,
-    ModelLookup lookup) : IControlHandler
+    ModelLookup lookup, ModelContentProvider contents) : IControlHandler
 {
     private const long Megabyte = 1_000_000;
 
@@ -31,8 +32,11 @@ public sealed class PinHandler(
     public async Task<PinsReply> PinAsync(PinRequest request, CancellationToken cancellation)
     {
         if (request is { Model: "", Models: [] }) return await ListAsync(changed: [], cancellation);
+        List<CatalogueEntry> named = [];
+        foreach (var name in GetNames(request))
+            named.AddRange((await lookup.FindCataloguedAsync(name, cancellation)).RequireEntries());
         var freeBytes = await replicas.InvokeAsync(_ => Task.FromResult(GetFreeBytes())).WaitAsync(cancellation);
-        var entries = await swarm.QueryNetworkAsync(core => Check(core, request, freeBytes), cancellation);
+        var entries = await swarm.QueryNetworkAsync(core => Check(core, named, freeBytes), cancellation);
         foreach (var entry in entries) Set(entry.ModelId, isPinned: true);
         return await ListAsync(entries, cancellation);
     }
@@ -41,12 +45,12 @@ public sealed class PinHandler(
     /// <exception cref="CommandException">The model is unknown.</exception>
     public async Task<PinsReply> UnpinAsync(PinRequest request, CancellationToken cancellation)
     {
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var pinned = ListPinned(snapshot?.View).ToList();
-        var entries = GetNames(request).Select(name => ModelReferenceResolver.Find(name, pinned) is [_, ..] found
-                ? ModelLookup.GetSingle(name, ModelLookup.SelectDefault(snapshot, name, found), pinned)
-                : ModelLookup.FindEntry(snapshot, store, name))
-            .DistinctBy(entry => entry.ModelId).ToList();
+        // A name may have moved on since it was pinned.
+        var pinned = new NameScope(ListPinned(await swarm.GetViewAsync(cancellation)).ListCommits());
+        List<CatalogueEntry> entries = [];
+        foreach (var name in GetNames(request))
+            entries.AddRange(await contents.ResolveAsync(name, pinned, cancellation) is { Commit: not null } found
+                ? found.RequireEntries() : await lookup.FindEntriesAsync(name, cancellation));
         foreach (var entry in entries) Set(entry.ModelId, isPinned: false);
         return await ListAsync(entries, cancellation);
     }
@@ -66,7 +70,7 @@ public sealed class PinHandler(
 
     private async Task<PinsReply> ListAsync(List<CatalogueEntry> changed, CancellationToken cancellation)
     {
-        var models = await lookup.MapAsync(changed.ListFirstCommits(), cancellation);
+        var models = await lookup.MapAsync(changed.DistinctBy(one => one.ModelId).ListFirstCommits(), cancellation);
         var view = await swarm.GetViewAsync(cancellation);
         var pinned = await lookup.MapAsync(ListPinned(view).ListFirstCommits(), cancellation);
         return new PinsReply { Model = models.FirstOrDefault(), Changed = { models }, Pinned = { pinned } };
@@ -78,9 +82,9 @@ public sealed class PinHandler(
 
     private long GetFreeBytes() => ledger.GetStatus().Sum(table.GetUsableBytes);
 
-    private void CheckAllowed(SwarmCore core, ModelView model, string name)
+    private void CheckAllowed(SwarmCore core, ModelView model)
     {
-        var entry = model.Entry;
+        var (entry, name) = (model.Entry, model.Entry.ShortName);
         if (store.Values.Drain.Get() is not null)
             throw CreateError(
                 ErrorCode.Draining, entry,
@@ -95,12 +99,10 @@ public sealed class PinHandler(
                 "complete copy, and add DIR instead");
     }
 
-    private List<CatalogueEntry> Check(SwarmCore core, PinRequest request, long freeBytes)
+    private List<CatalogueEntry> Check(SwarmCore core, List<CatalogueEntry> named, long freeBytes)
     {
-        var named = GetNames(request).Select(name => (Name: name, Model: ModelLookup.Find(core.Snapshot, name)))
-            .DistinctBy(one => one.Model.Entry.ModelId).ToList();
-        foreach (var (name, model) in named) CheckAllowed(core, model, name);
-        var entries = named.ConvertAll(one => one.Model.Entry);
+        var entries = named.DistinctBy(entry => entry.ModelId).ToList();
+        foreach (var entry in entries) CheckAllowed(core, ModelLookup.RequireView(core.Snapshot, entry));
         var missing = entries.Sum(entry => GetMissingBytes(core, entry));
         // The cached slices of these models stay, so they cannot make room for each other.
         var first = entries[0];

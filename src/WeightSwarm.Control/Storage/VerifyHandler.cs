@@ -25,17 +25,22 @@ internal sealed class VerifyHandler(
     {
         var started = clock.Now;
         var stream = new ThrottledProgressStream<VerifyEvent>(responseStream, clock.Time);
-        var only = request.Model.Length == 0 ? (Hash256?)null
-            : (await lookup.FindForCheckAsync(request.Model, cancellation)).ModelId;
-        // First, because a model is not loaded without its manifest and .torrent.
-        var badFiles = await VerifyFilesAsync(only, stream, cancellation);
-        await operations.InspectAsync(only, cancellation);
-        var models = await verifier.RunAsync(
-            only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
+        List<Hash256?> ids = request.Model.Length == 0 ? [null]
+            : [.. (await lookup.FindEntriesAsync(request.Model, cancellation)).Select(entry => entry.ModelId)];
+        List<(CatalogueEntry, IReadOnlyList<BadFile>)> badFiles = [];
+        List<ModelVerificationResult> models = [];
+        foreach (var only in ids)
+        {
+            // First, because a model is not loaded without its manifest and .torrent.
+            badFiles.AddRange(await VerifyFilesAsync(only, stream, cancellation));
+            await operations.InspectAsync(only, cancellation);
+            models.AddRange(await verifier.RunAsync(
+                only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation));
+        }
         var unreadable = table.UnavailableFolders
             .Where(folder => folder.UnreadablePath is not null || folder.Missing is not null)
-            .Where(folder => only is null || folder.Key.Model == only).ToList();
-        if (only is not null && models.Count + unreadable.Count + badFiles.Count == 0)
+            .Where(folder => request.Model.Length == 0 || ids.Contains(folder.Key.Model)).ToList();
+        if (request.Model.Length > 0 && models.Count + unreadable.Count + badFiles.Count == 0)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NotHeld,
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +

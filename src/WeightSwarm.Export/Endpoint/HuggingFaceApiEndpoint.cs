@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -90,6 +91,10 @@ public sealed class HuggingFaceApiEndpoint(
         }
         var named = await library.FindAsync(
             target.Model, target.Revision.Length > 0 ? target.Revision : "main", cancellation);
+        // A client stores a file under the commit that it is told, so this one stays apart from the current weights.
+        if (!target.IsApi
+            && named.Earlier.FirstOrDefault(one => one.File.Path == target.Path) is { IsListed: false } old)
+            named = ModelRevision.List([old.Commit])[0];
         try
         {
             var revision = await library.OpenAsync(named, cancellation);
@@ -123,14 +128,21 @@ public sealed class HuggingFaceApiEndpoint(
 
     // Upstream branches may have moved on, and a client must not get files of two commits.
     private async Task<bool> TryForwardAsync(
-        HttpContext context, CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
-        ServedModelRevision.IsGitCommit(revision) && await fallback.TryForwardAsync(
-            context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Model, revision.Commit))
+        HttpContext context, ModelRevision revision, HuggingFaceRequestPath target)
+    {
+        // The hub does not know a substitute, but it may have each of its files.
+        var isSubstituteFile = revision.Commit != revision.BaseCommit && !target.IsApi;
+        var commit = revision.Earlier.FirstOrDefault(one => isSubstituteFile && one.File.Path == target.Path)?.Commit.Id
+            ?? revision.BaseCommit;
+        return (isSubstituteFile || ServedModelRevision.IsGitCommit(revision)) && await fallback.TryForwardAsync(
+            context, new(ProxiedHuggingFaceRoutes.Pin(target, revision.Model, commit))
             {
                 AccessCheck = GetAccessCheck(revision, target),
                 EditListing = target.Operation == "tree" ? listing => listing : null,
-                MayBeAbsent = target.Path.Length > 0,
+                MayBeAbsent = target.Path.Length > 0 && !isSubstituteFile,
+                OwnCommit = isSubstituteFile ? revision.Commit : null,
             });
+    }
 
     // Without a commit, only GGUF files are taken from upstream: others could change how the catalogued weights load.
     private async Task<bool> TryForwardQuantisationAsync(
@@ -152,7 +164,7 @@ public sealed class HuggingFaceApiEndpoint(
     }
 
     // Hugging Face lists a gated model's files to everyone, but a client without access cannot download them.
-    private static string[]? GetAccessCheck(CataloguedModelRevision revision, HuggingFaceRequestPath target) =>
+    private static string[]? GetAccessCheck(ModelRevision revision, HuggingFaceRequestPath target) =>
         target.IsApi ? ProxiedHuggingFaceRoutes.GetApiPath(revision.Model, "auth-check") : null;
 
     private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
@@ -219,7 +231,7 @@ public sealed class HuggingFaceApiEndpoint(
         }
     }
 
-    private async Task<List<CataloguedModelRevision>> ListAsync(HttpContext context, bool datasets)
+    private async Task<List<ModelRevision>> ListAsync(HttpContext context, bool datasets)
     {
         var query = context.Request.Query;
         var (search, author) = (query["search"].ToString(), query["author"].ToString());
@@ -235,8 +247,8 @@ public sealed class HuggingFaceApiEndpoint(
                 .Where(model => author.Length == 0
                     || model.Key.StartsWith($"{author}/", StringComparison.OrdinalIgnoreCase))
                 .OrderBy(model => model.Key, StringComparer.Ordinal)
-                .Select(model => CataloguedModelRevision.FindAll(model.First().Entry.Repository, [.. model])[0])
-                .Where(revision => tags.IsSubsetOf(revision.Tags)).Take(maxCount),
+                .Select(model => ServedModelLibrary.Resolve([.. model], model.First().Entry.Repository).Revisions[0])
+                .Where(revision => tags.IsSubsetOf(ServedModelRevision.ListTags(revision))).Take(maxCount),
         ];
     }
 

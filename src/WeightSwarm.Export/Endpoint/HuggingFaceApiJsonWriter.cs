@@ -48,7 +48,7 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>Writes a list of models without their files.</summary>
-    public static void WriteList(Utf8JsonWriter json, IEnumerable<CataloguedModelRevision> models)
+    public static void WriteList(Utf8JsonWriter json, IEnumerable<ModelRevision> models)
     {
         json.WriteStartArray();
         foreach (var model in models)
@@ -62,9 +62,9 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>
     /// Writes a model's recorded branches, tags and pull requests. Each revision other than <c>main</c> is also listed
-    /// under its <see cref="CataloguedModelRevision.Branch"/>.
+    /// under its <see cref="ModelRevision.Branch"/>.
     /// </summary>
-    public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedModelRevision> revisions)
+    public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<ModelRevision> revisions)
     {
         var refs = revisions.SelectMany((revision, i) => revision.Refs
             .Select(one => one.Name.StartsWith("refs/", StringComparison.Ordinal) ? one.Name
@@ -89,7 +89,7 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     /// <summary>Writes a revision's JSON commit list. It has one commit, because no history is kept.</summary>
-    public static void WriteCommits(Utf8JsonWriter json, CataloguedModelRevision revision)
+    public static void WriteCommits(Utf8JsonWriter json, ModelRevision revision)
     {
         json.WriteStartArray();
         json.WriteStartObject();
@@ -197,7 +197,7 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    private static void WriteModelFields(Utf8JsonWriter json, CataloguedModelRevision revision)
+    private static void WriteModelFields(Utf8JsonWriter json, ModelRevision revision)
     {
         var (entry, time) = (revision.Best.Entry, FormatTime(revision));
         json.WriteString("_id", entry.RepositoryId.Length > 0 ? entry.RepositoryId
@@ -211,7 +211,7 @@ internal static class HuggingFaceApiJsonWriter
         foreach (var never in new[] { "private", "gated", "disabled" }) json.WriteBoolean(never, false);
         foreach (var none in new[] { "downloads", "likes" }) json.WriteNumber(none, 0);
         json.WriteStartArray("tags");
-        foreach (var tag in revision.Tags) json.WriteStringValue(tag);
+        foreach (var tag in ServedModelRevision.ListTags(revision)) json.WriteStringValue(tag);
         json.WriteEndArray();
         json.WriteStartObject("cardData");
         json.WriteString("license", FormatLicence(entry));
@@ -219,7 +219,7 @@ internal static class HuggingFaceApiJsonWriter
     }
 
     private static void WriteFile(
-        Utf8JsonWriter json, CataloguedModelRevision revision, ServedModelFile file, bool expand, bool isMarked = false)
+        Utf8JsonWriter json, ModelRevision revision, ServedModelFile file, bool expand, bool isMarked = false)
     {
         json.WriteStartObject();
         json.WriteString("type", "file");
@@ -258,14 +258,14 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    private static void WriteCommit(Utf8JsonWriter json, CataloguedModelRevision revision)
+    private static void WriteCommit(Utf8JsonWriter json, ModelRevision revision)
     {
         json.WriteString("id", revision.Commit);
         json.WriteString("title", "catalogued");
         json.WriteString("date", FormatTime(revision));
     }
 
-    private static string FormatTime(CataloguedModelRevision revision) => DateTimeOffset
+    private static string FormatTime(ModelRevision revision) => DateTimeOffset
         .FromUnixTimeMilliseconds(revision.AddedMs)
         .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 

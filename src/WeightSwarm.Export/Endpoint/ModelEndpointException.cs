@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -48,7 +49,7 @@ public sealed class ModelEndpointException(int status, string code, string messa
     internal static ModelEndpointException RouteNotFound(string path) => CreateUncatalogued(
         RepoNotFoundCode, $"'{path}' not found: a WeightSwarm node serves only models and datasets");
 
-    internal static ModelEndpointException RevisionNotFound(CataloguedModelRevision other, string revision) =>
+    internal static ModelEndpointException RevisionNotFound(ModelRevision other, string revision) =>
         CreateUncatalogued(
             RevisionNotFoundCode,
             $"Invalid rev id: {revision}; this network has {other.Model} at revision {other.Commit}, and " +
@@ -67,7 +68,7 @@ public sealed class ModelEndpointException(int status, string code, string messa
     /// the only one that clients tolerate for optional files.
     /// </summary>
     internal static ModelEndpointException FileNotPreserved(
-        CataloguedModelRevision revision, string path, bool isInCommit)
+        ModelRevision revision, string path, bool isInCommit)
     {
         var message = isInCommit
             ? $"{path} is part of {revision.Model} at {revision.Commit}, but this network does not store that file"

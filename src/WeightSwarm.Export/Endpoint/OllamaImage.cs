@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
@@ -53,7 +54,7 @@ internal sealed record OllamaImage(byte[] Manifest, ImmutableArray<byte[]> Gener
     }
 
     /// <summary>Returns the Ollama tag of a revision that <c>adopt</c> imported from Ollama; otherwise null.</summary>
-    public static string? GetAdoptedTag(CataloguedModelRevision revision) =>
+    public static string? GetAdoptedTag(ModelRevision revision) =>
         OllamaModelName.Parse(revision.Best.Entry.Source) is { } name && name.CatalogueName == revision.Model
             ? name.Tag : null;
 

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Node.State.Store;
 
@@ -32,7 +33,7 @@ public sealed class OllamaRegistryHandler(
         }
     }
 
-    private async Task SendTagAsync(HttpContext context, IReadOnlyList<CataloguedModelRevision> revisions, string tag)
+    private async Task SendTagAsync(HttpContext context, IReadOnlyList<ModelRevision> revisions, string tag)
     {
         if (revisions[0].IsOffMain)
             throw CreateNotFoundError(
@@ -88,7 +89,7 @@ public sealed class OllamaRegistryHandler(
     }
 
     private async Task SendBlobAsync(
-        HttpContext context, IReadOnlyList<CataloguedModelRevision> revisions, string digest)
+        HttpContext context, IReadOnlyList<ModelRevision> revisions, string digest)
     {
         ModelEndpointException? unavailable = null;
         var isValid = Hash256.TryParseHex(digest.Replace("sha256:", "", StringComparison.Ordinal), out var hash);
@@ -132,12 +133,12 @@ public sealed class OllamaRegistryHandler(
         return Task.CompletedTask;
     });
 
-    private static bool HasTag(CataloguedModelRevision revision, string tag) =>
+    private static bool HasTag(ModelRevision revision, string tag) =>
         OllamaImage.GetAdoptedTag(revision) is { } own
         && revision.Refs.Select(one => one.Name).Append(own).Contains(tag, StringComparer.OrdinalIgnoreCase);
 
     private static ModelEndpointException CreateNotFoundError(
-        IReadOnlyList<CataloguedModelRevision> revisions, string message) =>
+        IReadOnlyList<ModelRevision> revisions, string message) =>
         new(StatusCodes.Status404NotFound, "EntryNotFound", message)
         {
             IsUncatalogued = !ServedModelRevision.IsFromOllamaRegistry(revisions[0]),

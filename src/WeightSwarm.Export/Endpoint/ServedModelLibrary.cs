@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
@@ -21,12 +21,13 @@ public sealed class ServedModelLibrary(
     SwarmHandle swarm, IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
     AttachmentFetcher attachments, HuggingFaceFallbackProxy fallback, ContentAddressedStore store, Clock clock)
 {
-    private const int MaxCached = 16;
+    private const int MaxCached = 16, MaxCombined = 256, FileListRetryMs = 30_000;
 
     private static readonly TimeSpan _proofRetry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly LinkedList<CachedRevision> _cache = new();
+    private readonly ConcurrentDictionary<string, (ModelRevision Revision, long ExpiresMs)> _combined = new();
 
     /// <summary>Selects the models to serve from a snapshot that has a view. By default, all of them.</summary>
     internal Func<SwarmSnapshot, ImmutableArray<ModelView>> SelectModels { get; init; } =
@@ -36,69 +37,78 @@ public sealed class ServedModelLibrary(
     public async Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
         await swarm.GetSnapshotAsync(cancellation) is { View: not null } snapshot ? SelectModels(snapshot) : [];
 
+    /// <summary>Resolves a request's repository and revision, without reading file lists.</summary>
+    public static ResolvedName Resolve(ImmutableArray<ModelView> models, string model, string revision = GitRef.Main) =>
+        ModelReferenceResolver.Resolve($"{model}@{Uri.EscapeDataString(revision)}", CreateScope(models));
+
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>
-    internal async Task<IReadOnlyList<CataloguedModelRevision>> GetRevisionsAsync(
-        string model, CancellationToken cancellation)
+    internal async Task<IReadOnlyList<ModelRevision>> GetRevisionsAsync(string model, CancellationToken cancellation)
     {
-        var revisions = await ListRevisionsAsync(model, cancellation);
-        if (revisions[0] is not { IsOffMain: false, Best: { IsAttached: true } newest }) return revisions;
-        // As in a restore, missing small files must not keep anyone from the weights.
-        foreach (var commit in MainHistory.ListFallbacks(newest))
-            if (await attachments.IsObtainableAsync(commit, dials: commit == newest, cancellation))
-                return [.. revisions.OrderByDescending(revision => revision.Entries.Contains(commit))];
-        return revisions;
+        var main = await MatchAsync(await GetCatalogueAsync(cancellation), model, GitRef.Main, cancellation);
+        return [.. main.Revisions.OrderBy(revision => revision.Commit != main.Revision?.Commit)];
     }
 
-    /// <summary>
-    /// Like <see cref="GetRevisionsAsync"/>, but if main lacks weights that its earlier commits have, starts with a
-    /// revision that has them all. A client cannot say which quantisation it wants before it has the list of files.
-    /// </summary>
-    internal async Task<IReadOnlyList<CataloguedModelRevision>> GetBranchesAsync(
-        string model, CancellationToken cancellation)
+    /// <summary>Like <see cref="GetRevisionsAsync"/>, but starts with main's substitute if it has one.</summary>
+    internal async Task<IReadOnlyList<ModelRevision>> GetBranchesAsync(string model, CancellationToken cancellation)
     {
         var revisions = await GetRevisionsAsync(model, cancellation);
-        if (revisions[0].Combine(revisions) is not { } combined) return revisions;
-        try
-        {
-            var (own, all) = (await OpenAsync(revisions[0], cancellation), await OpenAsync(combined, cancellation));
-            return all.Files.Count > own.Files.Count ? [combined, .. revisions] : revisions;
-        }
-        catch (ModelEndpointException error) when (error.IsUnavailable)
-        {
-            // The request for main's files reports it, or goes to the fallback hub.
-            return revisions;
-        }
+        var main = revisions[0].IsOffMain ? revisions[0] : await FindAsync(model, GitRef.Main, cancellation);
+        return main.Commit == main.BaseCommit ? revisions : [main with { Refs = [] }, .. revisions];
     }
 
     /// <inheritdoc cref="ModelSourceFinder.SuggestEarlier"/>
     internal async Task<string> SuggestEarlierAsync(ModelCommit commit, CancellationToken cancellation) =>
         ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(cancellation), commit);
 
-    private async Task<IReadOnlyList<CataloguedModelRevision>> ListRevisionsAsync(
-        string model, CancellationToken cancellation)
-    {
-        var revisions = CataloguedModelRevision.FindAll(model, await GetCatalogueAsync(cancellation));
-        // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
-        return revisions.Count > 0 && (!fallback.IsEnabled || IsHubName(DatasetName.ToCatalogueName(model), revisions))
-            ? revisions : throw ModelEndpointException.ModelNotFound(model);
-    }
-
-    private static bool IsHubName(string name, IReadOnlyList<CataloguedModelRevision> revisions) =>
-        name.Contains('/', StringComparison.Ordinal) || LegacyModelNames.Resolve(name) == revisions[0].Model
-        || revisions.Any(revision => revision.Entries.Any(commit => commit.Aliases.HasName(name)));
-
-    /// <summary>Finds a revision of a model; see <see cref="CataloguedModelRevision.Find"/>.</summary>
+    /// <summary>Finds a revision of a model, with any weights that it keeps from earlier commits.</summary>
     /// <exception cref="ModelEndpointException">There is no such model or revision.</exception>
-    internal async Task<CataloguedModelRevision> FindAsync(
-        string model, string revision, CancellationToken cancellation)
+    internal async Task<ModelRevision> FindAsync(string model, string revision, CancellationToken cancellation)
     {
-        var revisions = GitRef.Shorten(revision) == GitRef.Main
-            ? await GetBranchesAsync(model, cancellation) : await ListRevisionsAsync(model, cancellation);
-        return CataloguedModelRevision.Find(revisions, revision)
-            ?? revisions.FirstOrDefault(one => one.CombinedCommit == revision)?.Combine(revisions)
-            ?? throw ModelEndpointException.RevisionNotFound(revisions[0], revision);
+        var models = await GetCatalogueAsync(cancellation);
+        var name = await MatchAsync(models, model, revision, cancellation);
+        var isAmbiguousPrefix = name.Rivals.DistinctBy(one => one.Revision.Split('+')[0]).Count() > 1;
+        if (name.Revision is not { } own || isAmbiguousPrefix)
+            throw ModelEndpointException.RevisionNotFound(name.Revisions[0], revision);
+        if (name.Earlier.IsEmpty) return own;
+        var key = name.Text + string.Concat(own.Entries.Concat(name.Earlier).Select(one => (one.Id, GetCacheKey(one))));
+        if (!_combined.TryGetValue(key, out var combined) || combined.ExpiresMs <= clock.Now.MonotonicMs)
+        {
+            var read = await contents.ResolveAsync(name.Text, CreateScope(models), cancellation);
+            if (_combined.Count >= MaxCombined) _combined.Clear();
+            _combined[key] = combined =
+                (read.Revision!, read.Unread.Length == 0 ? long.MaxValue : clock.Now.MonotonicMs + FileListRetryMs);
+        }
+        // The hub can complete a selection only under its real commit. GGUF files are forwarded in either case.
+        var prefersHub = fallback.IsEnabled && name.FollowsMain
+            && own.Best.Completeness == ModelFileSetCompleteness.Selection
+            && !combined.Revision.Earlier.Any(one => ServedModelRevision.IsGguf(one.File.Path));
+        return prefersHub ? own : combined.Revision;
     }
+
+    private async Task<ResolvedName> MatchAsync(
+        ImmutableArray<ModelView> models, string model, string revision, CancellationToken cancellation)
+    {
+        var name = Resolve(models, model, revision);
+        // On Hugging Face, a name without an organisation means one particular model, not any model with that name.
+        var isHubName = LegacyModelNames.Resolve(DatasetName.GetId(model)).Contains('/', StringComparison.Ordinal)
+            || name.Revisions.SelectMany(one => one.Entries)
+                .Any(commit => commit.Aliases.HasName(DatasetName.ToCatalogueName(model)));
+        if (name.Revisions.DistinctBy(one => one.Name).Count() != 1 || (fallback.IsEnabled && !isHubName))
+            throw ModelEndpointException.ModelNotFound(model);
+        if (name is not { FollowsMain: true, Commit: { IsAttached: true } newest }) return name;
+        var available = await NameLookup.FindAvailableAsync(
+            newest, commit => attachments.IsObtainableAsync(commit, dials: commit == newest, cancellation));
+        return available == newest || available.Model != newest.Model ? name
+            : Resolve(models, model, SubstituteCommitId.GetPrefix(available.Id));
+    }
+
+    private static NameScope CreateScope(ImmutableArray<ModelView> models) =>
+        new(models.Select(model => model.Entry).ListCommits())
+        {
+            GetAddedMs = entry => models.First(model => ReferenceEquals(model.Entry, entry)).AddedMs,
+            IsRequest = true,
+        };
 
     /// <summary>
     /// Removes each entry whose proof is invalid, withheld or contradicted, if another of its revision has a good one.
@@ -136,7 +146,7 @@ public sealed class ServedModelLibrary(
 
     /// <summary>Lists a revision's files.</summary>
     /// <exception cref="ModelEndpointException">No reachable node has its file list.</exception>
-    internal async Task<ServedModelRevision> OpenAsync(CataloguedModelRevision named, CancellationToken cancellation)
+    internal async Task<ServedModelRevision> OpenAsync(ModelRevision named, CancellationToken cancellation)
     {
         if (FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
@@ -159,9 +169,9 @@ public sealed class ServedModelLibrary(
             }
             if (proof is null) AddMissingProof(commit);
             // The proof of another commit with the same files does not show what else this one has.
-            if (proof?.Chain.Id == named.Commit) found.Add(proof);
+            if (proof?.Chain.Id == named.BaseCommit) found.Add(proof);
             foreach (var file in GetFiles(content, proof))
-                if (proof?.Chain.Id == named.Commit && proved.Add(file.File.Path)) files[file.File.Path] = file;
+                if (proof?.Chain.Id == named.BaseCommit && proved.Add(file.File.Path)) files[file.File.Path] = file;
                 else files.TryAdd(file.File.Path, file);
         }
         if (files.Count == 0)
@@ -174,13 +184,13 @@ public sealed class ServedModelLibrary(
         foreach (var file in files.Values.Where(file => !proved.Contains(file.File.Path)).ToList())
             if (listing?.Match(file.File) is { } expected)
                 files[file.File.Path] = file with { Expected = expected };
-        foreach (var commit in named.Earlier)
+        foreach (var kept in named.Earlier.Where(one => one.IsListed).GroupBy(one => one.Commit, one => one.File))
         {
-            // An attached commit of main has the weights of its torrent, whose file list is easier to get.
-            var (content, proof, _) = await LoadAsync(commit.Entry.FirstCommit, cancellation);
-            if (proof is null) AddMissingProof(commit.Entry.FirstCommit);
-            if (content is null) isComplete = false;
-            else AddEarlierWeights(files, GetFiles(content, proof), named.Best);
+            var (content, proof, problem) = await LoadAsync(kept.Key, cancellation);
+            if (content is null) throw ModelEndpointException.Unavailable($"{named.Model}: {problem}");
+            if (proof is null) AddMissingProof(kept.Key);
+            foreach (var file in GetFiles(content, proof).IntersectBy(kept, file => file.File))
+                files.TryAdd(file.File.Path, file);
         }
         var served = new ServedModelRevision(named, files, listing);
         return isComplete ? AddToCache(new(served, clock.Now, contradicted, missingProofs)) : served;
@@ -209,22 +219,6 @@ public sealed class ServedModelLibrary(
             });
     }
 
-    // A GGUF file is a model of its own. Beside a whole commit, other old weights could be loaded instead of the new.
-    private void AddEarlierWeights(
-        SortedDictionary<string, ServedModelFile> files, IEnumerable<ServedModelFile> earlier, ModelCommit newest)
-    {
-        var tags = GgufQuantisationSelector.ListTags([.. files.Keys]);
-        var isPartial = newest.Completeness == ModelFileSetCompleteness.Selection && !fallback.IsEnabled;
-        foreach (var file in earlier)
-        {
-            var path = file.File.Path;
-            var isWanted = ServedModelRevision.IsGguf(path)
-                ? !GgufQuantisationSelector.ListTags([path]).Intersect(tags).Any()
-                : isPartial && ReleaseFiles.IsWeights(path, file.File.Bytes);
-            if (isWanted) files.TryAdd(path, file);
-        }
-    }
-
     private async Task<VerifiedCommitProof?> TryGetProofAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -246,7 +240,7 @@ public sealed class ServedModelLibrary(
         }
     }
 
-    private ServedModelRevision? FindCached(CataloguedModelRevision named)
+    private ServedModelRevision? FindCached(ModelRevision named)
     {
         lock (_lock)
         {
@@ -279,10 +273,11 @@ public sealed class ServedModelLibrary(
         }
     }
 
-    private static bool IsSame(CataloguedModelRevision left, CataloguedModelRevision right) =>
+    private static bool IsSame(ModelRevision left, ModelRevision right) =>
         (left.Model, left.Commit) == (right.Model, right.Commit)
         && left.Entries.Select(GetCacheKey).SequenceEqual(right.Entries.Select(GetCacheKey))
-        && left.Earlier.Select(GetCacheKey).SequenceEqual(right.Earlier.Select(GetCacheKey));
+        && left.Earlier.SequenceEqual(right.Earlier, (one, other) => one.File == other.File
+            && GetCacheKey(one.Commit) == GetCacheKey(other.Commit));
 
     // A proof may be added later, a commit may be replaced, and another network may slice the model differently.
     private static (Hash256, Hash256?, Hash256?, int) GetCacheKey(ModelCommit commit) =>

@@ -36,7 +36,7 @@ internal sealed class WebSeedHandler(
         var model = await policy.GetModelAsync(id, context.RequestAborted);
         var commit = model.Entry.FirstCommit.Id;
         var revision = await library.OpenAsync(
-            new CataloguedModelRevision(model.Entry.Repository, commit, model.AddedMs, [model.Entry.FirstCommit]),
+            new ModelRevision(model.Entry.Repository, commit, model.AddedMs, [model.Entry.FirstCommit]),
             context.RequestAborted);
         var metainfo = revision.Files.Values.First().Content.Metainfo;
         // Some clients take a torrent with one file for a single-file torrent, whose URL ends with its name.

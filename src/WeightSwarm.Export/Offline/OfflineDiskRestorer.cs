@@ -37,15 +37,14 @@ public sealed class OfflineDiskRestorer(
 
     /// <summary>Finds a commit and its files on the disks by name or info-hash, and loads its metadata.</summary>
     /// <exception cref="CommandException">The model is missing or ambiguous, or its metadata is unusable.</exception>
-    public static async Task<(OfflineDiskRestorer, CommitAttachment?, ImmutableArray<FileGlob>)> OpenAsync(
+    public static async Task<(OfflineDiskRestorer, ResolvedName)> OpenAsync(
         string name, ImmutableArray<FileGlob> globs, IReadOnlyList<RecoverableModel> models,
-        IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn)
+        IReadOnlyList<string> disks, Action<RestoreProgress> report, RestoreChoice choice)
     {
-        var found = await new DiskResolver(models) { Warn = warn }.ResolveAsync(name, globs, CancellationToken.None);
-        var model = models.FirstOrDefault(one => one.Id == found?.Commit.ModelId) ?? FindUnnamed(name, models, disks);
+        var found = await ResolveAsync(name, globs, models, choice);
+        var model = models.FirstOrDefault(one => one.Id == found.Commit?.ModelId) ?? FindUnnamed(name, models, disks);
         var (content, problem) = model.Load();
-        if (content is not null)
-            return (new(model, content, report, warn), found?.Commit.Attachment, found?.Globs ?? globs);
+        if (content is not null) return (new(model, content, report, choice.Warn), found);
         throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
@@ -64,7 +63,7 @@ public sealed class OfflineDiskRestorer(
             CommandExitCode.NotFound, ErrorCode.NoSuchModel,
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} whose names are not on the disks") +
-            $"; {NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}" +
+            $"; {NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name, entries))}" +
             $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellQuoting.Quote))}` lists what the disks hold");
     }
 
@@ -122,30 +121,26 @@ public sealed class OfflineDiskRestorer(
         using (UnixUserImpersonation.ReadAsRoot()) return reader.Read(piece);
     }
 
-    private sealed class DiskResolver(IReadOnlyList<RecoverableModel> models) : ModelFileResolver
+    private static async Task<ResolvedName> ResolveAsync(
+        string text, ImmutableArray<FileGlob> globs, IReadOnlyList<RecoverableModel> models, RestoreChoice choice)
     {
-        protected override ImmutableArray<ModelCommit> Find(string name) =>
-            FindUntrusted(name, [.. models.SelectMany(model => model.Entries)]);
-
-        protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            ModelCommit entry, CancellationToken cancellation)
+        var scope = new NameScope(models.SelectMany(model => model.Entries).ListCommits());
+        var name = await NameLookup.ResolveAsync(text, scope, globs, commit =>
         {
-            var (content, problem) = Load(entry);
+            var (content, problem) = Load(commit);
             return Task.FromResult((
-                content?.CommitManifest.Files.Select(file => file.Path),
-                $"{entry.Model} is in {GetModel(entry).Folders[0]}, but {problem}. If another disk has parts of this " +
-                "model, add that disk to --from"));
-        }
+                content?.CommitManifest,
+                $"{commit.Model} is in {GetModel(commit).Folders[0]}, but {problem}. If another disk has parts of " +
+                "this model, add that disk to --from"));
+        });
+        return name.Revision is not { Best: var best } ? name
+            : await choice.ChooseAsync(name, HasAttachedAsync, $"its files are in {GetModel(best).Folders[0]}");
 
-        protected override string SuggestFileList(ModelCommit entry) =>
-            $"its files are in {GetModel(entry).Folders[0]}";
-
-        protected override Task<bool> HasAttachedAsync(
-            ModelCommit commit, bool isRetry, CancellationToken cancellation) => Task.FromResult(
+        Task<bool> HasAttachedAsync(ModelCommit commit) => Task.FromResult(
             Load(commit).Content is { } content && CommitAttachment.ListFiles(content.CommitManifest, content.Manifest)
                 .All(file => GetModel(commit).ReadAttached(new(file.Sha256, file.Bytes)) is not null));
 
-        private (ModelContent? Content, string Problem) Load(ModelCommit commit)
+        (ModelContent? Content, string Problem) Load(ModelCommit commit)
         {
             var (content, problem) = GetModel(commit).Load();
             if (commit.Attachment is not { } attached) return (content, problem);
@@ -153,6 +148,6 @@ public sealed class OfflineDiskRestorer(
             return (content?.ForCommit(commit, manifest), problem);
         }
 
-        private RecoverableModel GetModel(ModelCommit entry) => models.First(model => model.Id == entry.ModelId);
+        RecoverableModel GetModel(ModelCommit entry) => models.First(model => model.Id == entry.ModelId);
     }
 }

@@ -96,46 +96,29 @@ public sealed record PublishedSite(
             ? found.Entry.ModelId.ToString() : text;
     }
 
-    /// <summary>Resolves a name against this site alone; see <see cref="ModelFileResolver.ResolveAsync"/>.</summary>
-    public async Task<(ModelCommit Commit, ImmutableArray<FileGlob> Globs)?> ResolveAsync(
-        string name, ImmutableArray<FileGlob> globs, Action<string> warn, CancellationToken cancellation)
+    /// <summary>Resolves a name against this site alone.</summary>
+    /// <exception cref="CommandException">A file list is forged, or one that is needed cannot be read.</exception>
+    public async Task<ResolvedName> ResolveAsync(
+        string text, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
-        var resolver = new SiteResolver(this) { Warn = warn };
-        try
+        var scope = new NameScope(Entries.ListCommits())
         {
-            return await resolver.ResolveAsync(name, globs, cancellation);
-        }
-        catch (CommandException e) when (e.Code == ErrorCode.NoMetainfo && resolver.LastError is { } cause)
-        {
-            throw cause;
-        }
-    }
-
-    private sealed class SiteResolver(PublishedSite site) : ModelFileResolver
-    {
-        public CommandException? LastError { get; private set; }
-
-        protected override ImmutableArray<ModelCommit> Find(string name) =>
-            FindUntrusted(site.ResolveVersion1(name), site.Entries);
-
-        protected override async Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            ModelCommit entry, CancellationToken cancellation)
+            GetAddedMs = entry => Catalogue.Models.First(model => model.Entry.ModelId == entry.ModelId).AddedMs,
+        };
+        CommandException? error = null;
+        var name = await NameLookup.ResolveAsync(ResolveVersion1(text), scope, globs, async commit =>
         {
             try
             {
-                return ((await site.Reader.ReadManifestAsync(entry, cancellation)).Files.Select(file => file.Path), "");
+                return (await Reader.ReadManifestAsync(commit, cancellation), "");
             }
             catch (CommandException e) when (e.Exit != CommandExitCode.VerificationFailed)
             {
                 // Another entry may have the requested files.
-                LastError = e;
+                error = e;
                 return (null, e.Message);
             }
-        }
-
-        protected override string SuggestFileList(ModelCommit entry) => "its page on the site lists its files";
-
-        protected override long? GetAddedMs(ModelCommit entry) =>
-            site.Catalogue.Models.First(model => model.Entry.ModelId == entry.ModelId).AddedMs;
+        });
+        return name.Commit is null && error is not null ? throw error : name;
     }
 }

@@ -80,7 +80,7 @@ public sealed class CommitAttacher(
     {
         if (seen.IsOffMain && seen.FindRef(GitRef.Main) is null) return (seen, "");
         var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommits().RemoveAll(one => one.Model != model);
-        foreach (var main in ModelReferenceResolver.FindMain(commits).Take(MaxCompared))
+        foreach (var main in MainHistory.FindMain(commits).Take(MaxCompared))
             if ((await contents.GetAsync(main, cancellation)).Content is { } content
                 && AttachmentRule.OnlyRemovesWeights(files, content.CommitManifest.Files))
                 return (seen.WithoutMain(),

@@ -181,7 +181,7 @@ public sealed class FollowPlan
         }
         var head = commits.Find(IsHead);
         if (head is null) return false;
-        var main = ModelReferenceResolver.FindByRef(commits.FindAll(one => one.Model == head.Model), GitRef.Main);
+        var main = MainHistory.FindByRef(commits.FindAll(one => one.Model == head.Model), GitRef.Main);
         return repository.IsGone || main.IsEmpty || main.Contains(head);
 
         bool IsNamed(string model) => model.Equals(name, StringComparison.OrdinalIgnoreCase);

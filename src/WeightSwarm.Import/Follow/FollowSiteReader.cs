@@ -143,7 +143,7 @@ public sealed class FollowSiteReader(
     [
         .. models.GroupBy(model => model.Entry.Model).SelectMany(revisions => revisions.Zip(
             revisions.Count() == 1 ? [revisions.Key]
-                : ModelReferenceResolver.FormatDistinctNames([.. revisions.Select(model => model.Entry.FirstCommit)]),
+                : ModelNameHints.FormatDistinctNames([.. revisions.Select(model => model.Entry.FirstCommit)]),
             (model, label) => new ListedRepository(
                 model.Entry.Model, $"{model.Entry.ModelId}", model.Entry.Licence, IsGated: false, 0, 0, 0)
             {

@@ -20,7 +20,8 @@ internal static class MirroredNames
     {
         bool IsTaken(string name) => !ModelReferenceResolver.Find(name, own).IsEmpty;
 
-        var (named, aliases) = (ModelReferenceResolver.FindCommits(commit.Model, own.ListCommits()), commit.Aliases);
+        var named = ModelReferenceResolver.Resolve(commit.Model, new(own.ListCommits())).Matches;
+        var aliases = commit.Aliases;
         var isSameRevision = IsTaken($"{commit.Model}@{commit.Revision.Split('+')[0]}");
         // A proof shows that files belong to a commit, but not that none is missing.
         var isSubset = named.Any(other => other.Revision == commit.Revision && other.Bytes > commit.Bytes);

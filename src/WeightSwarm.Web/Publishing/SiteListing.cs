@@ -13,6 +13,16 @@ internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRi
 {
     public CatalogueEntry Entry => Site.Entry;
 
+    /// <summary>Groups models by name. Each group starts with what the name leads to, and then the newest.</summary>
+    public static List<ListedModel> Sort(IEnumerable<ListedModel> models) =>
+    [
+        .. from versions in models.GroupBy(model => model.Entry.Model, StringComparer.OrdinalIgnoreCase)
+           let name = ModelReferenceResolver.Resolve(versions.Key, new(versions.Select(one => one.Entry).ListCommits()))
+           let main = name.Rivals.IsEmpty ? name.Commit?.ModelId : null
+           from model in versions.OrderBy(one => (one.Entry.ModelId != main, -one.Site.AddedMs))
+           select model,
+    ];
+
     /// <summary>Whether the site has the model's torrents and manifest.</summary>
     public bool HasMetadata => Site.Version1Magnet.Length > 0;
 

@@ -57,7 +57,7 @@ internal sealed class SiteWriter(
         foreach (var name in SitePages.Assets) folder.Write($"assets/{name}", DashboardAssets.GetBytes(name));
         await checker.RefreshAsync(gateways, snapshot, cancellation);
         listed = listed.ConvertAll(model => model with { Gateways = checker.SelectServing(gateways, model.Entry) });
-        var relatives = new ModelRelatives(await MainRevisionSorter.SortAsync(listed, cancellation));
+        var relatives = new ModelRelatives(ListedModel.Sort(listed));
         for (var i = 0; i < listed.Count; i++)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -80,8 +80,7 @@ internal sealed class SiteWriter(
         var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
         // The node may have moved to a private network during the update.
         if (invite?.Invite.Network != snapshot.Network) invite = null;
-        var index = pages.RenderIndex(
-            await MainRevisionSorter.SortAsync(listed, cancellation), invite, folder.ListPackages());
+        var index = pages.RenderIndex(ListedModel.Sort(listed), invite, folder.ListPackages());
         folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(index.ToString()));
 
         foreach (var path in folder.Record.Keys.Where(path => !paths.Contains(path) && IsModelFile(path)).ToList())

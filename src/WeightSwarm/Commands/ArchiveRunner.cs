@@ -22,14 +22,18 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
     public async Task<ExitCode> RunAsync(
         string[] names, IReadOnlyList<ModelInfo> listed, Func<ClientRestore, Task<RestoreResult>> run)
     {
-        foreach (var (reference, label) in names.SelectMany(name => Expand(name, listed)).DistinctBy(m => m.Reference))
+        var pending = names.SelectMany(name => Expand(name, listed)).DistinctBy(model => model.Reference).ToList();
+        for (var at = 0; at < pending.Count; at++)
         {
+            var (reference, label) = pending[at];
             if (IsArchived(reference)) continue;
             try
             {
-                Add(await standalone.RestoreAsync(
+                var result = await standalone.RestoreAsync(
                     new RestoreRequest { Model = reference, Folder = folder },
-                    restore => run(restore with { IsArchive = true })));
+                    restore => run(restore with { IsArchive = true }));
+                Add(result);
+                pending.AddRange(result.Model.AlsoCovers.Select(id => (id, $"{label} ({id[..12]})")));
             }
             catch (Exception e) when (e is CliException or RpcException or IOException or UnauthorizedAccessException
                 && !session.Cancellation.IsCancellationRequested)

@@ -245,7 +245,8 @@ internal static class RestoreCommand
         DaemonConnection daemon, ClientRestore restore, CliSession session)
     {
         using var call = daemon.Client.Transfer(daemon.Streaming());
-        var client = await StreamingRestoreClient.OpenAsync(call, restore.Request, session.Cancellation);
+        var client = await StreamingRestoreClient.OpenAsync(
+            call, restore.Request, session.Cancellation, isArchive: restore.IsArchive);
         return await client.RunAsync(restore, session.Terminal.Clock);
     }
 

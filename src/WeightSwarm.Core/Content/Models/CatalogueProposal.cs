@@ -44,7 +44,9 @@ public sealed record CatalogueProposal(
 
     private IEnumerable<ModelCommit> ListNamed(string reference)
     {
-        var named = Commits.Intersect(ModelReferenceResolver.FindCommits(reference, [.. Entry.ListCommits()])).ToList();
+        var untagged = ModelReference.Parse(reference).SplitTag().Reference.Format();
+        var named = Commits.Intersect(ModelReferenceResolver.Resolve(untagged, new([.. Entry.ListCommits()])).Matches)
+            .ToList();
         return named.Count > 0 ? named : Commits;
     }
 

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
@@ -6,31 +8,29 @@ namespace WeightSwarm.Core.Content.Models;
 /// </summary>
 public static class LegacyModelNames
 {
-    private static readonly (string Organisation, string[] Models)[] _moved =
+    private static readonly (string Organisation, string Models)[] _moved =
     [
-        ("albert", ["albert-base-v1", "albert-base-v2", "albert-large-v2", "albert-xlarge-v2", "albert-xxlarge-v2"]),
-        ("almanach", ["camembert-base"]),
-        ("distilbert",
-        [
-            "distilbert-base-cased", "distilbert-base-multilingual-cased", "distilbert-base-uncased", "distilgpt2",
-            "distilroberta-base",
-        ]),
-        ("FacebookAI",
-        [
-            "roberta-base", "roberta-large", "roberta-large-mnli", "xlm-roberta-base", "xlm-roberta-large",
-        ]),
-        ("google-bert",
-        [
-            "bert-base-cased", "bert-base-chinese", "bert-base-german-cased", "bert-base-multilingual-cased",
-            "bert-base-multilingual-uncased", "bert-base-uncased", "bert-large-cased", "bert-large-uncased",
-        ]),
-        ("google-t5", ["t5-11b", "t5-3b", "t5-base", "t5-large", "t5-small"]),
-        ("openai-community", ["gpt2", "gpt2-large", "gpt2-medium", "gpt2-xl", "openai-gpt"]),
-        ("xlnet", ["xlnet-base-cased", "xlnet-large-cased"]),
+        ("albert", "albert-(base|x?x?large)-v[12]"),
+        ("almanach", "camembert-base"),
+        ("distilbert", "distilgpt2|distilroberta-base|distilbert-base-((german|multilingual)-cased|" +
+            "(un)?cased(-distilled-squad)?|uncased-finetuned-sst-2-english)"),
+        ("FacebookAI", @"roberta-(base|large(-mnli)?)|xlm-roberta-(base|large(-finetuned-conll0[23]-\w+)?)|" +
+            @"xlm-[cm]lm-[\w-]+"),
+        ("google-bert", "bert-base-(chinese|german-cased|(multilingual-|german-dbmdz-)?(un)?cased|" +
+            "cased-finetuned-mrpc)|bert-large-(un)?cased(-whole-word-masking(-finetuned-squad)?)?"),
+        ("google-t5", "t5-(small|base|large|3b|11b)"),
+        ("openai-community", "gpt2(-medium|-large|-xl)?|openai-gpt|roberta-(base|large)-openai-detector"),
+        ("Salesforce", "ctrl"),
+        ("transfo-xl", "transfo-xl-wt103"),
+        ("xlnet", "xlnet-(base|large)-cased"),
     ];
 
-    /// <summary>Returns the current ORG/MODEL for a legacy name, or the text unchanged.</summary>
-    public static string Resolve(string text) =>
-        _moved.FirstOrDefault(moved => moved.Models.Contains(text)).Organisation is { } organisation
-            ? $"{organisation}/{text}" : text;
+    /// <summary>Returns the current ORG/MODEL for a legacy name in any case, or the text unchanged.</summary>
+    public static string Resolve(string text)
+    {
+        if (text.Contains('/', StringComparison.Ordinal)) return text;
+        var name = text.ToLowerInvariant();
+        return _moved.Where(moved => Regex.IsMatch(name, $@"^({moved.Models})\z"))
+            .Select(moved => $"{moved.Organisation}/{name}").FirstOrDefault(text);
+    }
 }

@@ -10,6 +10,6 @@ public static class MainAttachments
 
     /// <summary>Lists the attachments that a name leads to. A rename or a selection can make them several.</summary>
     internal static IEnumerable<CommitAttachment> ListMainAttachments(this CatalogueEntry entry) => entry.ListCommits()
-        .GroupBy(commit => commit.Model).SelectMany(named => ModelReferenceResolver.FindMain([.. named]))
+        .GroupBy(commit => commit.Model).SelectMany(MainHistory.FindMain)
         .Select(commit => commit.Attachment).OfType<CommitAttachment>();
 }

@@ -1,54 +1,59 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The commits that a model's name has led to, which every reader falls back on in the same order.</summary>
+/// <summary>Where a model's branches point, and the earlier commits of main that readers fall back on.</summary>
 public static class MainHistory
 {
-    /// <summary>
-    /// Groups one model's entries by Git commit, keeping the commits that were once the head of main, most recent
-    /// first. Commits known only from other branches, tags or pull requests are dropped. Entries without a Git ref
-    /// cannot be ordered, and form one last group.
-    /// </summary>
-    public static List<ImmutableArray<ModelCommit>> List(IEnumerable<ModelCommit> commits)
-    {
-        var byCommit = commits.GroupBy(CommitEntryRanking.GetKey).ToList();
-        var groups = byCommit.Where(same => same.Any(one => GetSeenMs(one) is not null))
-            .OrderByDescending(same => same.Max(one => (GetSeenMs(one) ?? -1, one.ModelId)))
-            .Select(same => same.ToImmutableArray()).ToList();
-        var unnamed = byCommit.Where(same => same.All(one => one.Aliases is { Refs: [], IsOffMain: false }))
-            .SelectMany(same => same).ToImmutableArray();
-        return unnamed.IsEmpty ? groups : [.. groups, unnamed];
-    }
+    /// <summary>Returns those of one model's commits at which a branch or tag was last recorded.</summary>
+    public static ImmutableArray<ModelCommit> FindByRef(IEnumerable<ModelCommit> commits, string name) =>
+        ModelRevision.List(commits).FirstOrDefault(
+            revision => name == GitRef.Main ? revision.WasMain : revision.Refs.Any(one => one.Name == name))
+            ?.Entries ?? [];
 
-    /// <summary>
-    /// Lists the other sets of weights that the name led to before a commit, most recent first, each at its last
-    /// commit. Empty unless the commit was recorded as main.
-    /// </summary>
-    public static IEnumerable<ModelCommit> ListEarlier(ModelCommit commit, IEnumerable<ModelCommit> commits) =>
-        List(commits.Where(one => one.Model == commit.Model))
-            .SkipWhile(same => CommitEntryRanking.GetKey(same[0]) != CommitEntryRanking.GetKey(commit)).Skip(1)
-            .SelectMany(same => CommitEntryRanking.OrderAsSources(same))
-            .Where(one => one.ModelId != commit.ModelId).DistinctBy(one => one.ModelId);
+    /// <inheritdoc cref="SelectMain"/>
+    public static IEnumerable<ModelCommit> FindMain(IEnumerable<ModelCommit> commits) =>
+        SelectMain(ModelRevision.List(commits)).SelectMany(revision => revision.Entries);
 
     /// <summary>
     /// Lists a commit, and then the commits of main with the same weights, to be tried until one's attached files are
     /// available. The torrent's own commit needs none, and ends the list.
     /// </summary>
     public static IEnumerable<ModelCommit> ListFallbacks(ModelCommit commit) =>
-        List(commit.Entry.ListCommits()).SelectMany(same => same).Where(one => one != commit).Prepend(commit)
+        ModelRevision.List(commit.Entry.ListCommits()).Where(revision => revision.WasMain)
+            .SelectMany(revision => revision.Entries).Where(one => one != commit).Prepend(commit)
             .TakeWhile(one => one.IsAttached).Append(commit.Entry.FirstCommit);
 
-    /// <summary>Names the most recent earlier revision that is available, for a message; empty if none is.</summary>
+    /// <summary>Names the most recent other weights of main that are available, for a message; empty if none.</summary>
     public static string SuggestEarlier(
-        ModelCommit commit, IEnumerable<CatalogueEntry> entries, Func<ModelCommit, bool> isAvailable) =>
-        ListEarlier(commit, entries.ListCommits()).FirstOrDefault(isAvailable) is { } earlier
-            ? $"the earlier revision {earlier.ShortName} is available" : "";
+        ModelCommit commit, IEnumerable<CatalogueEntry> entries, Func<ModelCommit, bool> isAvailable)
+    {
+        var revisions = ModelRevision.List(entries.ListCommits().Where(one => one.Model == commit.Model));
+        var earlier = ListWeights(ListEarlier(revisions, commit.Id))
+            .FirstOrDefault(one => one.ModelId != commit.ModelId && isAvailable(one));
+        return earlier is null ? "" : $"the earlier revision {earlier.ShortName} is available";
+    }
 
     /// <summary>
     /// Returns a time, in Unix milliseconds, at which a branch wins over all that the entries record, even if their
     /// authors' clocks were ahead.
     /// </summary>
     public static long GetNextSeenMs(IEnumerable<ModelCommit> commits, long nowMs) =>
-        commits.SelectMany(commit => commit.Aliases.Refs).Select(one => one.SeenMs + 1).Append(nowMs).Max();
+        commits.SelectMany(entry => entry.Aliases.Refs).Select(one => one.SeenMs + 1).Append(nowMs).Max();
 
-    private static long? GetSeenMs(ModelCommit commit) => commit.Aliases.FindRef(GitRef.Main)?.SeenMs;
+    /// <summary>Selects the recorded main of one model, or else every revision that is not off main.</summary>
+    internal static ImmutableArray<ModelRevision> SelectMain(ImmutableArray<ModelRevision> revisions) =>
+        revisions is [{ WasMain: true } or { IsCalledMain: true, IsOffMain: false }, ..]
+            ? [.. revisions.Where((one, index) => index == 0 || one.IsCalledMain)]
+            : revisions.RemoveAll(one => one.IsOffMain);
+
+    /// <summary>
+    /// Lists the revisions that were main before a commit, most recent first, and then those without any Git reference.
+    /// Empty unless the commit was recorded as main.
+    /// </summary>
+    internal static IEnumerable<ModelRevision> ListEarlier(IEnumerable<ModelRevision> revisions, string commit) =>
+        revisions.SkipWhile(one => one.Commit != commit || !one.WasMain).Skip(1)
+            .Where(one => one.WasMain || (!one.IsOffMain && one.Entries.All(entry => entry.Aliases.Refs.IsEmpty)));
+
+    /// <summary>Lists each set of weights once, at the first of the revisions that has it.</summary>
+    internal static IEnumerable<ModelCommit> ListWeights(IEnumerable<ModelRevision> revisions) =>
+        revisions.SelectMany(one => CommitEntryRanking.OrderAsSources(one.Entries)).DistinctBy(one => one.ModelId);
 }

@@ -112,7 +112,7 @@ public sealed record ModelReference(string Name, string Revision)
             : null;
     }
 
-    private static ModelReference SplitRevision(string name)
+    internal static ModelReference SplitRevision(string name)
     {
         var at = name.IndexOf('@', StringComparison.Ordinal);
         return at < 0 ? new ModelReference(name, "")

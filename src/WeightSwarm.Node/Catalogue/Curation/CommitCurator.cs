@@ -33,7 +33,7 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
             .ListFirstCommits();
         var seen = ModelAliases.None;
         if (commit.Aliases.FindRef(GitRef.Main) is { } main
-            && ModelReferenceResolver.FindMain(named).All(one => one.ModelId != entry.ModelId))
+            && MainHistory.FindMain(named).All(one => one.ModelId != entry.ModelId))
         {
             seen = ModelAliases.Create([main], []);
             commit = commit with { Aliases = commit.Aliases.WithTimes(one => one.SeenMs + 1) };

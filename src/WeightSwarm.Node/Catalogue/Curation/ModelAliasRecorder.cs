@@ -59,7 +59,7 @@ public sealed class ModelAliasRecorder(
     internal static bool CanStandIn(ModelCommit entry, string commit, IEnumerable<CatalogueEntry> catalogued) =>
         entry.Completeness == ModelFileSetCompleteness.Commit
             || entry.Revision.StartsWith(commit, StringComparison.Ordinal)
-        || ModelReferenceResolver.SelectSameRevision(catalogued.ListFirstCommits(), entry).Length <= 1;
+        || catalogued.Count(other => other.Model == entry.Model && other.FirstCommit.Id == entry.Id) <= 1;
 
     private static string FormatNote(string name) =>
         $"the catalogue will not list the model as {name}: only the founder or the model's curator can add a name";
@@ -74,11 +74,11 @@ public sealed class ModelAliasRecorder(
         // A commit that is only proposed carries its own aliases.
         if (current is null) return (false, null);
         var named = view.Models.Select(model => model.Entry).ListCommits().RemoveAll(one => one.Model != current.Model);
-        var refs = seen.Refs.RemoveAll(one => ModelReferenceResolver.FindByRef(named, one.Name).Contains(current));
+        var refs = seen.Refs.RemoveAll(one => MainHistory.FindByRef(named, one.Name).Contains(current));
         var name = seen.Names.Where(other => !current.Aliases.HasName(other))
             .Concat(seen.Commits.Except(current.Aliases.Commits).Select(one => $"{one.Model}@{one.Commit}"))
             .Concat(seen.Torrents.Except(current.Aliases.Torrents)).FirstOrDefault();
-        var isImplicitMain = ModelReferenceResolver.FindMain(named).MaxBy(one => view.Find(one.ModelId)!.AddedMs)
+        var isImplicitMain = MainHistory.FindMain(named).MaxBy(one => view.Find(one.ModelId)!.AddedMs)
             is { } main && CommitEntryRanking.GetKey(main) == CommitEntryRanking.GetKey(current);
         var unknown = refs.FirstOrDefault(one => !(isImplicitMain && one.Name == GitRef.Main));
         if (name is not null) return (true, name);

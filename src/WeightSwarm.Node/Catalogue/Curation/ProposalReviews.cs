@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -11,7 +12,8 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// Finds proposals and remembers what the owner saw of them, because a proposer can replace one between its review and
 /// its acceptance. Thread-safe.
 /// </summary>
-public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningKeySelector keys)
+public sealed class ProposalReviews(
+    SwarmHandle swarm, NodeStore store, SigningKeySelector keys, ModelContentProvider contents)
 {
     /// <summary>The entries that <c>proposals</c> last listed.</summary>
     public IReadOnlyList<CatalogueEntry> Listed { get; set; } = [];
@@ -20,23 +22,17 @@ public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningK
     /// <exception cref="CommandException">No model or several match.</exception>
     public async Task<IReadOnlyList<CatalogueProposal>> FindAsync(string model, CancellationToken cancellation)
     {
-        var proposals = await swarm.ListProposalsAsync(cancellation);
-        List<CatalogueEntry> entries = [.. proposals.Select(p => p.Entry)];
-        var found = Match(model, proposals);
-        var near = ModelReferenceResolver.Suggest(model, entries);
-        if (found.Count == 0)
+        var (name, found) = await MatchAsync(model, cancellation);
+        var near = ModelNameHints.Suggest(
+            model, [.. (await swarm.ListProposalsAsync(cancellation)).Select(p => p.Entry)]);
+        if (name.Revision is null)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchProposal,
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
                 "lists the proposed models");
 
-        List<CatalogueEntry> distinct = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
-        if (distinct.Count == 1)
-            return [.. found.OrderBy(p => (p.RejectionReason is not null, GetReviewed(p.Entry) != GetDigest(p.Entry)))];
-        throw new CommandException(
-            CommandExitCode.Usage, ErrorCode.Ambiguous,
-            $"'{model}' is ambiguous; specify one of " +
-            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(distinct.ListFirstCommits()))}");
+        _ = name.RequireOnlyEntry();
+        return [.. found.OrderBy(p => (p.RejectionReason is not null, GetReviewed(p.Entry) != GetDigest(p.Entry)))];
     }
 
     /// <summary>
@@ -44,7 +40,7 @@ public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningK
     /// only if the proposal is open and this node may accept it. An id always does.
     /// </summary>
     public async Task<bool> MayResolveAsync(string model, CancellationToken cancellation) =>
-        swarm.Current is not null && Match(model, await swarm.ListProposalsAsync(cancellation)).Exists(proposal =>
+        swarm.Current is not null && (await MatchAsync(model, cancellation)).Found.Exists(proposal =>
         {
             using var key = keys.FindForModel(proposal.Entry.Model);
             var mayAccept = key is not null && proposal.RejectionReason is null;
@@ -70,15 +66,22 @@ public sealed class ProposalReviews(SwarmHandle swarm, NodeStore store, SigningK
     }
 
     // Other names are dropped on acceptance, so they must not find the proposal either.
-    private static List<CatalogueProposal> Match(string model, IReadOnlyList<CatalogueProposal> proposals)
+    private async Task<(ResolvedName Name, List<CatalogueProposal> Found)> MatchAsync(
+        string model, CancellationToken cancellation)
     {
+        var proposals = await swarm.ListProposalsAsync(cancellation);
         var entries = proposals.Select(p => p.Entry with { Aliases = ModelAliases.Create(p.Entry.Aliases.Refs, []) })
             .ToList();
-        var matches = ModelReferenceResolver.Find(model, entries);
+        var commits = entries.ListCommits();
         // A proposal that is named like another's id must not be accepted in its place.
         if (model.Length >= ModelReferenceResolver.MinPrefixLength && model.All(char.IsAsciiHexDigit))
-            matches = matches.RemoveAll(entry => entry.Model.EndsWith(model, StringComparison.OrdinalIgnoreCase));
-        return [.. proposals.Where((_, index) => matches.Contains(entries[index]))];
+            commits = commits.RemoveAll(commit => commit.Model.EndsWith(model, StringComparison.OrdinalIgnoreCase));
+        var scope = new NameScope(commits);
+        var name = ModelReferenceResolver.Resolve(model, scope);
+        // A proposer may be offline, so file lists are fetched only for a name that selects files.
+        if (name.Tag.Length + ModelReference.Parse(model).Path.Length > 0)
+            name = await contents.ResolveAsync(model, scope, cancellation);
+        return (name, [.. proposals.Where((_, index) => name.Matches.Any(one => one.Entry == entries[index]))]);
     }
 
     private string? GetReviewed(CatalogueEntry entry) =>

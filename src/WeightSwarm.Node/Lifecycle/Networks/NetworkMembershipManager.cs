@@ -6,6 +6,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -21,7 +22,7 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 public sealed class NetworkMembershipManager(
     NetworkMembershipService network, SwarmHandle swarm, NodeStore store, StateFolder state,
     ReplicaWorkQueue replicas, IEnumerable<INetworkChangeListener> listeners, IReadOnlyReplicaTable table,
-    HostNameResolver names, RuleSigner rules, NodeRandomness random, Clock clock)
+    HostNameResolver names, RuleSigner rules, NodeRandomness random, ModelContentProvider contents, Clock clock)
 {
     internal bool IsFounder => network.IsFounder;
 
@@ -109,7 +110,7 @@ public sealed class NetworkMembershipManager(
         var models = await swarm.QueryAsync(
             core => OfferSelector.ApplyDeparture(stored, core), cancellation);
         var offered = offer is null
-            ? [] : OfferSelector.SelectNamed(models, offer)
+            ? [] : (await OfferSelector.SelectNamedAsync(models, offer, contents, cancellation))
                 .Union(OfferSelector.SelectAll(models, offer));
         change = change with
         {

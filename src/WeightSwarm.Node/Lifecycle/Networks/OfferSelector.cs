@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
@@ -60,9 +61,14 @@ public static class OfferSelector
     /// private or withdrawn.
     /// </summary>
     /// <exception cref="CommandException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
-    public static IReadOnlyList<CatalogueEntry> SelectNamed(
-        IReadOnlyList<OfferCandidate> models, OfferSelection selection) =>
-        [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
+    public static async Task<IReadOnlyList<CatalogueEntry>> SelectNamedAsync(
+        IReadOnlyList<OfferCandidate> models, OfferSelection selection, ModelContentProvider contents,
+        CancellationToken cancellation)
+    {
+        var scope = new NameScope(models.Select(model => model.Entry).ListCommits());
+        var names = await Task.WhenAll(selection.Models.Select(one => contents.ResolveAsync(one, scope, cancellation)));
+        return [.. names.Select(name => Find(models, name).Entry).Distinct()];
+    }
 
     /// <summary>
     /// Returns the entries to submit for "all local models". Withdrawn and unshared models are always skipped. Models
@@ -75,33 +81,25 @@ public static class OfferSelector
                 || (model.Restriction == OfferRestriction.Private && selection.IncludePrivate)))
         .Select(model => model.Entry);
 
-    /// <summary>Creates the error for a name that matches several models.</summary>
-    public static CommandException CreateAmbiguousError(string name, ImmutableArray<ModelCommit> found) =>
-        CommandException.Usage(
-            ErrorCode.Ambiguous,
-            $"'{name}' is ambiguous and matches " +
-            $"{string.Join(", ", ModelReferenceResolver.FormatDistinctNames(found))}; name one of these");
-
-    private static OfferCandidate Find(IReadOnlyList<OfferCandidate> models, string name)
+    private static OfferCandidate Find(IReadOnlyList<OfferCandidate> models, ResolvedName name)
     {
         var entries = models.Select(model => model.Entry).ToList();
-        var found = ModelReferenceResolver.Find(name, entries);
-        if (found.IsEmpty)
+        if (name.Revision is null)
             throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-                $"this node holds no model '{name}'; " +
-                $"{NameSuggestions.FormatQuestion(ModelReferenceResolver.Suggest(name, entries))}"
+                $"this node holds no model '{name.Text}'; " +
+                $"{NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name.Text, entries))}"
                     + "`weightswarm ls` lists its models");
-        if (found.Length > 1) throw CreateAmbiguousError(name, found.ListFirstCommits());
-        return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
+        var found = name.RequireOnlyEntry();
+        return models.First(model => model.Entry.ModelId == found.ModelId) switch
         {
             { IsUnshared: true } => throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.Unshared,
-                $"{found[0].Model} was unshared, so a rule now declines it; find the rule's number with "
+                $"{found.Model} was unshared, so a rule now declines it; find the rule's number with "
                     + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
             { Slices: 0 } => throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.NotHeld,
-                $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
+                $"this node has no verified part of {found.Model}; try again once `weightswarm ls` shows one"),
             var model => model,
         };
     }

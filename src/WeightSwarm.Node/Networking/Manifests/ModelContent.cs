@@ -68,6 +68,15 @@ public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandl
             : (null, $"no reachable node has a valid file list of the commit {commit.Revision}");
     }
 
+    /// <summary>Resolves a name, with file lists from this node or its peers.</summary>
+    public Task<ResolvedName> ResolveAsync(
+        string text, NameScope scope, CancellationToken cancellation, params ImmutableArray<FileGlob> globs) =>
+        NameLookup.ResolveAsync(text, scope, globs, async commit =>
+        {
+            var (content, problem) = await GetAsync(commit, cancellation);
+            return (content?.CommitManifest, problem);
+        });
+
     /// <summary>
     /// Saves a model's commit proof on this node. Does nothing if no reachable node has an authentic one of at most
     /// <paramref name="maxBytes"/>.

@@ -20,12 +20,21 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// </summary>
 internal sealed class ModelDownloadEndpoint(
     SwarmHandle swarm, ModelContentProvider metadata, ModelFileRequestHandler files,
-    VerifiedFileStreamer streamer, ServedModelLibrary library) : IHttpRouteProvider
+    VerifiedFileStreamer streamer, ServedModelLibrary library, ModelLookup lookup) : IHttpRouteProvider
 {
     public static string GetArchiveUrl(string model) => $"/models/{model}/zip";
 
     public static string GetFileUrl(string model, string path) =>
         $"/models/{model}/file?path={Uri.EscapeDataString(path)}";
+
+    /// <summary>Resolves the name in a URL. Pages link to a model by its ID, which shows its latest commit.</summary>
+    public static async Task<(ResolvedName Name, ModelCommit Commit)> FindAsync(
+        ModelLookup lookup, string segment, CancellationToken cancellation)
+    {
+        var name = await lookup.FindCataloguedAsync(Uri.UnescapeDataString(segment), cancellation);
+        var isWholeEntry = segment.All(char.IsAsciiHexDigit) || !name.Rivals.IsEmpty;
+        return (name, isWholeEntry ? name.RequireEntries()[0].GetLatestCommit() : name.RequireCommit());
+    }
 
     public void Map(WebApplication app)
     {
@@ -71,11 +80,12 @@ internal sealed class ModelDownloadEndpoint(
 
     private async Task<List<ServedModelFile>> ListFilesAsync(string model, CancellationToken cancellation)
     {
-        var commit = ModelLookup.Find(await swarm.GetSnapshotAsync(cancellation), model).Entry.GetLatestCommit();
+        var (name, commit) = await FindAsync(lookup, model, cancellation);
         var holders = await swarm.GetHoldersAsync(commit.ModelId, cancellation);
         var (content, problem) = await metadata.GetAsync(commit, holders, cancellation);
         return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
-            : [.. await library.GetFilesAsync(content, holders, cancellation)];
+            : [.. (await library.GetFilesAsync(content, holders, cancellation))
+                .Where(file => name.Files.IsEmpty || name.Files.Any(glob => glob.Matches(file.File.Path)))];
     }
 
     private Task SendFileAsync(HttpContext context, List<ServedModelFile> all)

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Health;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Models;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.State.Store;
@@ -18,8 +19,8 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, ReplicationPlanHandler plans, ModelHealthHandler health,
-    CommitFileVerificationCache proofs, StopSharingHandler stopSharing, NodeStore store, SwarmHandle swarm, Clock clock)
-    : IHttpRouteProvider
+    CommitFileVerificationCache proofs, StopSharingHandler stopSharing, NodeStore store, SwarmHandle swarm,
+    ModelLookup lookup, Clock clock) : IHttpRouteProvider
 {
     private const int MaxFiles = 300;
 
@@ -30,13 +31,15 @@ internal sealed class ModelPage(
         string model, DashboardActionControls controls, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var found = ModelLookup.Find(snapshot, model);
+        var (named, shown) = await ModelDownloadEndpoint.FindAsync(lookup, model, cancellation);
+        var found = ModelLookup.RequireView(snapshot, shown.Entry);
+        var link = shown == shown.Entry.GetLatestCommit() ? $"{shown.ModelId}" : $"{shown.ModelId}@{shown.Id}";
         var (view, id, name) = (snapshot!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
         // Commands refer to the model by its name if that is unique.
         var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
         var places = FailureDomainNodeGroup.GroupNodes(
             view, found.Holders.Select(h => h.Node).Concat(found.Claims.Select(c => c.Node)));
-        var commit = found.Entry.GetLatestCommit().ExactName;
+        var commit = shown.ExactName;
         var show = await models.ShowAsync(new ShowRequest { Model = commit }, cancellation);
         var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
@@ -44,11 +47,12 @@ internal sealed class ModelPage(
         return new DashboardPage(name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
             {ModelStatusHeadline.Render(show, copies, now)}
+            {Html.Each(ModelWarnings.ListOthers(named), other => Html.Of($"<p>Note: {other}.</p>"))}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
             {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), controls)}
-            {RenderDownload(show, handle, controls)}
-            {RenderFiles(show, controls)}
+            {RenderDownload(show, link == id ? handle : link, link, controls)}
+            {RenderFiles(show, link, controls)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
@@ -85,10 +89,10 @@ internal sealed class ModelPage(
     }
 
     /// <summary>Renders the ways to get a model, given by name or id, as plain files.</summary>
-    private static Html RenderDownload(ShowReply show, string name, DashboardActionControls controls) =>
+    private static Html RenderDownload(ShowReply show, string name, string link, DashboardActionControls controls) =>
         Html.Card("restore", "Download", "restore", $"""
         {(!controls.IsOwner ? Html.None : Html.Of($"""
-            <p class="go"><a class="button" href="{ModelDownloadEndpoint.GetArchiveUrl(show.Model.InfoHashV2)}"
+            <p class="go"><a class="button" href="{ModelDownloadEndpoint.GetArchiveUrl(link)}"
                 >Download as ZIP, {ByteSize.Format(show.Model.Bytes)}</a></p>
             <p class="small">Single files are under Files; their downloads can be resumed.</p>
             """))}
@@ -99,7 +103,7 @@ internal sealed class ModelPage(
             """))}
         """);
 
-    private static Html RenderFiles(ShowReply show, DashboardActionControls controls) =>
+    private static Html RenderFiles(ShowReply show, string link, DashboardActionControls controls) =>
         Html.Card("files", "Files", "", $"""
         <p class="small">{Plural.Format(show.Model.Files, "file")}, {ByteSize.Format(show.Model.Bytes)}</p>
         {(show.Files.Count == 0 ? Html.Of($"<p>No reachable node currently has the file list.</p>") : Html.Of($"""
@@ -108,7 +112,7 @@ internal sealed class ModelPage(
                 show.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles),
                 file => Html.Of($"""
                     <tr><td><bdi>{(!controls.IsOwner ? Html.Of($"{file.Path}") : Html.Of($"""
-                        <a href="{ModelDownloadEndpoint.GetFileUrl(show.Model.InfoHashV2, file.Path)}">{file.Path}</a>
+                        <a href="{ModelDownloadEndpoint.GetFileUrl(link, file.Path)}">{file.Path}</a>
                         """))}</bdi></td><td>{ByteSize.Format(file.Bytes)}</td></tr>
                     """))}</tbody></table>
             {(show.Files.Count <= MaxFiles ? Html.None

@@ -5,7 +5,6 @@ using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Control.Storage;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -18,7 +17,7 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// <summary>Handles the buttons that pin, unpin or remove models on this node, or undo a removal.</summary>
 internal sealed class PinAndRemoveActions(
     PinHandler pins, StopSharingHandler stopSharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
-    NodeStore store) : IHttpRouteProvider
+    ModelLookup lookup) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
@@ -98,7 +97,7 @@ internal sealed class PinAndRemoveActions(
     private async Task<DashboardActionResult> AllowAsync(FormValues form, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var entry = ModelLookup.FindEntry(snapshot, store, GetIds(form)[0]);
+        var entry = (await lookup.FindEntriesAsync(GetIds(form)[0], cancellation))[0];
         if (stopSharing.FindRule(entry) is { } rule)
             await rules.AcceptAsync(new AcceptRequest { Number = (uint)rule }, cancellation);
         return DashboardActionResult.Redirect(

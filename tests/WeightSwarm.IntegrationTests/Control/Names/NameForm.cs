@@ -69,9 +69,8 @@ internal sealed record NameForm(string Text, string Commit)
 
             new("lab/edited", "edited8") { Covers = Edited, Matches = Edited },
             new("lab/edited@main", "edited8") { Covers = Edited },
-            new($"lab/edited@{all.SubstituteId}", "edited8") { Covers = Edited, IsSubstitute = true },
-            new($"lab/edited@{all.SubstituteId[..12]}", "edited8") { Covers = Edited, IsSubstitute = true },
-            new($"lab/edited@{version05Id}", "edited8") { Covers = Edited, IsSubstitute = true },
+            .. new[] { all.SubstituteId, all.SubstituteId[..12], version05Id }.Select(id =>
+                new NameForm($"lab/edited@{id}", "edited8") { Covers = Edited, Matches = Edited, IsSubstitute = true }),
             new($"lab/edited@{all["edited8"].Commit}", "edited8"),
             new("lab/edited:Q4_K_M", "edited4") { Accepts = true },
             new("LAB/Edited:Q8_0", "edited8") { Accepts = true },

@@ -9,7 +9,7 @@ public class HuggingFaceRefsTests
     [Fact]
     public void WriteRefs_ListsRecordedNamesByKind()
     {
-        var main = new CataloguedModelRevision(
+        var main = new ModelRevision(
             "org/m", new string('a', 40), 0, [])
         { Refs = [Create("v1", isTag: true)] };
         var other = main with { Commit = new string('b', 40), Refs = [Create("fp16"), Create("refs/pr/4")] };

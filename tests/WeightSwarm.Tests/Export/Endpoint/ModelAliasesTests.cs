@@ -173,10 +173,9 @@ public sealed class ModelAliasesTests
 
     /// <summary>Returns the commit that the endpoint serves if the entries were catalogued in this order.</summary>
     private static string? Serve(string name, string revision, params CatalogueEntry[] entries) =>
-        CataloguedModelRevision.Find(
-        CataloguedModelRevision.FindAll(
-            name, [.. entries.Select((entry, at) => new ModelView(entry, [], []) { AddedMs = at })]),
-        revision)?.Commit;
+        ServedModelLibrary.Resolve(
+            [.. entries.Select((entry, at) => new ModelView(entry, [], []) { AddedMs = at })], name, revision)
+            is { Rivals: [], Revision: var found } ? found?.Commit : null;
 
     private static string GetCommit(int number) => new((char)('0' + number), 40);
 

@@ -129,12 +129,8 @@ public sealed class FollowYearTests(ITestOutputHelper output)
         Assert.Empty(superseded);
     }
 
-    private static ModelCommit? Resolve(string name, List<CatalogueEntry> entries)
-    {
-        var found = ModelReferenceResolver.FindCommits(name, entries.ListCommits());
-        return ModelReferenceResolver.SelectOnMain(found, entries.ListCommits()) is [var main]
-            ? main : found.FirstOrDefault();
-    }
+    private static ModelCommit? Resolve(string name, List<CatalogueEntry> entries) =>
+        ModelReferenceResolver.Resolve(name, new(entries.ListCommits())).Commit;
 
     private static void CheckBudget(SimulatedCurator curator, long budget, int seed)
     {

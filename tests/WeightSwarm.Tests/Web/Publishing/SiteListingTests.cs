@@ -96,11 +96,11 @@ public sealed class SiteListingTests
         Assert.Equal(used, SiteRequestValidator.AddSubfolder(given, subfolder));
 
     [Fact]
-    public async Task Name_LeadsToMain_NotToANewerPullRequest_AndIsNotCalledSafe()
+    public void Name_LeadsToMain_NotToANewerPullRequest_AndIsNotCalledSafe()
     {
         ListedModel[] versions = [CreateVersion(2, "refs/pr/1"), CreateVersion(1, "main")];
 
-        var sorted = await MainRevisionSorter.SortAsync([.. versions], default);
+        var sorted = ListedModel.Sort(versions);
 
         var html = SiteModelList.Render("listed", "Models", sorted).ToString();
         Assert.Contains($"{versions[1].GetPath(SitePages.Index)}\"><bdi>org/m", html);

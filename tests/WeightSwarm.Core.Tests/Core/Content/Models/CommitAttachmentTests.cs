@@ -40,7 +40,7 @@ public sealed class CommitAttachmentTests
     {
         var entry = _entry.Attach([Create(1), Create(2)]);
         string Resolve(string text) =>
-            Assert.Single(ModelReferenceResolver.FindCommits(text, [.. entry.ListCommits()])).Revision;
+            Assert.Single(ModelReferenceResolver.Resolve(text, new([.. entry.ListCommits()])).Matches).Revision;
 
         Assert.Same(entry, Assert.Single(ModelReferenceResolver.Find("org/m", [entry])));
         Assert.Equal(Commit(2), Resolve("org/m@main"));

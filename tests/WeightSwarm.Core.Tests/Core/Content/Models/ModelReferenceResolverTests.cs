@@ -57,7 +57,7 @@ public sealed class ModelReferenceResolverTests
     [InlineData("hf.co/Qwen/Qwen3-8B:Q4_K_M", "Qwen/Qwen3-8B")]
     [InlineData("qwen3-8b@v9", "Qwen/Qwen3-8B@5fa94bdc1dc1")]
     public void Suggest_MisspeltName_ReturnsIntendedName(string text, string expected) =>
-        Assert.Equal(expected, ModelReferenceResolver.Suggest(text, _entries)[0]);
+        Assert.Equal(expected, ModelNameHints.Suggest(text, _entries)[0]);
 
     [Fact]
     public void FormatDistinctNames_SameCommit_UsesInfoHash()
@@ -67,7 +67,7 @@ public sealed class ModelReferenceResolverTests
             NamedEntry.Create("a/b", Commit, 0xAB), NamedEntry.Create("a/b", Commit, 0xCD),
             NamedEntry.Create("a/b", "r1", 3),
         ];
-        var texts = ModelReferenceResolver.FormatDistinctNames(entries.ListFirstCommits()).ToList();
+        var texts = ModelNameHints.FormatDistinctNames(entries.ListFirstCommits()).ToList();
         Assert.Equal("a/b@r1", texts[2]);
         Assert.All(entries.Zip(texts), pair =>
             Assert.Same(pair.First, Assert.Single(ModelReferenceResolver.Find(pair.Second.Split(' ')[0], entries))));
@@ -75,5 +75,5 @@ public sealed class ModelReferenceResolverTests
 
     [Fact]
     public void Suggest_UnrelatedName_ReturnsEmpty() =>
-        Assert.Empty(ModelReferenceResolver.Suggest("meta-llama/Llama-3.1-405B", _entries));
+        Assert.Empty(ModelNameHints.Suggest("meta-llama/Llama-3.1-405B", _entries));
 }

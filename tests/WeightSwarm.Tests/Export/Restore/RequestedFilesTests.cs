@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Export.Restore;
 
 /// <summary>Tests which commit supplies the requested files when selections of several are catalogued.</summary>
-public sealed class ModelFileResolverTests
+public sealed class RequestedFilesTests
 {
     // The first is the current main.
     private static readonly (CatalogueEntry Entry, string Files)[] _catalogue =
@@ -41,8 +41,10 @@ public sealed class ModelFileResolverTests
     private static async Task<CatalogueEntry> FindAsync(string tag, string patterns)
     {
         var globs = patterns.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pattern => new FileGlob(pattern));
-        var found = await new Resolver().ResolveAsync(tag.Length > 0 ? $"org/m:{tag}" : "org/m", [.. globs], default);
-        return Assert.NotNull(found).Commit.Entry;
+        var found = await NameLookup.ResolveAsync(
+            tag.Length > 0 ? $"org/m:{tag}" : "org/m", new(_catalogue.Select(one => one.Entry).ListCommits()),
+            [.. globs], commit => Task.FromResult<(Manifest?, string)>((ListFiles(commit), "")));
+        return found.RequireCommit().Entry;
     }
 
     private static CatalogueEntry Create(byte number, string branch, long seenMs) =>
@@ -51,15 +53,7 @@ public sealed class ModelFileResolverTests
             Aliases = branch.Length == 0 ? ModelAliases.None : ModelAliases.Create([new(branch, false, seenMs)], []),
         };
 
-    private sealed class Resolver : ModelFileResolver
-    {
-        protected override ImmutableArray<ModelCommit> Find(string name) =>
-            FindUntrusted(name, [.. _catalogue.Select(one => one.Entry)]);
-
-        protected override Task<(IEnumerable<string>? Paths, string Problem)> ListFilesAsync(
-            ModelCommit entry, CancellationToken cancellation) => Task.FromResult<(IEnumerable<string>?, string)>(
-            (_catalogue.Single(one => one.Entry.FirstCommit == entry).Files.Split(' '), ""));
-
-        protected override string SuggestFileList(ModelCommit entry) => "";
-    }
+    private static Manifest ListFiles(ModelCommit commit) => Manifest.FromFiles(
+        _catalogue.Single(one => one.Entry == commit.Entry).Files.Split(' ')
+            .Select(path => new ManifestFile(path, 1, default, default)));
 }

@@ -2,11 +2,12 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Endpoint;
 
 namespace WeightSwarm.Tests.Export.Endpoint;
 
-public class CataloguedModelRevisionTests
+public class ServedRevisionTests
 {
     private static readonly string _old = new('a', 40), _new = new('b', 40);
 
@@ -18,9 +19,9 @@ public class CataloguedModelRevisionTests
     ];
 
     [Fact]
-    public void FindAll_ReturnsOneRevisionPerCommit_NewestFirst()
+    public void Resolve_ReturnsOneRevisionPerCommit_NewestFirst()
     {
-        var revisions = CataloguedModelRevision.FindAll("org/Model", _catalogue);
+        var revisions = ServedModelLibrary.Resolve(_catalogue, "org/Model").Revisions;
         Assert.Equal([_new, _old, string.Concat(Enumerable.Repeat("04", 20))], revisions.Select(r => r.Commit));
         Assert.Equal([1, 2, 1], revisions.Select(r => r.Entries.Length));
     }
@@ -34,10 +35,11 @@ public class CataloguedModelRevisionTests
     [InlineData("0404040404040404040404040404040404040404", 2)]
     [InlineData("aaaa", null)]
     [InlineData("v2", null)]
-    public void Find_AcceptsTheRevisionNamesThatToolsUse(string name, int? index)
+    public void Resolve_AcceptsTheRevisionNamesThatToolsUse(string name, int? index)
     {
-        var revisions = CataloguedModelRevision.FindAll("org/Model", _catalogue);
-        Assert.Same(index is { } at ? revisions[at] : null, CataloguedModelRevision.Find(revisions, name));
+        var revisions = ServedModelLibrary.Resolve(_catalogue, "org/Model").Revisions;
+        var found = ServedModelLibrary.Resolve(_catalogue, "org/Model", name).Revision;
+        Assert.Equal(index is { } at ? revisions[at].Commit : null, found?.Commit);
     }
 
     [Theory]
@@ -45,8 +47,11 @@ public class CataloguedModelRevisionTests
     [InlineData("model", 3)]
     [InlineData("twin", 0)]
     [InlineData("org/none", 0)]
-    public void FindAll_MatchesOnlyUnambiguousNames(string name, int revisions) =>
-        Assert.Equal(revisions, CataloguedModelRevision.FindAll(name, _catalogue).Count);
+    public void Resolve_MatchesOnlyUnambiguousNames(string name, int revisions)
+    {
+        var found = ServedModelLibrary.Resolve(_catalogue, name);
+        Assert.Equal(revisions, found.Rivals.IsEmpty ? found.Revisions.Length : 0);
+    }
 
     private static ModelView CreateView(string model, string revision, byte id, long addedMs) => new(
         new CatalogueEntry
