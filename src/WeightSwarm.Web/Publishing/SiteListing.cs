@@ -44,6 +44,18 @@ internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRi
     /// <summary>Other revisions and quantisations, and the models that it was made from or into.</summary>
     public IReadOnlyList<ListedModel> Relatives { get; init; } = [];
 
+    /// <summary>The branches and tags that now point at each commit, by its exact name.</summary>
+    public ILookup<string, string>? Refs { get; init; }
+
+    /// <summary>Formats the first characters of a commit's revision, with its branches and tags.</summary>
+    public string FormatRevision(ModelCommit commit, int maxLength = int.MaxValue)
+    {
+        var revision = commit.Revision[..Math.Min(commit.Revision.Length, maxLength)];
+        return HasRefs(commit) ? $"{revision} ({string.Join(", ", Refs![commit.ExactName])})" : revision;
+    }
+
+    public bool HasRefs(ModelCommit commit) => Refs?.Contains(commit.ExactName) == true;
+
     public string GetPath(string name) => SiteLayout.GetPath(Entry.ModelId, name);
 }
 
@@ -78,11 +90,12 @@ internal static class SiteListing
             .Where(health => health.WeightsRisk != ModelLossRisk.Safe).Select(health => health.Entry.ModelId)
             .ToHashSet();
         var byName = view.Models.ToLookup(one => one.Entry.Model, one => one.Entry, StringComparer.OrdinalIgnoreCase);
+        var refs = ListRefs(view.Models.Select(model => model.Entry));
         return
         [
             .. view.Models.OrderByDescending(model => model.Origin.HasVanished)
                 .ThenBy(model => model.Entry.Model, StringComparer.OrdinalIgnoreCase)
-                .ThenByDescending(model => model.AddedMs).Select(List),
+                .ThenByDescending(model => model.AddedMs).Select(model => List(model) with { Refs = refs }),
         ];
 
         ListedModel List(ModelView model)
@@ -106,4 +119,13 @@ internal static class SiteListing
                 model.Holders.Any(holder => holder.Node == view.Self && holder.Verified.Count == entry.Slices));
         }
     }
+
+    internal static ILookup<string, string> ListRefs(IEnumerable<CatalogueEntry> entries) => (
+        from commits in entries.ListCommits().GroupBy(one => one.Model, StringComparer.OrdinalIgnoreCase)
+        let main = MainHistory.FindByRef(commits, GitRef.Main).RemoveAll(one => one != one.Entry.GetLatestCommit())
+        from revision in ModelRevision.List(commits)
+        from commit in revision.Entries
+        let names = revision.Refs.Select(one => one.Name)
+        from name in main.Contains(commit) ? names.Prepend(GitRef.Main) : names
+        select (commit.ExactName, Name: name)).ToLookup(one => one.ExactName, one => one.Name);
 }

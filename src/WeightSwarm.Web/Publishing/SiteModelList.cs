@@ -45,9 +45,12 @@ internal static class SiteModelList
         : model.Entry.WeightMetadata?.Dtypes is [var most, ..] ? most.Dtype : "";
 
     /// <summary>Returns what tells a version from the others of its name.</summary>
-    public static string FormatVersion(ListedModel model) => Join(
-        model.Entry.Revision[..Math.Min(model.Entry.Revision.Length, RevisionLength)], FormatQuantisation(model),
-        ByteSize.Format(model.Entry.Bytes));
+    public static string FormatVersion(ListedModel model)
+    {
+        var revisions = model.Entry.ListCommits().Where(model.HasRefs).Prepend(model.Entry.GetLatestCommit())
+            .Select(commit => model.FormatRevision(commit, RevisionLength)).Distinct();
+        return Join([.. revisions, FormatQuantisation(model), ByteSize.Format(model.Entry.Bytes)]);
+    }
 
     private static Html RenderRow(List<ListedModel> versions)
     {

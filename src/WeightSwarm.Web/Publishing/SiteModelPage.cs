@@ -47,9 +47,9 @@ internal static class SiteModelPage
                 {RenderRow("Parameters", SiteModelList.FormatParameters(commit.Entry))}
                 {RenderRow("Quantisation", SiteModelList.FormatQuantisation(model))}
                 {RenderRow("Architecture", commit.Entry.WeightMetadata?.Architecture ?? "")}
-                {RenderRow("Revision", commit.Revision)}{Html.Each(
+                {RenderRow("Revision", model.FormatRevision(commit))}{Html.Each(
                     model.Entry.ListCommits().Reverse().Where(other => other != commit),
-                    other => RenderRow("Other commit", other.Revision))}
+                    other => RenderRow("Other commit", model.FormatRevision(other)))}
                 {RenderRow("Proof", DescribeProof(proof))}
                 {RenderRow("Origin", commit.Entry.Origin.Length > 0 ? commit.Entry.Origin : commit.Entry.Source)}
                 {RenderRow("Status", SitePages.FormatOrigin(site))}

@@ -114,6 +114,30 @@ public sealed class SiteListingTests
         }
     }
 
+    [Fact]
+    public void BranchesAndTags_AreShownOnlyWhereTheyPointNow()
+    {
+        var old = Model(1, slices: 1) with { Model = "org/m", Revision = "old", Aliases = See(1, "main", "dev", "v1") };
+        var next = Model(2, slices: 1) with { Model = "org/m", Revision = "next", Aliases = See(2, "main", "dev") };
+        var fix = new CommitAttachment("org/m", new string('c', 40), next.ManifestHash, 1, 1, 3);
+        CatalogueEntry[] entries = [old, next.Attach([fix with { Aliases = See(3, "main") }])];
+        var refs = SiteListing.ListRefs(entries);
+        var models = entries.Select(entry => new ListedModel(new SiteModel(entry), "", false, false) { Refs = refs });
+
+        var index = SiteModelList.Render("listed", "Models", models).ToString();
+        var relatives = SiteModelPage.RenderRelatives(models.First() with { Relatives = [.. models] }).ToString();
+
+        foreach (var html in new[] { index, relatives })
+        {
+            Assert.Contains("old (v1)", html);
+            Assert.Contains("next (dev)", html);
+            Assert.Contains("cccccccccccc (main)", html);
+        }
+
+        static ModelAliases See(long seenMs, params string[] names) =>
+            ModelAliases.Create(names.Select(name => new GitRef(name, IsTag: false, seenMs)), []);
+    }
+
     private static SwarmFixture Create(int copies) =>
         new SwarmFixture().WithCopies(copies, timings: TimingProfile.Real).With(Model(0, slices: 2));
 
