@@ -1,6 +1,9 @@
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
@@ -36,6 +39,29 @@ public sealed class CommitProofEndToEndTests
         var restored = (await swarm[1].AskAsync("restore", Model, swarm.At("restored"))).GetProperty("proof");
         Assert.Equal(repository.Paths.Count, restored.GetProperty("files_compared").GetInt32());
         await AssertGitVerifiesProofAsync(swarm, repository);
+    }
+
+    [Fact]
+    public async Task Holder_HasTheProof_WhenItsCopyCounts_WithoutTheRetryLoop()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2, timings: "real");
+        var repository = CreateRepository(swarm);
+        await using var hub = await HubUnderTest.StartAsync(repository);
+        await using var holder = await InProcessDaemon.StartAsync(swarm.At("holder"), replace: RemoveRetryLoop);
+        await holder.AskAsync("network", "join", await swarm.InviteAsync());
+        await holder.AskAsync("donate", "100MB", swarm.At("holder-disk"));
+        await swarm.DonateAsync(0, "100MB");
+
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
+        await swarm[0].KillAsync();
+
+        var proof = (await holder.AskAsync("show", Model, "--proof")).GetProperty("proof");
+        Assert.Equal(repository.Commit, proof.GetProperty("commit").GetString());
+
+        // The loop would fetch a missing proof within seconds, and so hide that the weights came first.
+        static void RemoveRetryLoop(IServiceCollection services) => services.Remove(
+            services.Single(one => one.ImplementationFactory?.Method.ReturnType == typeof(GitCommitProofPrefetcher)));
     }
 
     [Fact]
