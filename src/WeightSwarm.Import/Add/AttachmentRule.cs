@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 
 namespace WeightSwarm.Import.Add;
@@ -45,6 +46,14 @@ public static class AttachmentRule
     public static bool OnlyRemovesWeights(IReadOnlyList<CommitFile> commit, IReadOnlyList<ManifestFile> earlier) =>
         !ListChanged(commit, earlier).Exists(file => file.IsWeights)
         && commit.Count(file => file.IsWeights) < earlier.Count(file => ReleaseFiles.IsWeights(file.Path, file.Bytes));
+
+    /// <summary>Whether a commit only removes weights, and some of them remain in no other format.</summary>
+    internal static bool LosesWeights(IReadOnlyList<CommitFile> commit, IReadOnlyList<ManifestFile> earlier)
+    {
+        var kept = commit.Select(file => (file.Path, file.Bytes)).ToList();
+        var weights = CommitFile.From(earlier).Where(file => file.IsWeights).Select(file => (file.Path, file.Bytes));
+        return OnlyRemovesWeights(commit, earlier) && !DuplicateFormatFinder.AreDuplicates(weights.Except(kept), kept);
+    }
 
     /// <summary>Lists the files of a commit that are known to differ from the earlier ones.</summary>
     public static List<CommitFile> ListChanged(IReadOnlyList<CommitFile> commit, IReadOnlyList<ManifestFile> earlier)

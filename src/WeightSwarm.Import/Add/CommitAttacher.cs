@@ -73,7 +73,7 @@ public sealed class CommitAttacher(
 
     /// <summary>
     /// Returns a commit's aliases, without main if the commit only removes weights from the one that main leads to, and
-    /// then also a note for the user. The files must be those of the whole commit.
+    /// then also a note for the user. Duplicate formats do not count. The files must be those of the whole commit.
     /// </summary>
     internal async Task<(ModelAliases Aliases, string Note)> ProtectMainAsync(
         string model, IReadOnlyList<CommitFile> files, ModelAliases seen, CancellationToken cancellation)
@@ -82,7 +82,7 @@ public sealed class CommitAttacher(
         var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommits().RemoveAll(one => one.Model != model);
         foreach (var main in MainHistory.FindMain(commits).Take(MaxCompared))
             if ((await contents.GetAsync(main, cancellation)).Content is { } content
-                && AttachmentRule.OnlyRemovesWeights(files, content.CommitManifest.Files))
+                && AttachmentRule.LosesWeights(files, content.CommitManifest.Files))
                 return (seen.WithoutMain(),
                     $"this commit only removes weights, so the name still leads to {main.ShortName}");
         return (seen, "");

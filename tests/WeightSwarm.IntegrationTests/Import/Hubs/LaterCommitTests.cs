@@ -25,6 +25,27 @@ public sealed class LaterCommitTests
     }
 
     [Fact]
+    public async Task RemovedDuplicateFormat_MovesMain_AndTheSiteShowsWhereItPoints()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var (node, site) = (lab.Swarm[0], lab.Swarm.At("site"));
+        async Task AssertMainAsync(HubRepository commit)
+        {
+            await lab.WaitForMainAsync(node, commit);
+            await node.AskAsync("publish", site);
+            var pages = string.Concat(
+                Directory.GetFiles(site, "index.html", SearchOption.AllDirectories).Select(File.ReadAllText));
+            Assert.Same(commit, Assert.Single(
+                lab.Commits, one => pages.Contains($"{one.Commit} (main)", StringComparison.Ordinal)));
+        }
+        await lab.ReleaseAsync((Weights, 50_000), ("rust_model.ot", 50_000));
+
+        await AssertMainAsync(await lab.ReleaseAsync(("rust_model.ot", -1)));
+        await AssertMainAsync(await lab.ReleaseAsync((LabUnderTest.Template, 100)));
+        await AssertMainAsync(await lab.ReleaseAsync((Weights, 60_000)));
+    }
+
+    [Fact]
     public async Task ReplacedQuantisation_IsListedAndServedOnMain_ButNotUnderTheNewCommit()
     {
         await using var lab = await LabUnderTest.StartAsync();
