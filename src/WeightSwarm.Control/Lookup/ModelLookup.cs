@@ -46,7 +46,7 @@ public sealed class ModelLookup(
     internal async Task<RemovalTarget> FindRemovableAsync(string text, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        return new(await RequireAsync(text, snapshot, ListAll(snapshot, store), cancellation), store);
+        return new(await RequireAsync(text, snapshot, ListAll(snapshot, store), cancellation), store.Entries.Get);
     }
 
     /// <inheritdoc cref="RequireModels"/>
@@ -88,7 +88,8 @@ public sealed class ModelLookup(
         var entries = await ListCataloguedAsync(cancellation);
         if ((await contents.ResolveAsync(text, new(entries.ListCommits()), cancellation)).Matches.IsEmpty)
             entries.AddRange(await swarm.QueryNetworkAsync(ListWithdrawnByCurator, cancellation));
-        return new(await RequireAsync(text, await swarm.GetSnapshotAsync(cancellation), entries, cancellation), store);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        return new(await RequireAsync(text, snapshot, entries, cancellation), store.Entries.Get);
 
         static List<CatalogueEntry> ListWithdrawnByCurator(SwarmCore core) =>
             [.. core.ListRecords(record => record.Kind == RecordKind.Entry)

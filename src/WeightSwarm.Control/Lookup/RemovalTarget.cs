@@ -2,7 +2,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Lookup;
@@ -17,11 +16,11 @@ internal sealed class RemovalTarget
     private readonly CatalogueEntry _model;
 
     /// <exception cref="CommandException">The name does not mean exactly one entry.</exception>
-    public RemovalTarget(ResolvedName name, NodeStore store)
+    public RemovalTarget(ResolvedName name, Func<Hash256, CatalogueEntry?> findLocal)
     {
         (_name, _model) = (name, name.RequireOnlyEntry());
         // The local entry may have further commits.
-        var local = store.Entries.Snapshot.GetValueOrDefault(_model.ModelId);
+        var local = findLocal(_model.ModelId);
         Commits = RiskyRemedy.ListCommits(local is null ? [_model] : [_model, local]);
     }
 

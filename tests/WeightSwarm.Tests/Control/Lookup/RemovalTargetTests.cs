@@ -24,7 +24,7 @@ public sealed class RemovalTargetTests
     [InlineData("https://huggingface.co/lab/m/tree/v1", 'b')]
     public void OneCommit_IsRefused_WithAllCommitsAndTheModelsId(string name, char? attached)
     {
-        var target = new RemovalTarget(name, _model, local: null);
+        var target = CreateTarget(name, _model, local: null);
 
         var error = Assert.Throws<CommandException>(() => target.RequireWholeModel("unshare")).Message;
 
@@ -36,21 +36,21 @@ public sealed class RemovalTargetTests
     [Fact]
     public void NameOrId_MeansTheWholeModel() => Assert.All(
         ["lab/m", "https://huggingface.co/lab/m", $"{_model.ModelId}"],
-        name => Assert.Same(_model, new RemovalTarget(name, _model, _model).RequireWholeModel("unshare")));
+        name => Assert.Same(_model, CreateTarget(name, _model, _model).RequireWholeModel("unshare")));
 
     [Fact]
     public void OnlyCommit_MeansTheModel_UnlessThisNodeHasOthers()
     {
         const string Name = "lab/m@aaaaaaaaaaaa";
-        Assert.Same(_first, new RemovalTarget(Name, _first, _first).RequireWholeModel("unshare"));
-        Assert.Throws<CommandException>(() => new RemovalTarget(Name, _first, _model).RequireWholeModel("unshare"));
+        Assert.Same(_first, CreateTarget(Name, _first, _first).RequireWholeModel("unshare"));
+        Assert.Throws<CommandException>(() => CreateTarget(Name, _first, _model).RequireWholeModel("unshare"));
     }
 
     [Fact]
     public void LongHistory_IsCountedInFull_ButNotListed()
     {
         var model = _first with { Attachments = [.. Enumerable.Range(0, 999).Select(n => Commit($"{n:x10}{0:x30}"))] };
-        var target = new RemovalTarget("lab/m@aaaaaaaaaaaa", model, local: null);
+        var target = CreateTarget("lab/m@aaaaaaaaaaaa", model, local: null);
 
         var error = Assert.Throws<CommandException>(() => target.RequireWholeModel("unshare")).Message;
 
@@ -59,4 +59,7 @@ public sealed class RemovalTargetTests
 
     private static CommitAttachment Commit(string revision, params GitRef[] refs) =>
         new("lab/m", revision, _first.ManifestHash, 1, 1, 1) { Aliases = ModelAliases.Create(refs, []) };
+
+    private static RemovalTarget CreateTarget(string name, CatalogueEntry model, CatalogueEntry? local) =>
+        new(ModelReferenceResolver.Resolve(name, new([.. model.ListCommits()])), _ => local);
 }
