@@ -68,7 +68,8 @@ public static class AddModelPreviewMapper
         {
             Path = preview.Path,
             Held = preview.Plan?.Served is not null,
-            Alike = preview.Plan?.Match is { } entry ? $"{entry.Model}@{entry.Revision}" : "",
+            Alike = (preview.Plan?.Match ?? preview.Plan?.Source?.Entry) is { } entry
+                ? $"{entry.Model}@{entry.Revision}" : "",
             Problem = MapProblem(preview.Problem),
             Obstacle = MapProblem(preview.Obstacle),
         };

@@ -32,8 +32,7 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         {
             if (hashed is not null) stream.Offer(new AddEvent { Progress = Map(phase, hashed) });
         }));
-        var isPreserved = result.Commit.IsAttached;
-        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, isPreserved, cancellation) });
+        await stream.FinishAsync(new AddEvent { Result = await MapAsync(result, result.IsPreserved, cancellation) });
     }
 
     /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>

@@ -40,6 +40,12 @@ public sealed record AddModelPlan(
     /// <summary>The model's other names (branches, tags, a former name), from Hugging Face or its cache.</summary>
     internal ModelAliases Aliases { get; init; } = ModelAliases.None;
 
+    /// <summary>The substitute ID that the folder had instead of a commit; usually null.</summary>
+    internal string? Substitute { get; init; }
+
+    /// <summary>For a substitute ID, a commit that has its files together with others, judging by sizes.</summary>
+    public ModelCommit? Source { get; init; }
+
     /// <summary>The name inferred from the path, possibly without an organisation; empty if there is none.</summary>
     internal string PartialName { get; init; } = "";
 

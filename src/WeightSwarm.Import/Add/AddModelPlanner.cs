@@ -105,6 +105,8 @@ public sealed class AddModelPlanner(
         AddModelRequest request, AddModelPlan plan, CancellationToken cancellation)
     {
         if (request.Options.Licence.Length == 0) plan = await InheritLicenceAsync(plan, cancellation);
+        if (await swarm.IsSubstituteAsync(plan.Revision, cancellation))
+            plan = await DropSubstituteAsync(plan, cancellation);
         if (request.HubModel is null)
             plan = await CompareWithOlderEntryAsync(plan, cancellation) with
             {
@@ -117,6 +119,24 @@ public sealed class AddModelPlanner(
             Candidates = await matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation),
         };
         return plan is { Name: null, Match: null } ? throw plan.CreateNoNameError() : plan;
+    }
+
+    /// <summary>Turns the files of a substitute ID into a plain folder, which must not take main.</summary>
+    private async Task<AddModelPlan> DropSubstituteAsync(AddModelPlan plan, CancellationToken cancellation)
+    {
+        var files = plan.Scan.Files.Select(file => new CommitFile(file.Path, file.Bytes, "")).ToList();
+        var sources = await matcher.FindSourcesAsync($"{plan.Name}", plan.Revision, files, cancellation);
+        var name = plan.Name ?? (sources is [var first, ..] ? ModelName.Parse(first.Model, out _) : null);
+        var named = ModelReferenceResolver.Find($"{name}", await swarm.ListEntriesAsync(cancellation));
+        return plan with
+        {
+            Name = name,
+            Revision = "",
+            Substitute = plan.Revision,
+            Source = sources.FirstOrDefault(),
+            Aliases = named.IsEmpty ? ModelAliases.None : ModelAliases.None.WithoutMain(),
+            Notes = [.. plan.Notes, "the revision is ignored: it is a WeightSwarm node's substitute ID, not a commit"],
+        };
     }
 
     private async Task<AddModelPlan> InheritLicenceAsync(AddModelPlan plan, CancellationToken cancellation)

@@ -16,6 +16,9 @@ public sealed record AddModelResult(
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool AlreadyHeld { get; init; }
 
+    /// <summary>Whether the network has the weights already, and the folder is not shared.</summary>
+    public bool IsPreserved { get; init; } = Commit.IsAttached;
+
     /// <summary>Whether the model still awaits a curator's approval.</summary>
     public bool Proposed { get; init; }
 }

@@ -20,7 +20,7 @@ internal sealed record CandidateCatalogueEntries(
 public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelContentProvider contents)
 {
     // Each comparison may have to fetch a manifest from other nodes.
-    private const int MaxCompared = 8;
+    private const int MaxCompared = 8, MaxSources = 128;
 
     internal async Task<CandidateCatalogueEntries> FindCandidatesAsync(
         ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation)
@@ -41,7 +41,7 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         PendingModelAdd add, CancellationToken cancellation)
     {
         // A download was verified against its server.
-        if (add.Request.Extent != ModelFileSetCompleteness.Unknown) return [];
+        if (add.Request.Extent != ModelFileSetCompleteness.Unknown || add.Plan.Substitute is not null) return [];
         var (named, scan) = (add.Plan.Candidates.Named, add.Scan);
         if (add.Plan.Extent == ModelFileSetCompleteness.Unknown) return named;
         foreach (var entry in named.Where(e => e.Completeness != ModelFileSetCompleteness.Commit).Take(MaxCompared))
@@ -149,6 +149,27 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         return nearest is { } one
             ? $"{one.Entry.Model}@{one.Entry.Revision}: {ModelFolderComparer.Format(one.Differences)}"
             : null;
+    }
+
+    /// <summary>Finds available commits that together have all files of a substitute ID, or else none.</summary>
+    internal async Task<List<ModelCommit>> FindSourcesAsync(
+        string name, string substitute, List<CommitFile> files, CancellationToken cancellation)
+    {
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
+        var own = entries.ListCommits().RemoveAll(commit => !commit.IsServedAs(substitute));
+        var named = ModelReferenceResolver.Find(own.IsEmpty ? name : own[0].Model, entries).ListCommits();
+        List<ModelCommit> sources = [];
+        foreach (var commit in own.Union(named.OrderBy(one => one.IsAttached)).Take(MaxSources))
+        {
+            if (!ModelSourceFinder.GetSlicesWithoutSource(snapshot, commit.ModelId).IsEmpty
+                || (await contents.GetAsync(commit, cancellation)).Content is not { } content) continue;
+            var missing = AttachmentRule.ListChanged(files, content.CommitManifest.Files);
+            if (missing.Count < files.Count) sources.Add(commit);
+            if (missing.Count == 0) return sources;
+            files = missing;
+        }
+        return [];
     }
 
     /// <summary>Finds the files of a new entry that the latest revisions of its model have too.</summary>

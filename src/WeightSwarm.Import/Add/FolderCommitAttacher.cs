@@ -13,12 +13,13 @@ namespace WeightSwarm.Import.Add;
 
 /// <summary>Adds a folder that is another commit of catalogued weights, so that it makes no second model.</summary>
 public sealed class FolderCommitAttacher(
-    CommitAttacher attacher, ContentAddressedStore store, GitCommitProofBuilder proofs, SwarmHandle swarm)
+    CommitAttacher attacher, ContentAddressedStore store, GitCommitProofBuilder proofs, SwarmHandle swarm,
+    CatalogueMatcher matcher)
 {
     /// <summary>Whether the names and sizes of the files allow <see cref="TryAddAsync"/> to succeed.</summary>
     internal async Task<bool> MayAddAsync(PendingModelAdd add, CancellationToken cancellation) =>
         (add.Request.Donation is null || add.Request.IsFoundByName)
-        && ((await ListSameSizeAsync(add, cancellation)).Any()
+        && (add.Plan.Source is not null || (await ListSameSizeAsync(add, cancellation)).Any()
             || await FindEntryAsync(
                 add, [.. add.Scan.Files.Select(file => new CommitFile(file.Path, file.Bytes, ""))], cancellation)
                 is not null);
@@ -30,6 +31,9 @@ public sealed class FolderCommitAttacher(
         var known = (await ListSameSizeAsync(add, cancellation))
             .FirstOrDefault(one => one.ManifestHash == model.Manifest.Hash);
         var files = CommitFile.From(model.Manifest.Files);
+        if (known is null && add.Plan.Substitute is { } id
+            && await matcher.FindSourcesAsync($"{add.Name}", id, files, cancellation) is [var first, ..])
+            return new(first, Existing: true, [FormatPinNote(first.Model)], add.Plan.Paths) { IsPreserved = true };
         var content = known is null ? await FindEntryAsync(add, files, cancellation)
             : await attacher.FindEntryAsync(
                 new(known.Model, known.Revision, known.Entry.Licence, files) { IsLocal = true }, cancellation);
@@ -47,10 +51,7 @@ public sealed class FolderCommitAttacher(
         }
         store.PutAttached(model.Manifest.ToBytes().Span);
         List<string> notes = [CommitAttacher.FormatNote(content.Entry)];
-        if (add.Request.Donation is null)
-            notes.Add(
-                "this folder does not count as a copy; to keep one on this node, run " +
-                $"`weightswarm pin {ShellQuoting.Quote($"{content.Entry.ModelId}"[..12])}`");
+        if (add.Request.Donation is null) notes.Add(FormatPinNote($"{content.Entry.ModelId}"[..12]));
         if (known is not null) return new(known, Existing: true, notes, add.Plan.Paths);
 
         var (seen, note) = await attacher.ProtectMainAsync($"{add.Name}", files, add.Plan.Aliases, cancellation);
@@ -66,6 +67,10 @@ public sealed class FolderCommitAttacher(
         var added = await attacher.PublishAsync(content.Entry, attachment, add.Options.Trigger, cancellation);
         return new(added, Existing: false, notes, add.Plan.Paths);
     }
+
+    private static string FormatPinNote(string model) =>
+        "this folder does not count as a copy; to keep one on this node, run " +
+        $"`weightswarm pin {ShellQuoting.Quote(model)}`";
 
     // Only the file list of a clone or a download shows that a differing folder is a commit, and not damaged.
     private async Task<ModelContent?> FindEntryAsync(

@@ -48,6 +48,7 @@ public static class HuggingFaceCache
     {
         if (FindRepository(path) is not { } repository) return null;
         var name = Path.GetFileName(repository)[Prefix.Length..].Replace("--", "/", StringComparison.Ordinal);
+        name = LegacyModelNames.Resolve(name);
         var inside = Path.GetRelativePath(repository, path).Split('/');
         if (inside is not [Snapshots, var commit, ..])
         {
@@ -133,7 +134,7 @@ public static class HuggingFaceCache
                     .OrderBy(one => one.Name != GitRef.Main),
                 [],
                 isOffMain: BoundedFileReader.ReadLines(Path.Combine(folder, GitRef.Main))[0] is var main
-                    && ModelName.IsCommit(main) && main != commit);
+                    && ModelName.IsCommit(main) && main != commit && !SubstituteCommitId.StandsFor(main, commit));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -10,8 +10,8 @@ public sealed record PendingModelAdd(
     AddModelRequest Request, AddModelPlan Plan, ReplicationPolicy Policy, NetworkId? StartedIn)
 {
     /// <summary>How much of their commit the files are, according to their download or else their folder.</summary>
-    internal ModelFileSetCompleteness Completeness =>
-        Request.Extent != ModelFileSetCompleteness.Unknown ? Request.Extent : Plan.Extent;
+    internal ModelFileSetCompleteness Completeness => Plan.Substitute is not null ? ModelFileSetCompleteness.Unknown
+        : Request.Extent != ModelFileSetCompleteness.Unknown ? Request.Extent : Plan.Extent;
 
     internal AddOptions Options => Request.Options;
 

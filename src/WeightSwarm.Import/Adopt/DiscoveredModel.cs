@@ -93,24 +93,30 @@ public sealed record DiscoveredModel
 
     /// <summary>
     /// Whether text typed by the user refers to this model. Accepts ORG/MODEL, MODEL, the model's name in Ollama or its
-    /// page URL, ignoring case. A name may be followed by :OLLAMA_TAG and by @REVISION, which may be abbreviated.
+    /// page URL, ignoring case. A name may be followed by :OLLAMA_TAG or :QUANT, and by a prefix of @REVISION.
     /// </summary>
     public bool Matches(string text)
     {
-        var address = ModelReference.Parse(text);
-        string[] names =
-            [Name, Name[(Name.LastIndexOf('/') + 1)..], OllamaModelName.Parse(OllamaName)?.ShortName.Split(':')[0]
-                ?? Name];
-        return names.SelectMany(name => Tags.Select(tag => $"{name}:{tag}").Append(name))
-                .Contains(address.Name, StringComparer.OrdinalIgnoreCase)
+        var (address, tag) = ModelReference.Parse(text).SplitTag();
+        string[] names = [Name, Name[(Name.LastIndexOf('/') + 1)..]];
+        var inOllama = OllamaModelName.Parse(OllamaName)?.ShortName.Split(':')[0];
+        var hasName = names.Contains(LegacyModelNames.Resolve(address.Name), StringComparer.OrdinalIgnoreCase)
+            || address.Name.Equals(inOllama, StringComparison.OrdinalIgnoreCase);
+        return hasName
             && (address.Revision is "main" || Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase))
-            && (address.Path.Length == 0 || Files.Any(file => ModelReference.Selects(address.Path, file.Path)));
+            && ((address.Path.Length == 0 && IsWhole(tag)) || !Select(text).Files.IsEmpty);
     }
 
-    /// <summary>Narrows the model to the file or folder that a URL points at.</summary>
-    public DiscoveredModel Select(string path)
+    private bool IsWhole(string tag) => tag.Length == 0 || Tags.Contains(tag, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Narrows the model to the quantisation in a name, or the file or folder in a URL.</summary>
+    public DiscoveredModel Select(string text)
     {
-        var files = Files.RemoveAll(file => !ModelReference.Selects(path, file.Path));
+        var (address, tag) = ModelReference.Parse(text).SplitTag();
+        var paths = Files.Select(file => file.Path).Where(path => ModelReference.Selects(address.Path, path))
+            .ToHashSet();
+        if (!IsWhole(tag)) paths = OllamaName.Length > 0 ? [] : [.. CompanionFileFinder.SelectQuantisation(paths, tag)];
+        var files = Files.RemoveAll(file => !paths.Contains(file.Path));
         return files.Length == Files.Length ? this : this with
         {
             Files = files,

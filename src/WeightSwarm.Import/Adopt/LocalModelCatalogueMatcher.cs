@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Import.Adopt;
 /// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
 public sealed class LocalModelCatalogueMatcher(
     SwarmHandle swarm, NodeStore store, StateFolder state, ModelContentProvider contents,
-    ManifestFileSearcher finder, Clock clock)
+    ManifestFileSearcher finder, CatalogueMatcher matcher, Clock clock)
 {
     // Each comparison may have to fetch a manifest from other nodes, which may not respond.
     private const int MaxCompared = 8;
@@ -25,7 +26,7 @@ public sealed class LocalModelCatalogueMatcher(
     /// <param name="Held">Number of its slices that this node holds.</param>
     private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth? Health, int Held);
 
-    private sealed record Match(CatalogueEntry? Entry, LocallyAvailableModelFiles? Partial = null);
+    private sealed record Match(IReadOnlyList<CatalogueEntry?> Entries, LocallyAvailableModelFiles? Partial = null);
 
     /// <summary>Returns the sharing status of each model found on this machine.</summary>
     /// <exception cref="CommandException">This node has no network.</exception>
@@ -40,7 +41,10 @@ public sealed class LocalModelCatalogueMatcher(
         foreach (var model in models)
         {
             var match = await FindAsync(model, catalogue, byHash, linked.Token, cancellation);
-            statuses.Add(GetStatus(model, catalogue.Find(listed => listed.Entry == match.Entry), match.Partial));
+            // Files that are spread over several entries are only as safe as the worst of them.
+            statuses.Add(match.Entries.Select(entry => catalogue.Find(one => one.Entry.ModelId == entry?.ModelId))
+                .DefaultIfEmpty().Select(listed => GetStatus(model, listed, match.Partial))
+                .MinBy(one => (one.Sharing is SharingStatus.Safe or SharingStatus.Shared, one.Sharing, one.Copies))!);
         }
         return statuses.MoveToImmutable();
     }
@@ -87,18 +91,23 @@ public sealed class LocalModelCatalogueMatcher(
         CancellationToken timeoutToken, CancellationToken cancellation)
     {
         var same = FindSameCommit(model, catalogue)?.Entry;
-        if (same is { Completeness: ModelFileSetCompleteness.Commit } && model.IsCompleteCommit) return new Match(same);
+        if (same is { Completeness: ModelFileSetCompleteness.Commit } && model.IsCompleteCommit) return new([same]);
         try
         {
             // Without a manifest no holder is reachable, and this may be the last copy.
             if (same is not null && (await CompareAsync(same, model, timeoutToken))?.Covers(model) != false)
-                return new Match(same);
+                return new([same]);
             var coverage = await FindBestCoverageAsync(model, catalogue, byHash, timeoutToken);
-            return new Match(coverage?.Entry, coverage is { IsComplete: false } ? coverage : null);
+            if (coverage is not null) return new([coverage.Entry], coverage.IsComplete ? null : coverage);
+            var files = model.Files.Select(file => new CommitFile(file.Path, file.Bytes, file.Sha256)).ToList();
+            if (files.Exists(file => file.Sha256.Length == 0)
+                || !await swarm.IsSubstituteAsync(model.Revision, timeoutToken)) return new(Entries: []);
+            var sources = await matcher.FindSourcesAsync(model.Name, model.Revision, files, timeoutToken);
+            return new([.. sources.Select(commit => commit.Entry)]);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return new Match(same);
+            return new([same]);
         }
     }
 
@@ -121,7 +130,12 @@ public sealed class LocalModelCatalogueMatcher(
             if (best is null || (coverage.IsComplete, coverage.Bytes).CompareTo((best.IsComplete, best.Bytes)) > 0)
                 best = coverage;
         }
-        return best;
+        if (best is null || best.IsComplete) return best;
+        // If sharing slices would not preserve a substitute ID's files, they are treated as a folder.
+        var lost = ModelSourceFinder.GetSlicesWithoutSource(
+            await swarm.GetSnapshotAsync(cancellation), best.Entry.ModelId);
+        var isEnough = lost.IsEmpty && !best.GetSlices().IsEmpty;
+        return isEnough || !await swarm.IsSubstituteAsync(model.Revision, cancellation) ? best : null;
     }
 
     /// <summary>Whether the local files are all in a commit that is attached to an entry.</summary>

@@ -1,8 +1,10 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -15,7 +17,7 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed partial class DownloadJobManager(
     DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, DownloadCleaner cleaner,
-    HuggingFaceAddPlanner planner, Clock clock, ILogger<DownloadJobManager> log)
+    HuggingFaceAddPlanner planner, DonationLedger ledger, Clock clock, ILogger<DownloadJobManager> log)
     : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
 {
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
@@ -43,13 +45,15 @@ public sealed partial class DownloadJobManager(
         _jobs.Values.Select(job => job.Diagnose()).OfType<Diagnostic>();
 
     /// <summary>Cancels a job, given its number or model, and deletes its download. Forgets a finished job.</summary>
-    /// <exception cref="CommandException">There is no such job.</exception>
+    /// <exception cref="CommandException">No job matches, or several downloads do.</exception>
     public async Task CancelAsync(string name)
     {
-        var job = _jobs.Values.LastOrDefault(
-            job => FormattableString.Invariant($"{job.Number}") == name
-                || DatasetName.ToCatalogueName(ModelReference.Parse(name).Name)
-                    .Equals(DatasetName.ToCatalogueName(job.Stored.Model), StringComparison.OrdinalIgnoreCase))
+        var named = _jobs.Values.Where(one => HasName(one, name)).ToList();
+        var open = named.FindAll(one => one.Stored.Outcome != JobOutcome.Succeeded);
+        if (open.Count > 1)
+            throw CommandException.Usage(
+                ErrorCode.Ambiguous, $"'{name}' matches {open.Count} jobs; give a number from `weightswarm jobs`");
+        var job = open.FirstOrDefault() ?? named.LastOrDefault()
             ?? throw new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchJob,
                 $"there is no job '{name}'; `weightswarm jobs` lists them");
@@ -65,6 +69,30 @@ public sealed partial class DownloadJobManager(
             // A job that stayed stored would resume after a restart, and publish its model.
             Forget(job);
         }
+    }
+
+    private bool HasName(DownloadJob job, string text)
+    {
+        const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+        static string Normalise(string name) => DatasetName.ToCatalogueName(LegacyModelNames.Resolve(name));
+        if (FormattableString.Invariant($"{job.Number}") == text) return true;
+        var (wanted, tag) = ModelReference.Parse(text).SplitTag();
+        if (!Normalise(wanted.Name).Equals(Normalise(job.Stored.Model), AnyCase)) return false;
+        var hasRevision = job.Stored.Revision.StartsWith(wanted.Revision, AnyCase)
+            || (job.Stored.Revision.Length == 0 && wanted.Revision == GitRef.Main);
+        if (hasRevision && tag.Length + wanted.Path.Length == 0) return true;
+        if (job.Stored is HubLookupJob lookup)
+            return hasRevision && ModelReference.Parse(lookup.Lookup.Model).SplitTag() is var typed
+                && typed.Tag.Equals(tag, AnyCase) && typed.Reference.Path == wanted.Path;
+
+        var model = job.Stored is HubDownloadJob && ledger.GetStatus(job.Stored.Donation) is { } status
+            ? job.Stored.GetDownloadFolder(status.Donation.Path).ReadModel() : null;
+        var paths = (model?.Files.Select(file => file.Path) ?? job.Added?.Paths ?? []).ToList();
+        var aliases = model?.Aliases ?? job.Added?.Commit.Aliases;
+        if (!hasRevision && aliases?.FindRef(GitRef.Shorten(wanted.Revision)) is null) return false;
+        if (tag.Length == 0) return paths.Exists(path => ModelReference.Selects(wanted.Path, path));
+        // A quantisation must not cancel the download of a whole repository.
+        return GgufQuantisationSelector.ListTags(paths) is [_] && !GgufQuantisationSelector.Select(paths, tag).IsEmpty;
     }
 
     /// <summary>

@@ -74,6 +74,7 @@ public sealed class HuggingFaceAddPlanner(
         using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
         var model = await reader.ReadAsync(cancellation);
+        await swarm.CheckNotSubstituteAsync(model.Name, model.Commit, cancellation);
         if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
         if (request.Options.Licence.Length == 0 && model.Licence is { } read)
             model = model with { Licence = await licences.ApplyAsync(read, [model.Name, choice.Model], cancellation) };

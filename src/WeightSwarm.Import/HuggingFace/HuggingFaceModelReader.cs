@@ -30,6 +30,8 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
         var head = RequestedRef == GitRef.Main ? [(new GitRef(GitRef.Main, IsTag: false, 0), model.Commit)]
             : await TryReadRefsAsync(
                 target.Hub.GetInfoUrl(model.Name, ""), HuggingFaceJsonParser.ReadMainRef, cancellation);
+        if (head is [var (branch, id)] && ModelName.IsCommit(id) && SubstituteCommitId.StandsFor(id, model.Commit))
+            head = [(branch, model.Commit)];
         if (!head.IsEmpty) refs = head.AddRange(refs.RemoveAll(one => one.Ref.Name == GitRef.Main));
         var main = refs.FirstOrDefault(one => one.Ref.Name == GitRef.Main).Commit;
         var isRenamed = !target.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using WeightSwarm.Import.Adopt;
-using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
@@ -40,8 +39,7 @@ internal sealed class DiscoveredModelSelection
             _named.UnionWith(inside.Where(model => model.IsPlain && IsOwnPath(path, model)));
             return inside;
         }
-        var matches = found.Where(model => model.Matches(argument))
-            .Select(model => model.Select(HuggingFaceReferenceDetector.GetPath(argument))).ToList();
+        var matches = found.Where(model => model.Matches(argument)).Select(model => model.Select(argument)).ToList();
         if (matches.Count == 0)
             throw new CliException(
                 ExitCode.NotFound, ErrorCode.NoSuchModel,

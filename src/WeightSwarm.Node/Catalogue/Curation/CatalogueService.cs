@@ -27,7 +27,15 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     /// Writes a catalogue entry. A model that is already listed keeps the date on which it was added, because a
     /// curator's size limit is allotted to its oldest models first.
     /// </summary>
-    public Task WriteAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) => WriteAsync(
+    /// <exception cref="CommandException">The model is new, and its revision is a substitute ID.</exception>
+    public async Task WriteAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation)
+    {
+        if (entry.Active && (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId) is null)
+            await swarm.CheckNotSubstituteAsync(entry.Model, entry.Revision, cancellation);
+        await ListAsync(key, entry, cancellation);
+    }
+
+    private Task ListAsync(CatalogueSigningKey key, CatalogueEntry entry, CancellationToken cancellation) => WriteAsync(
         key,
         core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
             ? RecordBodyCodec.MapEntry(entry, dates) : RecordBodyCodec.MapEntry(entry),
@@ -53,7 +61,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         using var key = keys.FindForModel(entry.Model);
         if (key is null) return;
         if (await AmendAsync(key, entry.ModelId, current => current.Attach(entry.Attachments), cancellation) is null)
-            await WriteAsync(key, entry, cancellation);
+            await ListAsync(key, entry, cancellation);
     }
 
     /// <summary>

@@ -20,6 +20,7 @@ public sealed class ModelAliasRecorder(
         // Adding a commit again by its id must not take main from an entry that has been answering for it.
         if (seen.Refs.IsEmpty) seen = seen with { IsOffMain = false };
         if (commit.IsAttached) seen = ModelAliases.Create(seen.Refs, [], seen.IsOffMain);
+        foreach (var one in seen.Commits) await swarm.CheckNotSubstituteAsync(one.Model, one.Commit, cancellation);
         var (isNew, unknown) = Compare((await swarm.RequireSnapshotAsync(cancellation)).View, commit, seen);
         if (!isNew) return (commit, "");
         if (!isRequested) unknown = null;

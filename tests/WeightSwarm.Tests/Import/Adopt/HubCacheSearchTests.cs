@@ -1,5 +1,7 @@
 using System.Text;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Tests.Formats.Files;
 using WeightSwarm.Tests.Import.Add;
@@ -60,6 +62,43 @@ public sealed class HubCacheSearchTests : IDisposable
         File.CreateSymbolicLink(blob, "../../blobs/91/91bf");
         var model = Assert.Single(Run().Models);
         Assert.Equal((ToolStores.Hash(_weights), _weights.Length), (model.Files[0].Sha256, model.Bytes));
+    }
+
+    [Theory]
+    [InlineData("t5-small")]
+    [InlineData("T5-Small")]
+    [InlineData("google-t5/t5-small")]
+    public void LegacyName_MeansOnlyItsCurrentName(string text)
+    {
+        ToolStores.Hub(Cache, "t5-small", Commit, [("w.safetensors", _weights)]);
+        ToolStores.Hub(Cache, "someone/t5-small", Later, [("w.safetensors", _weights)]);
+        Assert.Equal("google-t5/t5-small", Assert.Single(Run().Models, model => model.Matches(text)).Name);
+    }
+
+    [Theory]
+    [InlineData("org/m:Q4_K_M")]
+    [InlineData("org/m@5fa94bdc:q4_k_m")]
+    public void Quantisation_SelectsItsWeightsAndTheCard(string text)
+    {
+        ToolStores.Hub(
+            Cache, "org/m", Commit,
+            [("m-Q4_K_M.gguf", GgufWriter.Small(3, false)), ("m-Q8_0.gguf", GgufWriter.Small(2, false)), _card]);
+        var model = Assert.Single(Run().Models);
+        Assert.True(model.Matches(text));
+        Assert.False(model.Matches("org/m:Q2_K"));
+        Assert.Equal(
+            ["README.md", "m-Q4_K_M.gguf"],
+            model.Select(text).Files.Select(file => file.Path).Order(StringComparer.Ordinal).AsEnumerable());
+    }
+
+    [Theory]
+    [InlineData(Commit, false)]
+    [InlineData(Later, true)]
+    public void SubstituteOnMain_PutsOnlyOtherCommitsOffMain(string main, bool isOffMain)
+    {
+        var snapshot = ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)]);
+        ToolStores.Hub(Cache, "org/m", SubstituteCommitId.Create(main, []), [_card]);
+        Assert.Equal(isOffMain, HuggingFaceCache.ReadRefs(snapshot, Commit).IsOffMain);
     }
 
     [Fact]
