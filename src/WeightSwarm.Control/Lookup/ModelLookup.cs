@@ -38,7 +38,8 @@ public sealed class ModelLookup(
         // With only one entry, `health` need not wait for file lists from holders that may be failing.
         var name = ModelReferenceResolver.Resolve(
             text, new(ListAll(await swarm.GetSnapshotAsync(cancellation), store).ListCommits()));
-        return name.Commit is not null && name.Revisions.SelectMany(one => one.Entries).ListEntries() is [var only]
+        return !name.MatchesByFiles && name.Commit is not null
+            && name.Revisions.SelectMany(one => one.Entries).ListEntries() is [var only]
             ? [only] : (await FindAsync(text, cancellation)).RequireEntries();
     }
 
@@ -86,7 +87,7 @@ public sealed class ModelLookup(
     internal async Task<RemovalTarget> FindWithdrawableAsync(string text, CancellationToken cancellation)
     {
         var entries = await ListCataloguedAsync(cancellation);
-        if ((await contents.ResolveAsync(text, new(entries.ListCommits()), cancellation)).Matches.IsEmpty)
+        if ((await contents.MatchAsync(text, new(entries.ListCommits()), cancellation)).Matches.IsEmpty)
             entries.AddRange(await swarm.QueryNetworkAsync(ListWithdrawnByCurator, cancellation));
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         return new(await RequireAsync(text, snapshot, entries, cancellation), store.Entries.Get);
@@ -138,9 +139,11 @@ public sealed class ModelLookup(
     {
         bool IsCatalogued(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId) is not null;
         var entries = ListAll(snapshot, store);
-        var name = ModelReferenceResolver.Resolve(text, new(entries.ListCommits()));
-        var fitting = name.Commit is null ? name.Revision?.Entries ?? [] : name.Matches;
-        return fitting.ListEntries().Any(IsCatalogued) ? entries.FindAll(IsCatalogued) : entries;
+        var scope = new NameScope(entries.ListCommits());
+        var name = ModelReferenceResolver.Resolve(text, scope);
+        if (name.Tag.Length > 0)
+            name = ModelReferenceResolver.Resolve(ModelReference.Parse(text).SplitTag().Reference.Format(), scope);
+        return name.Matches.ListEntries().Any(IsCatalogued) ? entries.FindAll(IsCatalogued) : entries;
     }
 
     private async Task<ResolvedName> RequireAsync(

@@ -33,7 +33,7 @@ internal sealed class FindModelHandler(
         var index = GetIndex(ModelLookup.RequireModels(snapshot));
         var named = index.Find(request.Text, out var by);
         // Only file lists show which entries have a quantisation or a file.
-        if (await contents.ResolveAsync(request.Text, new(index.Entries.ListCommits()), cancellation)
+        if (await contents.MatchAsync(request.Text, new(index.Entries.ListCommits()), cancellation)
             is { Matches: [_, ..] matches })
             (named, by) = (matches.ListEntries(), CatalogueMatchKind.Name);
         if (!named.IsEmpty)

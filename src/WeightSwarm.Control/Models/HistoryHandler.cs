@@ -66,7 +66,7 @@ public sealed class HistoryHandler(
     {
         const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
         var entries = ModelLookup.ListAll(await swarm.GetSnapshotAsync(cancellation), store);
-        var ids = (await contents.ResolveAsync(name, new(entries.ListCommits()), cancellation)).Matches
+        var ids = (await contents.MatchAsync(name, new(entries.ListCommits()), cancellation)).Matches
             .Select(entry => entry.ModelId.ToString()).ToHashSet();
         var found = events.FindAll(item => ids.Contains(item.InfoHashV2) || item.Model.Equals(name, AnyCase)
             || (name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase)));

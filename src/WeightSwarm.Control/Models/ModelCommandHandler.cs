@@ -57,17 +57,15 @@ public sealed class ModelCommandHandler(
     private static IEnumerable<CommitInfo> MapCommits(CatalogueEntry entry, SwarmView? view, ulong addedMs)
     {
         if (entry.Attachments.IsEmpty) return [];
-        var byName = (view?.Models ?? []).Select(model => model.Entry).Append(entry).ListCommits()
-            .ToLookup(commit => commit.Model);
-        var heads = entry.ListCommits().SelectMany(one => one.Aliases.Refs, (one, seen) => (one.Model, seen.Name))
-            .Distinct().ToDictionary(key => key, key => MainHistory.FindByRef(byName[key.Model], key.Name));
-        bool LeadsTo(string name, ModelCommit commit) => heads[(commit.Model, name)].Contains(commit);
+        var names = entry.ListCommits().Select(commit => commit.Model).ToHashSet();
+        var refs = MainHistory.ListRefs((view?.Models ?? []).Select(model => model.Entry).Append(entry)
+            .Where(other => other.ListCommits().Any(commit => names.Contains(commit.Model))));
         return entry.ListCommits().Select(commit => new CommitInfo
         {
             Name = commit.Model,
             Revision = commit.Revision,
             AddedMs = (ulong?)commit.Attachment?.AddedMs ?? addedMs,
-            Refs = { commit.Aliases.Refs.Select(one => one.Name).Where(name => LeadsTo(name, commit)) },
+            Refs = { commit.Aliases.Refs.Select(one => one.Name).Intersect(refs[commit.ExactName]) },
         });
     }
 

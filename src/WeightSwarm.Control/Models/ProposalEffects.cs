@@ -47,11 +47,14 @@ internal static class ProposalEffects
         var ids = commits.ConvertAll(one => one.Id);
         foreach (var commit in ids.Intersect(before.Select(revision => revision.Commit)))
             yield return $"claims the catalogued commit {commit[..12]}, and may be served for it";
+        var related = before.SelectMany(one => one.Entries, (_, one) => one.ModelId).Append(entry.ModelId).ToHashSet();
+        var current = view.Models.RemoveAll(model => !related.Contains(model.Entry.ModelId));
+        accepted = accepted.RemoveAll(model => !related.Contains(model.Entry.ModelId));
         var refs = commits.SelectMany(commit => commit.Aliases.Refs, (_, one) => one.Name);
         foreach (var name in refs.Union([GitRef.Main, entry.Revision]))
         {
             // The endpoint's own lookup decides, so that the prediction cannot differ from what it will serve.
-            var old = ServedModelLibrary.Resolve(view.Models, entry.Repository, name).Revision;
+            var old = ServedModelLibrary.Resolve(current, entry.Repository, name).Revision;
             var next = ServedModelLibrary.Resolve(accepted, entry.Repository, name).Revision;
             if (old?.Commit == next?.Commit || (old is null && name != GitRef.Main)) continue;
             yield return (ids.Contains(next?.Commit ?? "") ? "becomes" : "changes") + $" {name} of {entry.Model}"

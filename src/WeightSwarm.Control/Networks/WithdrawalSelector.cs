@@ -25,7 +25,7 @@ internal static class WithdrawalSelector
         ModelContentProvider contents, CancellationToken cancellation)
     {
         Task<ResolvedName> ResolveAsync(IEnumerable<ModelCommit> commits) =>
-            contents.ResolveAsync(text, new([.. commits]), cancellation);
+            contents.MatchAsync(text, new([.. commits]), cancellation);
 
         var catalogued = known.Values.Where(entry => entry.Active).ToList();
         if ((await ResolveAsync(catalogued.ListCommits())).Matches.IsEmpty

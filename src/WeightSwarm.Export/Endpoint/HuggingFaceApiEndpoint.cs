@@ -91,10 +91,11 @@ public sealed class HuggingFaceApiEndpoint(
         }
         var named = await library.FindAsync(
             target.Model, target.Revision.Length > 0 ? target.Revision : "main", cancellation);
-        // A client stores a file under the commit that it is told, so this one stays apart from the current weights.
+        // A client stores a file under the ID that it is told, and records that ID as main. An ID of its own keeps the
+        // file apart from the current weights, and `adopt` from moving main back.
         if (!target.IsApi
-            && named.Earlier.FirstOrDefault(one => one.File.Path == target.Path) is { IsListed: false } old)
-            named = ModelRevision.List([old.Commit])[0];
+            && named.Earlier.FirstOrDefault(one => one.File.Path == target.Path) is (var old, var file, false))
+            named = ModelRevision.List([old])[0] with { Commit = SubstituteCommitId.Create(old.Id, [file]) };
         try
         {
             var revision = await library.OpenAsync(named, cancellation);

@@ -71,7 +71,8 @@ public sealed class ServedModelLibrary(
         if (name.Revision is not { } own || isAmbiguousPrefix)
             throw ModelEndpointException.RevisionNotFound(name.Revisions[0], revision);
         if (name.Earlier.IsEmpty) return own;
-        var key = name.Text + string.Concat(own.Entries.Concat(name.Earlier).Select(one => (one.Id, GetCacheKey(one))));
+        var key = own.Model + own.Commit
+            + string.Concat(own.Entries.Concat(name.Earlier).Select(one => (one.Id, GetCacheKey(one))));
         if (!_combined.TryGetValue(key, out var combined) || combined.ExpiresMs <= clock.Now.MonotonicMs)
         {
             var read = await contents.ResolveAsync(name.Text, CreateScope(models), cancellation);
@@ -99,8 +100,10 @@ public sealed class ServedModelLibrary(
         if (name is not { FollowsMain: true, Commit: { IsAttached: true } newest }) return name;
         var available = await NameLookup.FindAvailableAsync(
             newest, commit => attachments.IsObtainableAsync(commit, dials: commit == newest, cancellation));
-        return available == newest || available.Model != newest.Model ? name
-            : Resolve(models, model, SubstituteCommitId.GetPrefix(available.Id));
+        if (available == newest || available.Model != newest.Model) return name;
+        // Another entry's commit may have been made to start like the substitute.
+        var earlier = Resolve(models, model, SubstituteCommitId.GetPrefix(available.Id));
+        return earlier.Revision?.BaseCommit == available.Id ? earlier : Resolve(models, model, available.Id);
     }
 
     private static NameScope CreateScope(ImmutableArray<ModelView> models) =>

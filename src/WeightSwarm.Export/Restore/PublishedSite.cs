@@ -119,6 +119,6 @@ public sealed record PublishedSite(
                 return (null, e.Message);
             }
         });
-        return name.Commit is null && error is not null ? throw error : name;
+        return name is { Commit: null, Unread.Length: > 0 } ? throw error! : name;
     }
 }

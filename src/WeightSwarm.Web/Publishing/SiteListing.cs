@@ -90,7 +90,7 @@ internal static class SiteListing
             .Where(health => health.WeightsRisk != ModelLossRisk.Safe).Select(health => health.Entry.ModelId)
             .ToHashSet();
         var byName = view.Models.ToLookup(one => one.Entry.Model, one => one.Entry, StringComparer.OrdinalIgnoreCase);
-        var refs = ListRefs(view.Models.Select(model => model.Entry));
+        var refs = MainHistory.ListRefs(view.Models.Select(model => model.Entry));
         return
         [
             .. view.Models.OrderByDescending(model => model.Origin.HasVanished)
@@ -119,13 +119,4 @@ internal static class SiteListing
                 model.Holders.Any(holder => holder.Node == view.Self && holder.Verified.Count == entry.Slices));
         }
     }
-
-    internal static ILookup<string, string> ListRefs(IEnumerable<CatalogueEntry> entries) => (
-        from commits in entries.ListCommits().GroupBy(one => one.Model, StringComparer.OrdinalIgnoreCase)
-        let main = MainHistory.FindByRef(commits, GitRef.Main).RemoveAll(one => one != one.Entry.GetLatestCommit())
-        from revision in ModelRevision.List(commits)
-        from commit in revision.Entries
-        let names = revision.Refs.Select(one => one.Name)
-        from name in main.Contains(commit) ? names.Prepend(GitRef.Main) : names
-        select (commit.ExactName, Name: name)).ToLookup(one => one.ExactName, one => one.Name);
 }

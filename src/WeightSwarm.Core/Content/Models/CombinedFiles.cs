@@ -33,8 +33,9 @@ internal static partial class CombinedFiles
         {
             if (scope.FindManifest(commit) is not { } manifest || !isKnown)
             {
-                // A quantisation that is lost with its file list must still count against the name's health.
-                var mayHaveMore = isSelection || commit.Entry.Tags.Contains("gguf");
+                // Weights that are lost with their file list must still count against the name's health.
+                var mayHaveMore = isSelection || commit.Entry.Tags.Contains("gguf")
+                    || (isKnown && !files.Values.Any(file => IsConfig(file) || IsPartOrDefault(file.Path)));
                 if (mayHaveMore && commit.ModelId != own[0].ModelId) others.Add((commit, null));
                 continue;
             }
@@ -60,13 +61,13 @@ internal static partial class CombinedFiles
         if (missing.IsEmpty) yield break;
         var configs = current.Values.Concat(earlier.Files).Where(IsConfig)
             .ToLookup(file => ModelPath.GetFolder(file.Path));
-        var changed = current.Values.Except(earlier.Files).Where(file => IsWeights(file) || IsConfig(file))
-            .ToLookup(file => GetSet(file.Path).Key);
+        var taken = current.Values.Except(isSelection ? earlier.Files : [])
+            .Where(file => IsWeights(file) || IsConfig(file)).ToLookup(file => GetSet(file.Path).Key);
         foreach (var file in missing)
         {
             var (set, isDefault) = GetSet(file.Path);
             // Only a selection can lack default weights without their owner having removed them.
-            var isListed = !changed.Contains(set) && (isSelection || !isDefault);
+            var isListed = !taken.Contains(set) && (isSelection || !isDefault);
             var hasOtherData = current.ContainsKey($"{file.Path}_data") || current.ContainsKey($"{file.Path}.data");
             if (isListed || !(hasOtherData || IsPartOrDefault(file.Path))) yield return new(commit, file, isListed);
         }

@@ -9,6 +9,15 @@ public static class MainHistory
             revision => name == GitRef.Main ? revision.WasMain : revision.Refs.Any(one => one.Name == name))
             ?.Entries ?? [];
 
+    /// <summary>Returns the branches and tags that now point at each commit, by its exact name.</summary>
+    public static ILookup<string, string> ListRefs(IEnumerable<CatalogueEntry> entries) => (
+        from commits in entries.ListCommits().GroupBy(one => one.Model)
+        from ranked in ModelRevision.List(commits).Index()
+        let names = ranked.Item.Refs.Select(one => one.Name)
+        from name in ranked is (0, { WasMain: true }) ? names.Prepend(GitRef.Main) : names
+        from commit in ranked.Item.Entries
+        select (commit.ExactName, Name: name)).ToLookup(one => one.ExactName, one => one.Name);
+
     /// <inheritdoc cref="SelectMain"/>
     public static IEnumerable<ModelCommit> FindMain(IEnumerable<ModelCommit> commits) =>
         SelectMain(ModelRevision.List(commits)).SelectMany(revision => revision.Entries);

@@ -31,7 +31,8 @@ public static class ModelNameHints
     public static IEnumerable<string> FormatDistinctNames(IReadOnlyCollection<ModelCommit> entries)
     {
         var byName = entries.ToLookup(one => one.ShortName);
-        return entries.Select(entry => byName[entry.ShortName].Count() == 1 ? entry.ShortName
+        return entries.Select(entry => byName[entry.ShortName].Count() == 1 && entry.Revision != GitRef.Main
+            ? entry.ShortName
             : entry.IsAttached ? entry.ExactName
             : $"{entry.ModelId.ToString()[..12]} ({entry.ShortName}, " +
                 $"{Plural.Format(entry.Files, "file", "files")}, {ByteSize.Format(entry.Bytes)})");

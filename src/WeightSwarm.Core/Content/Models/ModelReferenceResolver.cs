@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Content.Models;
 
@@ -25,7 +26,11 @@ public static class ModelReferenceResolver
         if (requiresFiles || match.Reference.Path.Length > 0)
         {
             if (new FileRequest(match, scope, globs).Choose(name, candidates) is { } found) return found;
-            if (requiresFiles) return name with { Matches = [], Revision = match.Preferred[0] };
+            // The URL of another file, such as the card, still names the model, but not enough to delete it.
+            var lacksWeights = ModelFileNames.IsWeightsName(match.Reference.Path)
+                && candidates.All(commit => scope.FindFiles(commit) is not null);
+            if (requiresFiles || lacksWeights) return name with { Matches = [], Revision = match.Preferred[0] };
+            name = name with { IsPart = true };
         }
         name = name with { Earlier = [.. MainHistory.ListWeights(match.Earlier).Take(MaxEarlier)] };
         return match.IsSubstitute ? ChooseSubstitute(name, match, candidates, scope)

@@ -38,6 +38,9 @@ public sealed record ResolvedName(string Text)
     /// <summary>Whether the name selects only some of its entry's weights.</summary>
     public bool IsPart { get; init; }
 
+    /// <summary>Whether file lists can change <see cref="Matches"/>.</summary>
+    public bool MatchesByFiles => Tag.Length > 0 || IsPart || (!FollowsMain && !Earlier.IsEmpty);
+
     /// <summary>Why a file list that the result depends on could not be read; empty if all were.</summary>
     public string Unread { get; init; } = "";
 

@@ -78,10 +78,23 @@ internal sealed record RevisionMatch(
         if (id.Name.Length < ModelReferenceResolver.MinPrefixLength || !id.Name.All(char.IsAsciiHexDigit)) return [];
         var commits = scope.Commits.RemoveAll(commit => commit.IsAttached && id.Revision.Length == 0);
         var found = FirstNonEmpty(
-            commits.Where(commit => $"{commit.ModelId}".StartsWith(id.Name, AnyCase)
-                || Convert.ToHexString(commit.Entry.InfoHashV1.AsSpan()).StartsWith(id.Name, AnyCase)),
+            commits.Where(commit => HasId(commit.Entry, id.Name)),
             commits.Where(commit => isMagnet && commit.Aliases.Torrents.Contains(id.Name)));
         return ModelRevision.List(found, scope.GetCommitAddedMs);
+    }
+
+    // Runs for every entry of the catalogue, so it allocates nothing.
+    private static bool HasId(CatalogueEntry entry, string prefix)
+    {
+        Span<byte> id = stackalloc byte[Hash256.Size];
+        entry.ModelId.CopyTo(id);
+        return StartsWithPrefix(id) || StartsWithPrefix(entry.InfoHashV1.AsSpan());
+
+        bool StartsWithPrefix(ReadOnlySpan<byte> hash)
+        {
+            Span<char> hex = stackalloc char[2 * Hash256.Size];
+            return Convert.TryToHexString(hash, hex, out var length) && hex[..length].StartsWith(prefix, AnyCase);
+        }
     }
 
     private static ImmutableArray<ModelRevision> FindByName(string name, bool statesKind, NameScope scope)
@@ -96,7 +109,7 @@ internal sealed record RevisionMatch(
         var names = FirstNonEmpty(
             ListNames(commit => commit.Model == wanted),
             ListNames(commit => commit.Model.Equals(wanted, AnyCase)),
-            ListNames(commit => commit.Aliases.HasName(wanted) || commit.Aliases.HasName(name)),
+            ListNames(commit => commit.Aliases.HasName(wanted)),
             ListNames(commit => ModelPath.GetFileName(commit.Model).Equals(wanted, AnyCase)),
             [wanted]);
         return [.. names.SelectMany(one => ListRevisions(one, isDataset, IsOfKind, scope))];
@@ -141,13 +154,14 @@ internal sealed record RevisionMatch(
         // Tables truncate long revisions.
         var start = revision.TrimEnd('…', '.');
         var isPrefix = start.Length >= (scope.IsRequest ? MinRequestedDigits : MinTypedDigits);
-        var called = Narrow(all, commit => commit.Revision.Equals(revision, AnyCase));
+        var tagged = all.RemoveAll(one => one.Refs.All(other => other.Name != branch));
+        var letterCase = tagged.IsEmpty ? AnyCase : StringComparison.Ordinal;
+        var called = Narrow(all, commit => commit.Revision.Equals(revision, letterCase));
         return FirstNonEmpty(
             all.Where(one => one.Commit.Equals(revision, AnyCase) || one.Branch == branch),
             // A client stores what it gets under the commit's ID, so it must get all of the commit.
             scope.IsRequest ? all.IntersectBy(called.Select(one => one.Commit), one => one.Commit) : [],
-            Narrow(called, commit => commit.Revision == revision), called,
-            all.Where(one => one.Refs.Any(other => other.Name == branch)),
+            Narrow(called, commit => commit.Revision == revision), called, tagged,
             all.Where(one => isPrefix && one.Commit.StartsWith(start, AnyCase)),
             Narrow(all, commit => isPrefix && !scope.IsRequest && commit.Revision.StartsWith(start, AnyCase)));
     }

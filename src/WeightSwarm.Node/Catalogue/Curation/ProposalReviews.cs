@@ -76,11 +76,7 @@ public sealed class ProposalReviews(
         // A proposal that is named like another's id must not be accepted in its place.
         if (model.Length >= ModelReferenceResolver.MinPrefixLength && model.All(char.IsAsciiHexDigit))
             commits = commits.RemoveAll(commit => commit.Model.EndsWith(model, StringComparison.OrdinalIgnoreCase));
-        var scope = new NameScope(commits);
-        var name = ModelReferenceResolver.Resolve(model, scope);
-        // A proposer may be offline, so file lists are fetched only for a name that selects files.
-        if (name.Tag.Length + ModelReference.Parse(model).Path.Length > 0)
-            name = await contents.ResolveAsync(model, scope, cancellation);
+        var name = await contents.MatchAsync(model, new(commits), cancellation);
         return (name, [.. proposals.Where((_, index) => name.Matches.Any(one => one.Entry == entries[index]))]);
     }
 

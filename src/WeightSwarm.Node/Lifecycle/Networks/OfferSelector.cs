@@ -66,7 +66,7 @@ public static class OfferSelector
         CancellationToken cancellation)
     {
         var scope = new NameScope(models.Select(model => model.Entry).ListCommits());
-        var names = await Task.WhenAll(selection.Models.Select(one => contents.ResolveAsync(one, scope, cancellation)));
+        var names = await Task.WhenAll(selection.Models.Select(one => contents.MatchAsync(one, scope, cancellation)));
         return [.. names.Select(name => Find(models, name).Entry).Distinct()];
     }
 

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Core;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;

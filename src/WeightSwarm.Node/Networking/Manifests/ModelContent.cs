@@ -77,6 +77,11 @@ public sealed class ModelContentProvider(PeerMetadataFetcher fetcher, SwarmHandl
             return (content?.CommitManifest, problem);
         });
 
+    /// <summary>Like <see cref="ResolveAsync"/>, but fetches nothing unless the matches depend on it.</summary>
+    public async Task<ResolvedName> MatchAsync(string text, NameScope scope, CancellationToken cancellation) =>
+        ModelReferenceResolver.Resolve(text, scope) is { MatchesByFiles: false } name
+            ? name : await ResolveAsync(text, scope, cancellation);
+
     /// <summary>
     /// Saves a model's commit proof on this node. Does nothing if no reachable node has an authentic one of at most
     /// <paramref name="maxBytes"/>.

@@ -19,8 +19,9 @@ public static class NameLookup
         while (true)
         {
             var name = ModelReferenceResolver.Resolve(text, scope with { FindManifest = Find }, globs);
-            if (wanted.Count == 0)
-                return name with { Unread = known.Values.FirstOrDefault(one => one.Manifest is null).Problem ?? "" };
+            // A torrent's list is enough to show that weights are missing.
+            var unread = known.Where(one => one.Value.Manifest is null && !(one.Key.IsAttached && name.Commit is null));
+            if (wanted.Count == 0) return name with { Unread = unread.FirstOrDefault().Value.Problem ?? "" };
             foreach (var batch in wanted.Chunk(MaxConcurrentReads))
                 foreach (var (commit, result) in batch.Zip(await Task.WhenAll(batch.Select(read))))
                     known[commit] = result;
@@ -52,8 +53,9 @@ public static class NameLookup
         if (name.Unread.Length > 0)
             throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, name.Unread);
         var best = name.Revision!.Best;
+        var patterns = name.Files.Select(glob => glob.Pattern).DefaultIfEmpty(name.Text);
         var problem = name.Tag.Length > 0 ? $"the catalogue has no tag or quantisation '{name.Tag}' of {best.Model}"
-            : $"no file of {best.Model} matches {string.Join(" or ", name.Files.Select(glob => $"'{glob.Pattern}'"))}";
+            : $"no file of {best.Model} matches '{string.Join("' or '", patterns)}'";
         hint ??= $"`weightswarm show {ShellQuoting.Quote(best.ShortName)}` lists its files";
         throw new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchFile, $"{problem}; {hint}");
     }

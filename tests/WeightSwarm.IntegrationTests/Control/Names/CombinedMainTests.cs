@@ -64,7 +64,7 @@ public sealed class CombinedMainTests : IAsyncLifetime
                 await AssertServesAsync(id, Q4, first);
                 await AssertServesAsync(id, Q8, second);
                 var shown = await Daemon.AskAsync("show", $"{Model}@{id}");
-                Assert.Equal(second.Commit, shown.GetProperty("model").GetProperty("revision").GetString());
+                Assert.Equal(second.Commit, shown.GetProperty("model").GetProperty("revision").GetString()![..40]);
             }
         }
     }
@@ -114,10 +114,12 @@ public sealed class CombinedMainTests : IAsyncLifetime
     public async Task FileThatALoaderMightPick_IsNotListed_ButStaysAtItsAddress(string old, string next, string beside)
     {
         var first = await Lab.ReleaseAsync((old, Size), (beside, 20));
-        await Lab.ReleaseAsync((old, Deleted), (next, Size));
+        var second = await Lab.ReleaseAsync((old, Deleted), (next, Size));
 
         await AssertListsAsync("main", next);
-        Assert.Equal(first.Commit, await AssertServesAsync("main", old, first));
+        var id = await AssertServesAsync("main", old, first);
+        Assert.DoesNotContain(id, new[] { first.Commit, second.Commit });
+        await AssertServesAsync(id, old, first);
     }
 
     [Fact]

@@ -67,7 +67,7 @@ internal sealed class NameCatalogue(Swarm swarm, HubUnderTest hub, int gatewayPo
     public string CreatePath() => swarm.At($"folder{_folders++}");
 
     public LabelledCommit GetCommit(string id, string revision) =>
-        _commits.Single(commit => commit.Id == id && commit.Commit == revision);
+        _commits.Single(commit => commit.Id == id && commit.Commit == revision.Split('+')[0]);
 
     /// <summary>Lists the labels of the entries that meet a condition, in the order of their addition.</summary>
     public string Label(Func<LabelledCommit, bool> condition) =>

@@ -95,6 +95,7 @@ internal sealed record NameForm(string Text, string Commit)
             new("nobody/gpt2", NoModel),
             new("someone/gpt2@v1", NoModel),
             new("lab/edited:Q2_K", NoFile),
+            new($"{hub}/lab/card/blob/main/{Q8}", NoFile) { Matches = null },
         ];
     }
 }

@@ -29,11 +29,9 @@ public sealed partial class RouteNameTests : IAsyncLifetime
     [Fact]
     public async Task EveryRoute_ServesWhatTheNameMeans()
     {
-        foreach (var (server, url) in new[] { ("endpoint", All.EndpointUrl), ("gateway", All.GatewayUrl) })
-        {
-            await CheckHuggingFaceAsync(server, url);
-            await CheckOllamaAsync(server, url);
-        }
+        await CheckHuggingFaceAsync("endpoint", All.EndpointUrl);
+        await CheckHuggingFaceAsync("gateway", All.GatewayUrl);
+        await CheckOllamaAsync(All.EndpointUrl);
         await CheckDashboardAsync();
 
         Matrix.AssertCorrect();
@@ -69,9 +67,9 @@ public sealed partial class RouteNameTests : IAsyncLifetime
         await CheckAsync("/NAME/raw/REV/", form => form.Covers, DownloadWeightsAsync);
     }
 
-    // Ollama always sends ORG/MODEL, and cannot name a revision.
-    private Task CheckOllamaAsync(string server, string url) => Matrix.CheckAsync(
-        $"{server} /v2/NAME",
+    // Ollama always sends ORG/MODEL, and cannot name a revision. A gateway has no such route.
+    private Task CheckOllamaAsync(string url) => Matrix.CheckAsync(
+        "/v2/NAME",
         form => form.Text.Split('/').Length != 2 || form.Text.Contains('@') ? null
             : form.IsError ? $"400|{NotFound}" : form.Covers.Replace(' ', '|'),
         async name =>
@@ -120,9 +118,10 @@ public sealed partial class RouteNameTests : IAsyncLifetime
                 string.Join(' ', EventSubject().Matches(Decode(body)).Select(one => one.Groups[1].Value).Distinct())));
     }
 
-    // A client that asks for a whole substitute ID files the reply under it.
+    // A client that asks for a whole substitute ID files the reply under it. Without one, it asks for main.
     private string ExpectCommitId(NameForm form) =>
         form.IsSubstitute && form.Text.Split('@')[1] is { Length: 40 } asked ? asked
+        : form is { IsId: true, Commit: "card" } ? All["attached"].Commit
         : form.Covers.Contains(' ') && !form.IsSplit ? All.SubstituteId : All[form.Commit.Split(' ')[0]].Commit;
 
     private async Task<string> DownloadWeightsAsync(string prefix)

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

@@ -50,6 +50,14 @@ public sealed class ModelAliasesTests
     }
 
     [Fact]
+    public void LegacyName_IsNotServedByAModelThatClaimsIt() =>
+        Assert.Null(Serve("gpt2", "main", Create("someone/gpt2", 4, [], "gpt2")));
+
+    [Fact]
+    public void Tag_BeatsARevisionInAnotherLetterCase() =>
+        Assert.Equal(_old.Revision, Serve("org/m", "v1", _old, NamedEntry.Create("org/m", "V1", 4)));
+
+    [Fact]
     public void FormerNameOfTwoModels_IsNotServed() =>
         Assert.Null(Serve("was/m", "main", _old, Create("org/other", 4, [], "was/m")));
 

@@ -121,7 +121,7 @@ public sealed class SiteListingTests
         var next = Model(2, slices: 1) with { Model = "org/m", Revision = "next", Aliases = See(2, "main", "dev") };
         var fix = new CommitAttachment("org/m", new string('c', 40), next.ManifestHash, 1, 1, 3);
         CatalogueEntry[] entries = [old, next.Attach([fix with { Aliases = See(3, "main") }])];
-        var refs = SiteListing.ListRefs(entries);
+        var refs = MainHistory.ListRefs(entries);
         var models = entries.Select(entry => new ListedModel(new SiteModel(entry), "", false, false) { Refs = refs });
 
         var index = SiteModelList.Render("listed", "Models", models).ToString();

@@ -15,6 +15,7 @@ public sealed class CombinedFilesTests
     [InlineData("config.json m-Q4_0.gguf", "config.json=2 m-Q8_0.gguf", "m-Q4_0.gguf", "")]
     [InlineData("old-Q4_0.gguf mmproj-F16.gguf", "m-q4_0.gguf mmproj-F32.gguf", "", "mmproj-F16.gguf old-Q4_0.gguf")]
     [InlineData("config.json old.safetensors", "config.json new.safetensors", "", "old.safetensors")]
+    [InlineData("v1.Q4_0.gguf v2.Q4_0.gguf", "v2.Q4_0.gguf", "", "v1.Q4_0.gguf")]
     [InlineData("model.safetensors", "pytorch_model.bin", "", "")]
     [InlineData("unet/diffusion_pytorch_model.fp16.safetensors adapter_model.bin", "a.ckpt", "", "")]
     [InlineData($"{Shard1} {Shard2}", $"{Shard1}=2", "", "")]
@@ -39,9 +40,12 @@ public sealed class CombinedFilesTests
     public void Selection_KeepsDefaultWeights_OnlyIfOneCommitHasThemAll(string earlier, string newest, string listed) =>
         Assert.Equal(listed, ListKept(Resolve("lab/m", ModelFileSetCompleteness.Selection, earlier, newest), true));
 
-    [Fact]
-    public void SelectionWithUnknownFileList_IsStillCovered() =>
-        Assert.Null(Assert.Single(Resolve("lab/m", ModelFileSetCompleteness.Selection, null, "a.gguf").Others).Path);
+    [Theory]
+    [InlineData(ModelFileSetCompleteness.Selection, "config.json a.gguf", 1)]
+    [InlineData(ModelFileSetCompleteness.Commit, "a.ckpt", 1)]
+    [InlineData(ModelFileSetCompleteness.Commit, "config.json model.safetensors", 0)]
+    public void UnknownFileList_IsCovered_IfItMayHaveMore(ModelFileSetCompleteness extent, string newest, int others) =>
+        Assert.Equal(others, Resolve("lab/m", extent, null, newest).Others.Length);
 
     [Fact]
     public void SubstituteId_DependsOnContents_AndOutlivesLaterCommits()
