@@ -89,8 +89,9 @@ public sealed partial class RouteNameTests : IAsyncLifetime
     private async Task CheckDashboardAsync()
     {
         var signIn = new Uri((await All.Daemon.AskAsync("open")).GetProperty("address").GetString()!);
-        await All.Client.GetStringAsync(All.EndpointUrl + signIn.PathAndQuery);
-        string GetUrl(string name) => $"{All.EndpointUrl}/models/{Uri.EscapeDataString(name)}";
+        using var signedIn = await All.Client.GetAsync(All.EndpointUrl + signIn.PathAndQuery);
+        var home = All.EndpointUrl + signedIn.Headers.GetValues("Refresh").Single().Split("url=")[1];
+        string GetUrl(string name) => $"{home}models/{Uri.EscapeDataString(name)}";
         // Here, a bare ID means the entry's latest commit.
         static string ExpectPage(NameForm form) => form.IsError ? NotFound
             : form is { IsId: true, Commit: "card" } ? "attached" : form.Commit.Replace(' ', '|');
