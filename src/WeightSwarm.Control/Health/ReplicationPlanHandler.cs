@@ -58,7 +58,7 @@ public sealed class ReplicationPlanHandler(
         var model = ModelLookup.RequireView(report?.Swarm, entry);
         var reply = new WhyReply
         {
-            Model = ModelReplyMapper.MapCatalogued(report!.Swarm, model.Entry.FirstCommit),
+            Model = ModelReplyMapper.MapCatalogued(report!.Swarm, name.Commit!),
             Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",

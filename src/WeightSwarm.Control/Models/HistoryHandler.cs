@@ -66,8 +66,9 @@ public sealed class HistoryHandler(
     {
         const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
         var entries = ModelLookup.ListAll(await swarm.GetSnapshotAsync(cancellation), store);
-        var ids = (await contents.MatchAsync(name, new(entries.ListCommits()), cancellation)).Matches
-            .Select(entry => entry.ModelId.ToString()).ToHashSet();
+        var resolved = await contents.MatchAsync(name, new(entries.ListCommits()), cancellation);
+        if (resolved is { Revision: not null, Commit: null }) _ = resolved.RequireCommit();
+        var ids = resolved.Matches.Select(entry => entry.ModelId.ToString()).ToHashSet();
         var found = events.FindAll(item => ids.Contains(item.InfoHashV2) || item.Model.Equals(name, AnyCase)
             || (name.Length >= ModelReferenceResolver.MinPrefixLength && item.InfoHashV2.StartsWith(name, AnyCase)));
         if (found.Count + ids.Count > 0) return found;

@@ -11,7 +11,7 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record ModelRevision(string Model, string Commit, long AddedMs, ImmutableArray<ModelCommit> Entries)
 {
     /// <summary>Its name in the catalogue, which is not its entries' if it is a <see cref="CommitAlias"/>.</summary>
-    public string Name { get; init; } = Entries[0].Model;
+    public string Name { get; init; } = Model;
 
     /// <summary>The ORG/NAME that clients use for the repository.</summary>
     public string Id => Entries[0].IsDataset ? DatasetName.GetId(Model) : Model;
@@ -26,7 +26,7 @@ public sealed record ModelRevision(string Model, string Commit, long AddedMs, Im
     public ImmutableArray<GitRef> Refs { get; init; } = [];
 
     /// <summary>Whether the revision must not answer a request for main.</summary>
-    public bool IsOffMain { get; init; } = CommitEntryRanking.IsOffMain(Entries);
+    public bool IsOffMain { get; init; }
 
     /// <summary>The weights that it keeps from earlier commits of main; usually none.</summary>
     public ImmutableArray<EarlierFile> Earlier { get; init; } = [];
@@ -61,6 +61,8 @@ public sealed record ModelRevision(string Model, string Commit, long AddedMs, Im
         return Order(byCommit.Select(same =>
             new ModelRevision(same.First().Repository, same.First().Id, same.Max(getAddedMs ?? (_ => 0)), [.. same])
             {
+                Name = same.Key.Model,
+                IsOffMain = CommitEntryRanking.IsOffMain([.. same]),
                 Refs = [.. refs[same.Key]],
                 LastOnMain = onMain.Contains(same.Key) ? onMain[same.Key].Max() : null,
             }));

@@ -183,7 +183,7 @@ public sealed class ModelAliasesTests
     private static string? Serve(string name, string revision, params CatalogueEntry[] entries) =>
         ServedModelLibrary.Resolve(
             [.. entries.Select((entry, at) => new ModelView(entry, [], []) { AddedMs = at })], name, revision)
-            is { Rivals: [], Revision: var found } ? found?.Commit : null;
+            is var found && found.Revisions.DistinctBy(one => one.Name).Count() == 1 ? found.Revision?.Commit : null;
 
     private static string GetCommit(int number) => new((char)('0' + number), 40);
 
