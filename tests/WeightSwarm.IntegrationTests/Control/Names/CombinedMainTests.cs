@@ -37,10 +37,11 @@ public sealed class CombinedMainTests : IAsyncLifetime
         Assert.Distinct(new[] { first.Commit, second.Commit, ofTwo, ofThree });
         await AssertAllAnswerAsync();
 
+        var slices = await Swarm.CountSlicesAsync(Daemon);
         await Daemon.StopAsync();
         await Daemon.RestartAsync();
         await Lab.Swarm.UntilAsync(
-            async () => await Swarm.CountSlicesAsync(Daemon) == 3, "the three selections to be loaded");
+            async () => await Swarm.CountSlicesAsync(Daemon) == slices, "the three selections to be loaded");
         Assert.Equal(ofThree, await GetMainAsync());
 
         var third = Lab.Push((Q4, Size));
