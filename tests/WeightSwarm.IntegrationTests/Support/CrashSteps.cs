@@ -119,7 +119,8 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         var step = await cause();
         await logged.Task.WaitAsync(_timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         round.Victim.LineLogged -= OnLine;
-        Assert.True(logged.Task.IsCompleted, $"{step}, but the victim did not log '{pattern}'");
+        if (!logged.Task.IsCompleted)
+            Assert.Fail($"{step}, but the victim did not log '{pattern}': {await round.Victim.RunAsync("plan")}");
         return $"{step}: '{pattern}'";
     }
 

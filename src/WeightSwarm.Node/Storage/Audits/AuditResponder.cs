@@ -23,7 +23,8 @@ internal sealed partial class AuditResponder(
     private readonly Channel<Pending> _possession = Channel.CreateBounded<Pending>(256);
     private readonly Channel<Pending> _progress = Channel.CreateBounded<Pending>(256);
     private readonly Channel<Pending> _timed = Channel.CreateBounded<Pending>(8);
-    private readonly ChallengeRateLimiter _limiter = new(clock.Time), _progressLimiter = new(clock.Time);
+    private readonly ChallengeRateLimiter _limiter = new(clock.Time, () => swarm.Timings);
+    private readonly ChallengeRateLimiter _progressLimiter = new(clock.Time);
 
     /// <summary>A queued challenge. <c>AnswerAsync</c> returns null if the peer is not in this network.</summary>
     private sealed record Pending(NodeId Peer, Func<CancellationToken, Task<Answer?>> AnswerAsync, Action<Frame> Send);

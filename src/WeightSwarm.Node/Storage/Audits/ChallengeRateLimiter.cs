@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Proofs;
 
@@ -6,7 +7,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// <summary>
 /// Limits how often peers may challenge this node, because each answer costs disk reads. Thread-safe.
 /// </summary>
-internal sealed class ChallengeRateLimiter(TimeProvider time)
+internal sealed class ChallengeRateLimiter(TimeProvider time, Func<TimingProfile>? getTimings = null)
 {
     public const int Burst = 64, TimedBurst = 8;
 
@@ -37,7 +38,9 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
     /// </summary>
     public bool TryTake(NodeId peer, int leaves = ChallengeLeafSelector.MaxLeaves)
     {
-        lock (_lock) return TryTake(_peers, peer, Burst * CostMs, GetCostMs(leaves));
+        // At drill pace, routine audits would otherwise use up the credit that the proofs for a release need.
+        var speedup = TimingProfile.Real.PlanMs / (getTimings?.Invoke() ?? TimingProfile.Real).PlanMs;
+        lock (_lock) return TryTake(_peers, peer, GetRate(Burst * CostMs).Scale(speedup), GetCostMs(leaves));
     }
 
     /// <summary>
@@ -71,17 +74,17 @@ internal sealed class ChallengeRateLimiter(TimeProvider time)
         var total = GetRate(TotalTimedBurst * TotalTimedCostMs);
         lock (_lock)
             return _totalTimed.Has(total, TotalTimedCostMs, NowMs)
-                && TryTake(_timedPeers, peer, TimedBurst * TimedCostMs, TimedCostMs)
+                && TryTake(_timedPeers, peer, GetRate(TimedBurst * TimedCostMs), TimedCostMs)
                 && _totalTimed.TryTake(total, TotalTimedCostMs, NowMs);
     }
 
     private static TokenBucketRate GetRate(long burstMs) => new(burstMs, MilliPerSecond: 1_000_000);
 
-    private bool TryTake(Dictionary<NodeId, TokenBucket> buckets, NodeId peer, long burstMs, long costMs)
+    private bool TryTake(Dictionary<NodeId, TokenBucket> buckets, NodeId peer, TokenBucketRate rate, long costMs)
     {
         // Flooding the table with new keys resets it, but the total budget of timed audits still applies.
         if (!buckets.TryGetValue(peer, out var bucket) && buckets.Count >= MaxPeers) buckets.Clear();
-        if (!bucket.TryTake(GetRate(burstMs), costMs, NowMs)) return false;
+        if (!bucket.TryTake(rate, costMs, NowMs)) return false;
         buckets[peer] = bucket;
         return true;
     }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Storage.Audits;
@@ -11,6 +12,20 @@ public sealed class ChallengeRateLimiterTests
     private readonly FakeTimeProvider _time = new();
 
     private static NodeId CreatePeerId(int number) => new(Hash256.Compute([(byte)number]));
+
+    [Fact]
+    public void TryTake_AfterAuditsAtDrillPace_StillAllowsReleaseProofs()
+    {
+        const int Slices = 40;
+        var (budget, peer) = (new ChallengeRateLimiter(_time, () => TimingProfile.Drill), CreatePeerId(1));
+        for (var audit = 0; audit < 100 * Slices; audit++)
+        {
+            budget.TryTake(peer, leaves: 1);
+            _time.Advance(TimeSpan.FromMilliseconds(TimingProfile.Drill.AuditMs / Slices));
+        }
+
+        Assert.Equal(Slices, Enumerable.Range(0, Slices).Count(_ => budget.TryTake(peer, leaves: 3)));
+    }
 
     [Fact]
     public void TryTake_AfterBurst_RejectsOnlyThatPeerUntilRefilled()
