@@ -30,10 +30,10 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
         var files = content.Manifest.Files;
         var indexes = Enumerable.Range(0, files.Length).Where(i => chosen.Contains(files[i]));
         if (chosen.Count > 0) return new(content.ForFirstCommit(), [.. indexes])
-            {
-                Attached = [.. chosen.Except(files)],
-                Commit = content.Commit,
-            };
+        {
+            Attached = [.. chosen.Except(files)],
+            Commit = content.Commit,
+        };
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchFile,
             $"no file of {content.Commit.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
