@@ -21,7 +21,7 @@ public sealed record RestoreChoice(Action<string> Warn, bool IsArchive)
     {
         var newest = name.RequireCommit(hint);
         var selections = name.Covered.Intersect(CommitEntryRanking.SelectBest(name.Revision!.Entries)).ToList();
-        if (selections.Count > 1 && !IsArchive) throw NameLookup.CreateAmbiguousError(name.Text, [.. selections]);
+        if (selections.Count > 1 && !IsArchive) throw NameLookup.CreateAmbiguousError(name.Text, name.Covered);
         if (!name.FollowsMain) return name;
 
         // A lab may replace its weights with a placeholder, and older versions moved the name to any commit.
