@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Weights;
 
-/// <summary>What a file's name alone says about its kind and safety.</summary>
+/// <summary>Determines a file's kind and safety from its name alone.</summary>
 public static class ModelFileNames
 {
     private static readonly string[] _sideFiles =
