@@ -13,13 +13,15 @@ internal static class HubGit
 
     /// <summary>
     /// Commits a model folder deterministically and returns the commit id. The callback returns the blob to store for
-    /// each file.
+    /// each file. The repository includes the history of the parent, if there is one.
     /// </summary>
-    public static string Create(string files, Func<string, byte[]> getBlob)
+    public static string Create(string files, Func<string, byte[]> getBlob, HubRepository? parent = null)
     {
         var folder = GetRepositoryPath(files);
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         Run(["init", "--quiet", "--bare", "--template=", "--initial-branch=main", folder]);
+        if (parent is not null) Run(["--git-dir", folder, "fetch", GetRepositoryPath(parent.Folder), "main:main"]);
+        var time = parent?.NextCommitTime.ToUnixTimeSeconds() ?? 1_700_000_060;
         using var stream = new MemoryStream();
         void Write(string text) => stream.Write(Encoding.UTF8.GetBytes(text));
         void WriteData(byte[] bytes)
@@ -29,8 +31,9 @@ internal static class HubGit
             Write("\n");
         }
         Write("commit refs/heads/main\nauthor A. Author <author@example.org> 1700000000 +0100\n"
-            + "committer Hub <hub@example.org> 1700000060 +0000\n");
+            + $"committer Hub <hub@example.org> {time} +0000\n");
         WriteData("Upload the model\n\nWith all files."u8.ToArray());
+        if (parent is not null) Write($"from {parent.Commit}\ndeleteall\n");
         foreach (var path in Directory.EnumerateFiles(files, "*", SearchOption.AllDirectories))
         {
             var isExecutable = (File.GetUnixFileMode(path) & Executable) != 0;

@@ -7,7 +7,10 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Tests.Support;
 
 /// <summary>A model on the test hub: a folder of files and the metadata that the hub reports for it.</summary>
-internal sealed record HubRepository(string Name, string Folder)
+/// <param name="Name">The repository's name.</param>
+/// <param name="Folder">All files of this commit. Each commit of a history needs its own folder.</param>
+/// <param name="Parent">The previous commit. The hub lists commits and tags only if there is a parent or a tag.</param>
+internal sealed record HubRepository(string Name, string Folder, HubRepository? Parent = null)
 {
     // Cached, because hashing large files for every listing is slow.
     private static readonly ConcurrentDictionary<(string File, long Bytes, DateTime Written), Lazy<object>> _entries =
@@ -17,7 +20,12 @@ internal sealed record HubRepository(string Name, string Folder)
     private const int MaxGitFileBytes = 10_000;
 
     /// <summary>40 hexadecimal digits, determined by the files.</summary>
-    public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob);
+    public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob, Parent);
+
+    /// <summary>The Git tags that point to this commit.</summary>
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
+    public bool HasHistory => Parent is not null || Tags.Count > 0;
 
     /// <summary>The hub's own id, which survives a rename; empty if it has none.</summary>
     public string Id { get; init; } = "";
@@ -33,14 +41,27 @@ internal sealed record HubRepository(string Name, string Folder)
 
     public int Likes { get; init; }
 
-    /// <summary>The time of the commit, and of the repository's creation.</summary>
-    public DateTimeOffset Modified { get; init; } = DateTimeOffset.UnixEpoch.AddYears(54);
+    /// <summary>The time of the commit. That of the first commit is also the repository's creation.</summary>
+    public DateTimeOffset Modified { get; init; } = Parent?.NextCommitTime ?? DateTimeOffset.UnixEpoch.AddYears(54);
+
+    public DateTimeOffset NextCommitTime => Modified.AddHours(1);
 
     public IReadOnlyList<string> Paths { get; } =
     [
         .. Directory.EnumerateFiles(Folder, "*", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(Folder, path)).Order(StringComparer.Ordinal),
     ];
+
+    /// <summary>Returns this commit and its ancestors, newest first.</summary>
+    public IEnumerable<HubRepository> GetHistory()
+    {
+        for (var commit = this; commit is not null; commit = commit.Parent) yield return commit;
+    }
+
+    /// <summary>Finds a commit of the history by its id, a tag, or "main".</summary>
+    public HubRepository? FindRevision(string revision) => revision == "main"
+        ? this
+        : GetHistory().FirstOrDefault(commit => commit.Commit == revision || commit.Tags.Contains(revision));
 
     public byte[] Read(string path) => File.ReadAllBytes(Path.Combine(Folder, path));
 
@@ -55,7 +76,7 @@ internal sealed record HubRepository(string Name, string Folder)
         ["gated"] = IsGated ? "auto" : false,
         ["disabled"] = IsDisabled,
         ["likes"] = Likes,
-        ["createdAt"] = Modified.UtcDateTime,
+        ["createdAt"] = GetHistory().Last().Modified.UtcDateTime,
         ["lastModified"] = Modified.UtcDateTime,
         ["tags"] = Licence.Length == 0 ? [] : new[] { $"license:{Licence}" },
         ["cardData"] = new { license = Licence.Length == 0 ? null : Licence },

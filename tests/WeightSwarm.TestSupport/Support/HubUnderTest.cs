@@ -13,7 +13,10 @@ namespace WeightSwarm.Tests.Support;
 
 /// <summary>One request to the test hub.</summary>
 /// <param name="Context">The server's context.</param>
-/// <param name="Area">"list", "info", "tree", "git", "resolve", or "signed" (the redirect target of files).</param>
+/// <param name="Area">
+/// "list", "info", "tree", "git", "resolve", "signed" (the redirect target of files), or, only for a repository with
+/// history, "commits" and "refs".
+/// </param>
 /// <param name="Path">The file's path; empty for the API.</param>
 /// <param name="Number">Position among all requests to the area, starting at 1.</param>
 /// <param name="Content">The file's bytes; empty for the API.</param>
@@ -77,6 +80,9 @@ internal sealed class HubUnderTest : IAsyncDisposable
     /// <summary>The number of files on each page of a listing.</summary>
     public int PageFiles { get; set; } = 2;
 
+    /// <summary>The number of commits on each page of a history.</summary>
+    public int PageCommits { get; set; } = 2;
+
     /// <summary>Maps the old names of renamed models to their current names.</summary>
     public ConcurrentDictionary<string, string> Renamed { get; } = new(StringComparer.Ordinal);
 
@@ -131,13 +137,17 @@ internal sealed class HubUnderTest : IAsyncDisposable
                     items = ids.Where(_models.ContainsKey)
                         .Select(id => new { type = "model", id, lastModified = _models[id].Modified }),
                 }),
+            ["api", "models", var org, var model, "commits", var at] when HasHistory($"{org}/{model}") =>
+                ServeCommitsAsync(context, _models[$"{org}/{model}"], at),
+            ["api", "models", var org, var model, "refs"] when HasHistory($"{org}/{model}") =>
+                ServeRefsAsync(context, _models[$"{org}/{model}"]),
             ["api", "models", _, _, "refs"] when !Branches.IsEmpty => context.Response.WriteAsJsonAsync(
                 new { branches = Branches.Select(one => new { name = one.Key, targetCommit = one.Value.Commit }) }),
             ["api", "models", _, _, "revision", var at] when Branches.TryGetValue(at, out var branch) =>
                 context.Response.WriteAsJsonAsync(branch.GetInfo()),
             ["api", "models", _, _, "tree", var at] when Branches.Values.FirstOrDefault(one => one.Commit == at) is
                 HubRepository branch => context.Response.WriteAsJsonAsync(branch.Paths.Select(branch.GetEntry)),
-            ["api", "models", var org, var model, "tree", ..] => ServeTreeAsync(context, $"{org}/{model}"),
+            ["api", "models", var org, var model, "tree", var at, ..] => ServeTreeAsync(context, $"{org}/{model}", at),
             ["api", "models", var org, var model] => ServeInfoAsync(context, $"{org}/{model}", "main"),
             ["api", "models", var org, var model, "revision", var at] => ServeInfoAsync(context, $"{org}/{model}", at),
             ["api", "models", var org, var model, "auth-check"] =>
@@ -148,9 +158,10 @@ internal sealed class HubUnderTest : IAsyncDisposable
             [var org, var model, "info", "refs"] =>
                 ServeGitAsync(context, $"{org}/{model}", "--http-backend-info-refs"),
             [var org, var model, "git-upload-pack"] => ServeGitAsync(context, $"{org}/{model}"),
-            ["signed", var org, var model, .. var path] => ServeFileAsync(context, "signed", $"{org}/{model}", path),
-            [var org, var model, "resolve", _, .. var path] =>
-                ServeFileAsync(context, "resolve", $"{org}/{model}", path),
+            ["signed", var org, var model, .. var path] =>
+                ServeFileAsync(context, "signed", $"{org}/{model}", context.Request.Query["commit"].ToString(), path),
+            [var org, var model, "resolve", var at, .. var path] =>
+                ServeFileAsync(context, "resolve", $"{org}/{model}", at, path),
             _ => SendErrorAsync(context, 404, "", "no such page"),
         };
         await task;
@@ -190,15 +201,46 @@ internal sealed class HubUnderTest : IAsyncDisposable
         }
         else if (!_models.TryGetValue(name, out var model))
             await SendErrorAsync(context, 401, "RepoNotFound", "Invalid username or password.");
-        else if (revision != "main" && !_commits.TryGetValue((name, revision), out model))
+        else if (model.FindRevision(revision) is HubRepository commit)
+            await context.Response.WriteAsJsonAsync(commit.GetInfo());
+        else if (!_commits.TryGetValue((name, revision), out model))
             await SendErrorAsync(context, 404, "RevisionNotFound", $"Invalid rev id: {revision}");
         else await context.Response.WriteAsJsonAsync(model.GetInfo());
     }
 
-    private async Task ServeTreeAsync(HttpContext context, string name)
+    private bool HasHistory(string name) => _models.GetValueOrDefault(name) is { HasHistory: true };
+
+    private async Task ServeCommitsAsync(HttpContext context, HubRepository head, string revision)
+    {
+        if (await InterceptAsync(context, "commits", "")) return;
+        if (head.FindRevision(revision) is not HubRepository newest)
+        {
+            await SendErrorAsync(context, 404, "RevisionNotFound", $"Invalid rev id: {revision}");
+            return;
+        }
+        var page = int.Parse(context.Request.Query["p"].FirstOrDefault("0")!, CultureInfo.InvariantCulture);
+        var remaining = newest.GetHistory().Skip(page * PageCommits).ToList();
+        if (remaining.Count > PageCommits)
+            context.Response.Headers.Link =
+                string.Create(CultureInfo.InvariantCulture, $"<{Url}{context.Request.Path}?p={page + 1}>; rel=\"next\"");
+        await context.Response.WriteAsJsonAsync(remaining.Take(PageCommits)
+            .Select(commit => new { id = commit.Commit, title = "Upload", date = commit.Modified.UtcDateTime }));
+    }
+
+    private async Task ServeRefsAsync(HttpContext context, HubRepository head)
+    {
+        if (await InterceptAsync(context, "refs", "")) return;
+        var branches = Branches.Append(KeyValuePair.Create("main", head))
+            .Select(one => new { name = one.Key, @ref = $"refs/heads/{one.Key}", targetCommit = one.Value.Commit });
+        var tags = head.GetHistory().SelectMany(commit =>
+            commit.Tags.Select(name => new { name, @ref = $"refs/tags/{name}", targetCommit = commit.Commit }));
+        await context.Response.WriteAsJsonAsync(new { branches, tags });
+    }
+
+    private async Task ServeTreeAsync(HttpContext context, string name, string revision)
     {
         if (await InterceptAsync(context, "tree", "")) return;
-        var model = _models[name];
+        var model = _models[name].FindRevision(revision) ?? _models[name];
         var from = int.Parse(context.Request.Query["cursor"].FirstOrDefault("0")!, CultureInfo.InvariantCulture);
         if (from + PageFiles < model.Paths.Count)
             context.Response.Headers.Link = string.Create(
@@ -207,14 +249,15 @@ internal sealed class HubUnderTest : IAsyncDisposable
         await context.Response.WriteAsJsonAsync(model.Paths.Skip(from).Take(PageFiles).Select(model.GetEntry));
     }
 
-    private async Task ServeFileAsync(HttpContext context, string area, string name, string[] segments)
+    private async Task ServeFileAsync(HttpContext context, string area, string name, string revision, string[] segments)
     {
         var path = string.Join('/', segments);
-        if (!_models.TryGetValue(name, out var model))
+        if (!_models.TryGetValue(name, out var head))
         {
             await SendErrorAsync(context, 401, "RepoNotFound", "Invalid username or password.");
             return;
         }
+        var model = head.FindRevision(revision) ?? head;
         var content = model.Read(path);
         if (await InterceptAsync(context, area, path, content)) return;
         if (area == "resolve" && model.IsGated && context.Request.Headers.Authorization != $"Bearer {Token}")
@@ -230,7 +273,8 @@ internal sealed class HubUnderTest : IAsyncDisposable
             // A different host name, so that the client sees another server.
             context.Response.Headers.Location =
                 (model.IsLarge(path) ? Url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal) : "")
-                + $"/signed/{name}/{escaped}?X-Amz-Expires=3600&X-Amz-Signature={CountRequests("resolve")}";
+                + $"/signed/{name}/{escaped}?X-Amz-Expires=3600&X-Amz-Signature={CountRequests("resolve")}"
+                + (head.HasHistory ? $"&commit={model.Commit}" : "");
             return;
         }
         var request = new HubRequest(context, area, path, 0, content);
