@@ -221,8 +221,8 @@ internal sealed class HubUnderTest : IAsyncDisposable
         var page = int.Parse(context.Request.Query["p"].FirstOrDefault("0")!, CultureInfo.InvariantCulture);
         var remaining = newest.GetHistory().Skip(page * PageCommits).ToList();
         if (remaining.Count > PageCommits)
-            context.Response.Headers.Link =
-                string.Create(CultureInfo.InvariantCulture, $"<{Url}{context.Request.Path}?p={page + 1}>; rel=\"next\"");
+            context.Response.Headers.Link = string.Create(
+                CultureInfo.InvariantCulture, $"<{Url}{context.Request.Path}?p={page + 1}>; rel=\"next\"");
         await context.Response.WriteAsJsonAsync(remaining.Take(PageCommits)
             .Select(commit => new { id = commit.Commit, title = "Upload", date = commit.Modified.UtcDateTime }));
     }
