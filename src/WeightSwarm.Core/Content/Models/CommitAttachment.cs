@@ -41,6 +41,9 @@ public sealed record CommitAttachment(
     /// <summary>Raised by each withdrawal and relisting, so that the later decision wins without a clock.</summary>
     public uint Round { get; init; }
 
+    /// <summary>Whether it was attached only because it precedes a catalogued commit, and was not main since.</summary>
+    public bool IsHistory { get => field && Aliases.FindRef(GitRef.Main) is null; init; }
+
     /// <summary>Whether this value is the commit's withdrawal.</summary>
     public bool IsWithdrawn => uint.IsOddInteger(Round);
 

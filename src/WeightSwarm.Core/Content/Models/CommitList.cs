@@ -10,7 +10,9 @@ public sealed class CommitList
     {
         All = all;
         // A commit keeps the files with which it was first attached.
-        Listed = [.. all.Where(one => !one.IsWithdrawn).DistinctBy(one => (one.Model, one.Revision))];
+        var listed = all.Where(one => !one.IsWithdrawn).DistinctBy(one => (one.Model, one.Revision)).ToImmutableArray();
+        // History is attached after the commits that it precedes, and backwards.
+        Listed = [.. listed.Where(one => one.IsHistory).Reverse(), .. listed.Where(one => !one.IsHistory)];
     }
 
     /// <summary>The list of a model that has only its torrent's commit.</summary>
@@ -19,7 +21,7 @@ public sealed class CommitList
     /// <summary>One statement for each commit that was ever attached, oldest first.</summary>
     public ImmutableArray<CommitAttachment> All { get; }
 
-    /// <summary>The commits that are in effect, oldest first.</summary>
+    /// <summary>The commits that are in effect, oldest first. History counts as older than all others.</summary>
     public ImmutableArray<CommitAttachment> Listed { get; }
 
     /// <summary>The withdrawn commits, and rival file lists of the listed ones.</summary>
@@ -87,7 +89,7 @@ public sealed class CommitList
     internal static bool AreEqual(CommitAttachment a, CommitAttachment b) =>
         (a.Key, a.Round, a.Bytes, a.Files, a.AddedMs) == (b.Key, b.Round, b.Bytes, b.Files, b.AddedMs)
         && (a.ProofHash, a.WasPublic, a.LicenceTag) == (b.ProofHash, b.WasPublic, b.LicenceTag)
-        && a.Aliases.IsOffMain == b.Aliases.IsOffMain
+        && (a.Aliases.IsOffMain, a.IsHistory) == (b.Aliases.IsOffMain, b.IsHistory)
         && HaveSameItems(a.Aliases.Refs, b.Aliases.Refs) && HaveSameItems(a.Hazards, b.Hazards);
 
     private static bool HaveSameItems<T>(ImmutableArray<T> a, ImmutableArray<T> b) =>
@@ -100,11 +102,12 @@ public sealed class CommitList
         if (a.Round != b.Round) return a.Round > b.Round ? a : b;
         var refs = a.Aliases.Refs.Concat(b.Aliases.Refs)
             .OrderBy(one => one.Name != GitRef.Main).ThenBy(one => one.Name, StringComparer.Ordinal)
-            .ThenBy(one => !one.IsTag);
+            .ThenBy(one => (!one.IsTag, one.IsIncidental));
         return a with
         {
             Bytes = Math.Max(a.Bytes, b.Bytes),
             Files = Math.Max(a.Files, b.Files),
+            IsHistory = a.IsHistory && b.IsHistory,
             AddedMs = Math.Min(a.AddedMs, b.AddedMs),
             ProofHash = Nullable.Compare(a.ProofHash, b.ProofHash) >= 0 ? a.ProofHash : b.ProofHash,
             LicenceTag = string.CompareOrdinal(a.LicenceTag, b.LicenceTag) >= 0 ? a.LicenceTag : b.LicenceTag,

@@ -11,6 +11,9 @@ public sealed record GitRef(string Name, bool IsTag, long SeenMs)
     /// <summary>The name of the default branch.</summary>
     public const string Main = "main";
 
+    /// <summary>For main: whether its commit was requested as another revision, and so gets no history.</summary>
+    public bool IsIncidental { get; init; }
+
     /// <summary>Returns the short name of a reference: without refs/heads/ or refs/tags/, and main for HEAD.</summary>
     public static string Shorten(string name) => name.Split('/', 3) switch
     {

@@ -11,6 +11,9 @@ public sealed record ModelCommit(CatalogueEntry Entry, CommitAttachment? Attachm
     /// <summary>Whether the commit was attached to the entry, and so has its own manifest.</summary>
     public bool IsAttached => Attachment is not null;
 
+    /// <inheritdoc cref="CommitAttachment.IsHistory"/>
+    public bool IsHistory => Attachment?.IsHistory == true;
+
     /// <summary>The Git commit id, or the first 40 digits of the model's id if there is none.</summary>
     public string Id => Revision.Split('+')[0] is var id && ModelName.IsCommit(id) ? id : $"{ModelId}"[..40];
 

@@ -31,9 +31,11 @@ internal static class CommitCodec
         return new(RecordKind.Commit, subject, body, GossipRecordSet.CatalogueTtlMs);
     }
 
-    public static GitRef Map(V1.GitRef one) => new(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs));
+    public static GitRef Map(V1.GitRef one) =>
+        new(one.Name, one.Tag, (long)Math.Min(one.SeenMs, MaxSeenMs)) { IsIncidental = one.Incidental };
 
-    public static V1.GitRef Map(GitRef one) => new() { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs };
+    public static V1.GitRef Map(GitRef one) =>
+        new() { Name = one.Name, Tag = one.IsTag, SeenMs = (ulong)one.SeenMs, Incidental = one.IsIncidental };
 
     // Older daemons accept any attachment, and all nodes must keep the same records, so an invalid one is skipped.
     public static CommitAttachment? Map(V1.Attachment body, string model)
@@ -47,6 +49,7 @@ internal static class CommitCodec
         {
             ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
             Aliases = ModelAliases.Create(body.Refs.Select(Map), [], body.OffMain),
+            IsHistory = body.History,
             Hazards = [.. body.Hazards],
             WasPublic = body.WasPublic,
             Round = body.Round,
@@ -67,6 +70,7 @@ internal static class CommitCodec
             AddedMs = (ulong)attachment.AddedMs,
             Refs = { attachment.Aliases.Refs.Select(Map) },
             OffMain = attachment.Aliases.IsOffMain,
+            History = attachment.IsHistory,
             Hazards = { attachment.Hazards },
             WasPublic = attachment.WasPublic,
             Round = attachment.Round,

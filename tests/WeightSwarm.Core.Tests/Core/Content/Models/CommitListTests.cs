@@ -57,6 +57,19 @@ public sealed class CommitListTests
         }
     }
 
+    [Fact]
+    public void History_IsListedBeforeTheOtherCommits_UntilItBecomesMain()
+    {
+        var (release, parent) = (Create(1), Create(2) with { IsHistory = true });
+        var grandparent = Create(3) with { IsHistory = true };
+        var list = CommitList.Create([release, parent, grandparent]);
+        Assert.Equal([3, 2, 1], list.Listed.Select(one => one.AddedMs));
+
+        list = list.Merge([parent with { Aliases = ModelAliases.Create([new GitRef(GitRef.Main, false, 4)], []) }]);
+
+        Assert.Equal([3, 1, 2], list.Listed.Select(one => one.AddedMs));
+    }
+
     internal static CommitAttachment Create(int number) => new(
         "org/m", number.ToString("x40", CultureInfo.InvariantCulture), Hash256.Compute(BitConverter.GetBytes(number)),
         Bytes: 1, Files: 1, AddedMs: number);
@@ -69,11 +82,13 @@ public sealed class CommitListTests
             ProofHash = random.Next(2) == 0 ? null : Hash256.Compute([(byte)random.Next(2)]),
             AddedMs = random.Next(4),
             Round = (uint)Math.Max(0, random.Next(-6, 4)),
+            IsHistory = random.Next(2) == 0,
             WasPublic = random.Next(3) == 0,
             Hazards = [.. random.GetItems<string>(["contains-code", "contains-pickle"], random.Next(2))],
             Aliases = ModelAliases.Create(
                 random.GetItems<string>([GitRef.Main, "dev", "v1"], random.Next(3))
-                    .Select(name => new GitRef(name, random.Next(2) == 0, random.Next(3))),
+                    .Select(name => new GitRef(name, random.Next(2) == 0, random.Next(3)))
+                    .Select(one => one with { IsIncidental = random.Next(2) == 0 }),
                 [], isOffMain: random.Next(3) == 0),
         }),
     ];
