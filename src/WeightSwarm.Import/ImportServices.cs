@@ -4,6 +4,7 @@ using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.History;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Import.OriginChecks;
 using WeightSwarm.Import.Upgrades;
@@ -42,6 +43,10 @@ public static class ImportServices
             .AddSingleton<CommitAttacher>()
             .AddSingleton<FolderCommitAttacher>()
             .AddSingleton<HubCommitAttacher>()
+            .AddSingleton<HistoryRequests>()
+            .AddSingleton<HistoryAttacher>()
+            .AddSingleton<HistoryWalker>()
+            .AddSingleton<ChosenHubs>()
             .AddSingleton<MirroredCommits>()
             .AddSingleton<HuggingFaceClientFactory>()
             .AddSingleton<LocalHubFiles>()
@@ -78,6 +83,7 @@ public static class ImportServices
             .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)
             .AddHosted<DownloadCleaner>(StartupOrder.Jobs)
             .AddHosted<DownloadJobManager>(StartupOrder.Jobs)
+            .AddHosted<HistoryLoop>(StartupOrder.Commands)
             .AddHosted<ProofRetryLoop>(StartupOrder.Commands)
             .AddHosted<FollowLoop>(StartupOrder.Commands);
     }

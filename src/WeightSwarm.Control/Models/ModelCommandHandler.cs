@@ -60,7 +60,7 @@ public sealed class ModelCommandHandler(
         var names = entry.ListCommits().Select(commit => commit.Model).ToHashSet();
         var refs = MainHistory.ListRefs((view?.Models ?? []).Select(model => model.Entry).Append(entry)
             .Where(other => other.ListCommits().Any(commit => names.Contains(commit.Model))));
-        return entry.ListCommits().Select(commit => new CommitInfo
+        return entry.ListCommits().OrderBy(commit => !commit.IsHistory).Select(commit => new CommitInfo
         {
             Name = commit.Model,
             Revision = commit.Revision,

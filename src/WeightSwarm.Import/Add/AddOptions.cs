@@ -14,6 +14,9 @@ public enum AddTrigger
 
     /// <summary>A <c>follow</c> rule found an older model.</summary>
     Backfill,
+
+    /// <summary>A catalogued model has an earlier commit. This never starts a download job.</summary>
+    History,
 }
 
 /// <summary>The options of <c>add</c> that do not depend on where the model comes from.</summary>

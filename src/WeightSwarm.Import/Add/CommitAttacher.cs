@@ -50,7 +50,7 @@ public sealed class CommitAttacher(
         if (GitCommitProofVerifier.GetCommitId(commit.Revision) is not { } id) return null;
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var models = (snapshot.View?.Models ?? [])
-            .RemoveAll(model => !IsSameRepository(model.Entry, commit) || !HasWeights(snapshot, model, commit));
+            .RemoveAll(model => !IsSameRepository(model.Entry, commit) || !HasWeights(snapshot, model, commit.IsLocal));
         // A model that this node has proposed gains the commit too.
         models = models.AddRange(offers.ListPending()
             .Where(entry => IsSameRepository(entry, commit) && snapshot.View?.Find(entry.ModelId) is null)
@@ -164,10 +164,10 @@ public sealed class CommitAttacher(
         $"this commit has the weights of {entry.ShortName}, so only its changed small files are stored";
 
     // A sleeping holder is no reason to download the weights again, but a folder's may then be the last ones.
-    private static bool HasWeights(SwarmSnapshot snapshot, ModelView model, NewCommit commit)
+    internal static bool HasWeights(SwarmSnapshot snapshot, ModelView model, bool isLocal)
     {
         if (snapshot.Held.GetValueOrDefault(model.Entry.ModelId)?.Count == model.Entry.Slices) return true;
-        if (commit.IsLocal) return ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty;
+        if (isLocal) return ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty;
         return ModelHealthReport.FromView(snapshot.View! with { Models = [model] }, snapshot.Now).Models
             .All(health => health.WeightsRisk != ModelLossRisk.Lost);
     }

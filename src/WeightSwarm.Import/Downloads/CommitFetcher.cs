@@ -27,6 +27,9 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
     /// <summary>Whether to wait and retry when the server reports a rate limit. This can take minutes.</summary>
     internal bool WaitsForRateLimit { get; init; }
 
+    private TimeSpan StallTimeout =>
+        TimeSpan.FromMilliseconds(Math.Max(MinStallTimeoutMs, origins.Timings.OriginStallMs));
+
     /// <summary>
     /// Fetches the commit (40 hexadecimal digits) and the trees that lead to the files. The model is ORG/MODEL as named
     /// on the server. <paramref name="folder"/> is scratch space for git, on a disk with free space, and is deleted
@@ -34,19 +37,30 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
     /// </summary>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the server's address is not allowed.</exception>
-    internal async Task<GitCommitProof> FetchAsync(
+    internal Task<GitCommitProof> FetchAsync(
         HuggingFaceConnection access, string model, string commit, IReadOnlyList<string> paths, string folder,
-        Action<string> onRetry, CancellationToken cancellation)
+        Action<string> onRetry, CancellationToken cancellation) => RetryAsync(
+        access, model, remote => _source.FetchAsync(remote, commit, paths, folder, StallTimeout, cancellation), onRetry,
+        cancellation);
+
+    /// <summary>Like <see cref="FetchAsync"/>, for a commit and its ancestors up to a depth, in one request.</summary>
+    internal Task<FetchedCommits> FetchHistoryAsync(
+        HuggingFaceConnection access, string model, string commit, int depth, CancellationToken cancellation) =>
+        RetryAsync(
+            access, model,
+            remote => _source.FetchHistoryAsync(
+                remote, commit, depth, GitCommitFetcher.CreateTemporaryFolder(), StallTimeout, cancellation),
+            onRetry: _ => { }, cancellation);
+
+    private async Task<T> RetryAsync<T>(
+        HuggingFaceConnection access, string model, Func<GitRemote, Task<T>> fetch, Action<string> onRetry,
+        CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                var remote = await CreateRemoteAsync(access, model, cancellation);
-                return await _source.FetchAsync(
-                    remote, commit, paths, folder,
-                    TimeSpan.FromMilliseconds(Math.Max(MinStallTimeoutMs, origins.Timings.OriginStallMs)),
-                    cancellation);
+                return await fetch(await CreateRemoteAsync(access, model, cancellation));
             }
             catch (Exception e) when (
                 e is GitException { IsFinal: false } or SocketException && attempt < GetMaxAttempts(e))

@@ -12,7 +12,7 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed class DownloadJobRunner(
     IEnumerable<IDownloadSource> sources, DownloadSpace space, DownloadScheduler scheduler, DownloadCleaner cleaner,
-    ModelAdder adder, WorkPauseGate gate, Clock clock)
+    ModelAdder adder, HistoryRequests history, WorkPauseGate gate, Clock clock)
 {
     private const int MaxChangedRetries = 3;
 
@@ -92,6 +92,7 @@ public sealed class DownloadJobRunner(
             var result = await AddAsync(source, attempt, request, cancellation);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
             await cleaner.CleanUpAsync(job.Stored, result.Commit.ModelId);
+            history.Changed.Set();
             return result;
         }
         catch (CommandException e) when (e.Code is ErrorCode.DonationReturned

@@ -2,7 +2,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Content.Weights;
-using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -32,15 +31,14 @@ public sealed class HubCommitAttacher(
     {
         var (plan, torrent) = (found.Plan, found.Plan.SharedWeights!);
         var download = plan with { SharedWeights = null, Known = null };
-        if (await FetchFilesAsync(plan, client, cancellation) is not { } manifest) return download;
+        if (await FetchFilesAsync(plan, client, CommitAttachment.MaxTotalBytes, (_, _) => true, cancellation)
+            is not { } manifest) return download;
         var known = torrent.Entry.FindCommit($"{plan.Name}", plan.Revision);
         if (known is not null && known.ManifestHash != manifest.Hash) return download;
 
         var (proof, note) = known?.ProofHash is { } hash && store.GetSize(hash) is not null ? (hash, "")
             : await FetchProofAsync(found, manifest, cancellation);
-        var isPublic = !plan.Model.IsGated && PublicCommits.IsPublicHost(plan.Choice.Hub.Root.IdnHost);
-        var commit = plan.Commit with { WasPublic = isPublic };
-        if (attacher.Describe(torrent, commit, manifest, proof) is not { } attachment) return download;
+        if (attacher.Describe(torrent, plan.Commit, manifest, proof) is not { } attachment) return download;
         return plan with
         {
             Known = await attacher.PublishAsync(torrent.Entry, attachment, found.Options.Trigger, cancellation),
@@ -50,9 +48,13 @@ public sealed class HubCommitAttacher(
         };
     }
 
-    /// <summary>Stores the files that the torrent lacks, and lists all; null if they are not small after all.</summary>
-    private async Task<Manifest?> FetchFilesAsync(
-        HuggingFaceAddPlan plan, HuggingFaceClient client, CancellationToken cancellation)
+    /// <summary>
+    /// Stores the files that the torrent lacks, and lists all. Returns null if they are not small after all, need more
+    /// than <paramref name="maxBytes"/>, or <paramref name="mayStore"/> rejects a path and its content.
+    /// </summary>
+    internal async Task<Manifest?> FetchFilesAsync(
+        HuggingFaceAddPlan plan, HuggingFaceClient client, long maxBytes, Func<string, byte[], bool> mayStore,
+        CancellationToken cancellation)
     {
         var (model, torrent) = (plan.Model, plan.SharedWeights!);
         // Locating the files wakes their disk, which a commit proof makes unnecessary.
@@ -63,6 +65,7 @@ public sealed class HubCommitAttacher(
         var files = model.Files.ToDictionary(file => file, known.Find);
         var missing = model.Files.RemoveAll(file => files[file] is not null);
         if (!CommitAttachment.AreSmall([.. missing.Select(file => file.Bytes)])
+            || missing.Sum(file => file.Bytes) > maxBytes
             || OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin)
             return null;
 
@@ -74,7 +77,7 @@ public sealed class HubCommitAttacher(
                 origin.GetFileUrl(file.Path), (int)file.Bytes, gate.OnReceivedAsync, cancellation);
             var verified = files[file] = Verify(file, bytes);
             if (torrent.Manifest.Files.Contains(verified)) continue;
-            if (ReleaseFiles.IsWeights(file.Path, file.Bytes)) return null;
+            if (ReleaseFiles.IsWeights(file.Path, file.Bytes) || !mayStore(file.Path, bytes)) return null;
             store.PutAttached(bytes);
         }
         return Manifest.FromFiles(files.Values.OfType<ManifestFile>());
@@ -94,7 +97,6 @@ public sealed class HubCommitAttacher(
         return new(file.Path, file.Bytes, sha256, root);
     }
 
-    // This node may store none of the torrent, so the proof is compared with the Git ids that the files matched.
     private async Task<(Hash256? Hash, string Note)> FetchProofAsync(
         HuggingFaceLookupResult found, Manifest manifest, CancellationToken cancellation)
     {
@@ -106,18 +108,24 @@ public sealed class HubCommitAttacher(
             var fetched = await commits.FetchAsync(
                 found.Access, model.Name, model.Commit, paths, folder, _ => { }, cancellation);
             var bytes = fetched.ToBytes();
-            var (proof, problem) = CommitProofProvider.Check(bytes, found.Plan.Revision, manifest);
-            if (proof is null) return GitCommitProofBuilder.Mismatch(problem);
-            var ids = model.Files.Where(file => file.Sha256.Length == 0)
-                .ToDictionary(one => one.Path, one => one.GitId);
-            var other = proof.Chain.Files.FirstOrDefault(
-                file => !file.IsPointer && file.Id != ids.GetValueOrDefault(file.File.Path));
-            return other is null ? GitCommitProofBuilder.Saved(store.PutAttached(bytes), model.Commit)
-                : GitCommitProofBuilder.Mismatch($"'{other.File.Path}' differs from the file in the commit");
+            return FindMismatch(bytes, found.Plan, manifest) is { } problem ? GitCommitProofBuilder.Mismatch(problem)
+                : GitCommitProofBuilder.Saved(store.PutAttached(bytes), model.Commit);
         }
         catch (Exception e) when (e is GitException || Disk.IsError(e))
         {
             return GitCommitProofBuilder.None(e.Message);
         }
+    }
+
+    /// <summary>Says how a serialised proof contradicts a commit's files; null if it does not.</summary>
+    // This node may store none of the torrent, so the proof is compared with the Git ids that the files matched.
+    internal static string? FindMismatch(byte[] bytes, HuggingFaceAddPlan plan, Manifest manifest)
+    {
+        var (proof, problem) = CommitProofProvider.Check(bytes, plan.Revision, manifest);
+        if (proof is null) return problem;
+        var ids = plan.Model.Files.Where(one => one.Sha256.Length == 0).ToDictionary(one => one.Path, one => one.GitId);
+        var other = proof.Chain.Files.FirstOrDefault(
+            file => !file.IsPointer && file.Id != ids.GetValueOrDefault(file.File.Path));
+        return other is null ? null : $"'{other.File.Path}' differs from the file in the commit";
     }
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
@@ -51,6 +52,7 @@ public sealed record HuggingFaceAddPlan(
     {
         LicenceTag = Model.Licence?.Tag,
         RepositoryId = Model.Id ?? "",
+        WasPublic = !Model.IsGated && PublicCommits.IsPublicHost(Choice.Hub.Root.IdnHost),
         Aliases = Model.Aliases ?? ModelAliases.None,
     };
 

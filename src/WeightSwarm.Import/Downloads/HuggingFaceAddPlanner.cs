@@ -25,7 +25,8 @@ internal sealed record HuggingFaceLookupResult(
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 public sealed class HuggingFaceAddPlanner(
     HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
-    HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, SwarmHandle swarm, Clock clock)
+    HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, HistoryRequests history,
+    SwarmHandle swarm, Clock clock)
 {
     /// <summary>Describes the job that looks a model up in the background.</summary>
     internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
@@ -97,10 +98,15 @@ public sealed class HuggingFaceAddPlanner(
             plan = plan with { Notes = plan.Notes.Add(CommitAttacher.FormatNote(shared.Entry)) };
         else if (plan.Known is null)
             await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
+        if (isPreview && HistoryRequests.IsHead(plan))
+            plan = plan with { Notes = plan.Notes.Add(HistoryRequests.Note) };
         var found = new HuggingFaceLookupResult(plan, access, request.Options);
         // A rule's download may take over the space of the one that it replaces.
         if (found.Download is { Job.IsFollowed: false } download) space.Choose(download);
-        return isPreview ? found : found with { Plan = await matcher.RecordAsync(plan, cancellation) };
+        if (isPreview) return found;
+        found = found with { Plan = await matcher.RecordAsync(plan, cancellation) };
+        history.Record(found);
+        return found;
     }
 
     /// <summary>Adds notes about missing files to a plan, and finds the other models that it depends on.</summary>

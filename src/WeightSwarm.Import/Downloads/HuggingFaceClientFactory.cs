@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -10,7 +11,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Creates clients for Hugging Face or a mirror that obey the daemon's network settings.</summary>
 public sealed class HuggingFaceClientFactory(
     DaemonOptions options, HttpServerPorts ports, SwarmHandle swarm, LocalHubFiles localFiles,
-    AttachedFileThrottle throttle, Clock clock)
+    AttachedFileThrottle throttle, OriginRegistry origins, Clock clock)
 {
     private const long QuickTimeoutMs = 5_000;
 
@@ -34,7 +35,7 @@ public sealed class HuggingFaceClientFactory(
     public HuggingFaceClient Create(
         HuggingFaceModelReference choice, HuggingFaceConnection access,
         Func<TimeSpan, CancellationToken, Task>? waitForRateLimit, AddTrigger trigger = AddTrigger.Command) =>
-        new(choice, access.Token, options.WithCallerProxy(access.Proxy), () => swarm.Timings, clock)
+        new(choice, access.Token, CreateHttpClient(access), () => swarm.Timings, clock)
         {
             WaitForRateLimit = waitForRateLimit,
             Quota = GetQuota(access),
@@ -42,7 +43,7 @@ public sealed class HuggingFaceClientFactory(
             OnInspected = throttle.OnReceivedAsync,
             Pace = trigger == AddTrigger.Command || waitForRateLimit is null ? null : async cancellation =>
             {
-                while (GetQuota(access).Take(trigger == AddTrigger.Backfill) is { Ticks: > 0 } wait)
+                while (TakeRequest(GetQuota(access), trigger) is { Ticks: > 0 } wait)
                     await waitForRateLimit(wait, cancellation);
             },
         };
@@ -52,7 +53,7 @@ public sealed class HuggingFaceClientFactory(
         HuggingFaceModelReference choice, HuggingFaceConnection access,
         Func<TimeSpan, CancellationToken, Task> waitForRateLimit) =>
         new(
-            choice, access.Token, options.WithCallerProxy(access.Proxy),
+            choice, access.Token, CreateHttpClient(access),
             () => swarm.Timings with { OriginStallMs = QuickTimeoutMs }, clock)
         {
             MaxAttempts = 1,
@@ -60,4 +61,12 @@ public sealed class HuggingFaceClientFactory(
             Quota = GetQuota(access),
             WaitForRateLimit = waitForRateLimit,
         };
+
+    /// <summary>Creates the connection to a server. One that the owner did not choose counts as an origin.</summary>
+    internal RestrictedHttpClient CreateHttpClient(HuggingFaceConnection access) => access.IsFromCatalogue
+        ? origins.CreateClient()
+        : HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
+
+    private static TimeSpan TakeRequest(HuggingFaceQuota quota, AddTrigger trigger) =>
+        trigger == AddTrigger.History ? quota.TakeForHistory() : quota.Take(trigger == AddTrigger.Backfill);
 }

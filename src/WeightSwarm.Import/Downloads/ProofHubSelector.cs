@@ -31,11 +31,10 @@ public sealed class ProofHubSelector(
         var commit = result.Commit;
         if (commit.ProofHash is not null && commit.IsKnownPublic()) return result;
         if (!OriginLocation.NamesHubCommit(commit)) return result;
-        var proxy = ToVariables(request.Hub?.Proxy).WithoutCredentials();
         var saved = new V1.HubEnvironment
         {
             Endpoint = $"{OriginUrl.Parse(request.Hub?.Endpoint ?? "", out _)}",
-            Proxy = new V1.ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
+            Proxy = ToStored(ToVariables(request.Hub?.Proxy)),
         };
         if (!saved.Equals(store.Values.AdoptionHub.Get())) store.Values.AdoptionHub.Save(saved);
         if (request.Hub is null || result.Proposed || result.Existing
@@ -65,6 +64,13 @@ public sealed class ProofHubSelector(
         return hubs;
     }
 
-    private static ProxyEnvironmentVariables ToVariables(V1.ProxyEnvironment? proxy) =>
+    /// <summary>Converts proxy variables for the database, without their credentials.</summary>
+    internal static V1.ProxyEnvironment ToStored(ProxyEnvironmentVariables variables)
+    {
+        var proxy = variables.WithoutCredentials();
+        return new() { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy };
+    }
+
+    internal static ProxyEnvironmentVariables ToVariables(V1.ProxyEnvironment? proxy) =>
         proxy is null ? ProxyEnvironmentVariables.None : new(proxy.Https, proxy.Http, proxy.NoProxy);
 }

@@ -3,7 +3,6 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -14,7 +13,7 @@ namespace WeightSwarm.Import.Downloads;
 /// findable by name.
 /// </summary>
 internal sealed class PublicCommitRecorder(
-    CatalogueService catalogue, OriginRegistry origins, DaemonOptions options, SwarmHandle swarm, Clock clock)
+    CatalogueService catalogue, HuggingFaceClientFactory clients, SwarmHandle swarm, Clock clock)
 {
     /// <summary>Whether the answer of this hub would count, and is still needed.</summary>
     public bool ShouldAsk(ModelCommit commit, HuggingFaceConnection access) =>
@@ -26,8 +25,7 @@ internal sealed class PublicCommitRecorder(
     {
         var id = GitCommitProofVerifier.GetCommitId(commit.Revision)!;
         var target = new HuggingFaceModelReference(access.Server, commit.Repository, id);
-        var http = access.IsFromCatalogue ? origins.CreateClient()
-            : HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
+        var http = clients.CreateHttpClient(access);
         using var client = new HuggingFaceClient(target, "", http, () => swarm.Timings, clock) { MaxAttempts = 1 };
         using var info = (await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, id), cancellation)).Json;
         var model = HuggingFaceJsonParser.ReadModel(info.RootElement, target, hasToken: true);

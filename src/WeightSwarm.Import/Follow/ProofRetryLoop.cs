@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Follow;
 /// hubs are asked whether a commit is public.
 /// </summary>
 internal sealed partial class ProofRetryLoop(
-    FollowStore rules, DownloadJobManager jobs, MissingProofFetcher proofs, WorkPauseGate gate, SwarmHandle swarm,
+    ChosenHubs chosen, DownloadJobManager jobs, MissingProofFetcher proofs, WorkPauseGate gate, SwarmHandle swarm,
     ProofHubSelector hubs, PublicCommitRecorder publicCommits, CatalogueService catalogue, Clock clock,
     ILogger<ProofRetryLoop> log) : PeriodicLoop(clock)
 {
@@ -36,7 +36,7 @@ internal sealed partial class ProofRetryLoop(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
-        var sources = ListSources().ToLookup(source => source.Repository, source => source.Access);
+        var sources = chosen.ListByModel();
         // These jobs fetch their own proofs, or failed permanently, for example on a mirror without Git.
         var leftToJobs = jobs.List().Where(job => job.FinalProofError is not null || !job.IsFinished)
             .Select(job => (job.Stored.Model, job.Stored.Revision)).ToHashSet();
@@ -65,14 +65,14 @@ internal sealed partial class ProofRetryLoop(
             asked.GetValueOrDefault(access.Hub) is { Fetches: < MaxFetches, Failures: < MaxFailures };
     }
 
-    /// <summary>Lists the commits that may be tried now: the least tried first, then the unproved and newest.</summary>
+    /// <summary>Lists the commits that are due: the least tried first, then the unproved and newest releases.</summary>
     private List<ModelCommit> ListDue(SwarmView view) =>
     [
         .. view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
             .Where(commit => commit.ProofHash is null || !commit.IsKnownPublic())
             .Where(commit => GitCommitProofVerifier.GetCommitId(commit.Revision) is not null)
             .Where(commit => GetAttempts(commit).DueMs <= Clock.Now.MonotonicMs)
-            .OrderBy(commit => (GetAttempts(commit).Count, commit.ProofHash is not null)),
+            .OrderBy(commit => (GetAttempts(commit).Count, commit.IsHistory, commit.ProofHash is not null)),
     ];
 
     private (int Count, long DueMs) GetAttempts(ModelCommit commit) =>
@@ -83,16 +83,6 @@ internal sealed partial class ProofRetryLoop(
         var count = GetAttempts(commit).Count;
         _attempts[(commit.ModelId, commit.Revision)] =
             (count + 1, Clock.Now.MonotonicMs + Backoff.Compute(IntervalMs / 2, count, MaxRetryMs));
-    }
-
-    private IEnumerable<(string Repository, HuggingFaceConnection Access)> ListSources()
-    {
-        foreach (var follower in rules.All.Where(follower => !follower.Rule.IsMirror))
-            foreach (var repository in follower.State.Repositories.Values.Where(one => !one.IsGone))
-                yield return (repository.Key, follower.Access with { Token = "" });
-        foreach (var job in jobs.List())
-            if (job is { FinalProofError: null, Stored: HubDownloadJob { Outcome: JobOutcome.Succeeded } })
-                yield return (job.Stored.Model, job.Access with { Token = "" });
     }
 
     /// <summary>Returns false if this node's entry still lacks its proof, or the hub fails.</summary>

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Content.Models;
+
 namespace WeightSwarm.Import.Follow;
 
 /// <summary>Decides how long a repository's head must stay unchanged before it becomes another revision.</summary>
@@ -26,8 +28,9 @@ internal static class QuietTime
     {
         var sinceMs = repository.BusySinceMs > 0 ? repository.BusySinceMs : repository.SeenMs;
         var revisions = context.GetRevisions(repository);
+        bool IsRecent(CommitAttachment commit) => !commit.IsHistory && commit.AddedMs >= sinceMs;
         var excess = repository.Head is { IsSmall: true }
-            ? revisions.Max(model => (int?)model.Entry.Attachments.Count(one => one.AddedMs >= sinceMs)) - FreeCommits
+            ? revisions.Max(model => (int?)model.Entry.Attachments.Count(IsRecent)) - FreeCommits
             : revisions.Count(model => model.AddedMs >= sinceMs) - FreeRevisions;
         return Backoff.Compute(GetMinMs(context), 2 * excess ?? 0, MaxMs);
     }

@@ -50,7 +50,7 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
     /// <summary>Fetches the repository's branches and tags; empty if the server does not list them.</summary>
     internal Task<ImmutableArray<(GitRef Ref, string Commit)>> ReadRefsAsync(
         string name, CancellationToken cancellation) => TryReadRefsAsync(
-        new Uri($"{target.Hub.GetInfoUrl(name, "").AbsoluteUri}/refs"), HuggingFaceJsonParser.ReadRefs, cancellation);
+        target.Hub.GetRefsUrl(name), HuggingFaceJsonParser.ReadRefs, cancellation);
 
     /// <summary>Fetches the model's description and file list, without aliases or licence files.</summary>
     /// <exception cref="CommandException">The model does not exist or is not public, or the hub is
@@ -103,7 +103,7 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
         else if (!commit.StartsWith(requested, StringComparison.OrdinalIgnoreCase))
             yield return new GitRef(requested, target.Revision.StartsWith("refs/tags/", StringComparison.Ordinal), 0);
         foreach (var (one, _) in refs.Where(one => one.Commit == commit).OrderBy(one => one.Ref.Name != GitRef.Main))
-            yield return one;
+            yield return one with { IsIncidental = one.Name == GitRef.Main && requested != GitRef.Main };
     }
 
     /// <summary>Fetches a commit's licence files, and decides its licence.</summary>

@@ -42,15 +42,20 @@ internal sealed class HuggingFaceQuota(Clock clock)
 
     /// <summary>
     /// Counts a request and returns zero, or returns how long to wait before asking again. A backfill leaves 30 % of
-    /// the quota for checks and new releases, and those leave 5 % for the owner.
+    /// the quota for checks and new releases, and those leave 5 % for the owner. History leaves half.
     /// </summary>
-    public TimeSpan Take(bool isBackfill)
+    public TimeSpan Take(bool isBackfill) => Take(isBackfill ? 30 : 5, countsFiles: isBackfill);
+
+    /// <inheritdoc cref="Take(bool)"/>
+    public TimeSpan TakeForHistory() => Take(reservedPercent: 50, countsFiles: true);
+
+    private TimeSpan Take(int reservedPercent, bool countsFiles)
     {
         lock (_lock)
         {
             var waitMs = _resetMs - clock.Now.MonotonicMs;
-            var isSpent = _remaining * 100 <= _limit * (isBackfill ? 30 : 5)
-                || (isBackfill && _files > _limit * FilesPerRequest);
+            var isSpent = _remaining * 100 <= _limit * reservedPercent
+                || (countsFiles && _files > _limit * FilesPerRequest);
             if (isSpent && waitMs > 0) return TimeSpan.FromMilliseconds(waitMs);
             _remaining--;
             return TimeSpan.Zero;

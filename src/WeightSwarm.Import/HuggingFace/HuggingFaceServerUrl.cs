@@ -17,6 +17,13 @@ public sealed record HuggingFaceServerUrl(Uri Root)
     internal Uri GetTreeUrl(string model, string commit) =>
         Combine($"api/{DatasetName.GetTypedPath(model)}/tree/{commit}?recursive=true&expand=false");
 
+    /// <summary>Returns the URL that lists a commit and its ancestors, newest first.</summary>
+    internal Uri GetCommitsUrl(string model, string commit) =>
+        Combine($"api/{DatasetName.GetTypedPath(model)}/commits/{commit}");
+
+    /// <summary>Returns the URL that lists a repository's branches and tags.</summary>
+    internal Uri GetRefsUrl(string model) => Combine($"api/{DatasetName.GetTypedPath(model)}/refs");
+
     /// <summary>Returns the base URL for downloading the files of a commit.</summary>
     internal string GetFilesUrl(string model, string commit) => $"{Root.AbsoluteUri}{model}/resolve/{commit}/";
 

@@ -8,6 +8,9 @@ public sealed class WakeSignal
 {
     private TaskCompletionSource _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Whether the next wait will end at once.</summary>
+    public bool IsSet => Volatile.Read(ref _source).Task.IsCompleted;
+
     /// <summary>Wakes the current or the next waiter.</summary>
     public void Set() => Volatile.Read(ref _source).TrySetResult();
 

@@ -99,6 +99,7 @@ internal sealed class AttachmentKeeper(
         var (entry, index) = (model.Entry, store.Content.Attachments);
         var online = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
         var counted = index.ListStored(entry).ToHashSet();
+        var error = "";
         try
         {
             foreach (var group in model.Commits.Groups)
@@ -107,13 +108,19 @@ internal sealed class AttachmentKeeper(
                 foreach (var commit in group.Commits.Reverse().TakeWhile(_ => !gate.IsPaused))
                 {
                     if (index.IsComplete(entry, commit) && index.HasProof(commit)) continue;
-                    if (maxBytes <= 0) return BudgetUsedText;
+                    // History must leave room for the commits of a new release.
+                    var allowedBytes = commit.IsHistory ? maxBytes - CommitAttachment.MaxTotalBytes : maxBytes;
+                    if (allowedBytes <= 0)
+                    {
+                        error = BudgetUsedText;
+                        break;
+                    }
                     // Nodes that could not be dialled for one commit are not dialled for each of the others.
-                    if (!await fetcher.FetchAsync(entry, commit, sources, maxBytes, stopping)) sources = [];
+                    if (!await fetcher.FetchAsync(entry, commit, sources, allowedBytes, stopping)) sources = [];
                     maxBytes -= CountNewBytes(commit);
                 }
             }
-            return "";
+            return error;
         }
         catch (Exception e) when (e is CommandException || Disk.IsError(e))
         {

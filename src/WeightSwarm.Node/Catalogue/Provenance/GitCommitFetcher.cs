@@ -35,18 +35,36 @@ public sealed class GitCommitFetcher(Clock clock)
         GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan stallTimeout,
         CancellationToken cancellation)
     {
-        using var repository = new ScratchGitRepository(folder);
-        await using var proxy = remote.Connector is { } connector
-            ? new GitLoopbackProxy(remote, connector) : null;
-        await repository.RunAsync(
-            [
-                "fetch", "--quiet", "--depth=1", "--filter=blob:none", "--no-tags", "--no-write-fetch-head",
-                "--no-auto-maintenance", "--no-recurse-submodules", remote.Repository.AbsoluteUri, commit,
-            ],
-            GetSettings(remote, proxy?.Url ?? "", stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes,
-            clock.Time, cancellation);
-        // Hugging Face serves a symbolic link as the blob that git stores for it.
-        return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
+        using var fetched = await FetchHistoryAsync(remote, commit, depth: 1, folder, stallTimeout, cancellation);
+        return await fetched.GatherAsync(commit, paths, cancellation);
+    }
+
+    /// <summary>Like <see cref="FetchAsync"/>, for a commit and its ancestors. Depth 1 fetches no parent.</summary>
+    /// <exception cref="GitException">The commits cannot be fetched.</exception>
+    public async Task<FetchedCommits> FetchHistoryAsync(
+        GitRemote remote, string commit, int depth, string folder, TimeSpan stallTimeout,
+        CancellationToken cancellation)
+    {
+        var repository = new ScratchGitRepository(folder);
+        try
+        {
+            await using var proxy = remote.Connector is { } connector
+                ? new GitLoopbackProxy(remote, connector) : null;
+            await repository.RunAsync(
+                [
+                    "fetch", "--quiet", FormattableString.Invariant($"--depth={depth}"), "--filter=blob:none",
+                    "--no-tags", "--no-write-fetch-head", "--no-auto-maintenance", "--no-recurse-submodules",
+                    remote.Repository.AbsoluteUri, commit,
+                ],
+                GetSettings(remote, proxy?.Url ?? "", stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes,
+                clock.Time, cancellation);
+            return new FetchedCommits(repository);
+        }
+        catch
+        {
+            repository.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Reads a commit (40 hex digits) from a clone's objects folder, ignoring its configuration.</summary>
@@ -60,7 +78,7 @@ public sealed class GitCommitFetcher(Clock clock)
     /// <summary>Creates scratch space for git in the system's temporary folder.</summary>
     public static string CreateTemporaryFolder() => Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
 
-    private static GitCommitProof Gather(
+    internal static GitCommitProof Gather(
         ScratchGitRepository repository, string commit, IReadOnlyList<string> paths, bool followsLinks)
     {
         using var objects = new GitObjectReader(repository);

@@ -79,9 +79,15 @@ public sealed class StoredValues(Database database)
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
     /// <summary>How the latest <c>adopt</c> of a commit reached Hugging Face; null if none has recorded it.</summary>
-    public StoredValue<V1.HubEnvironment?> AdoptionHub => Text<V1.HubEnvironment>(
-        "adoption_hub", text => V1.HubEnvironment.Parser.ParseFrom(Convert.FromBase64String(text)),
-        hub => $"{Convert.ToBase64String(hub.ToByteArray())}");
+    public StoredValue<V1.HubEnvironment?> AdoptionHub => Hub("adoption_hub");
+
+    /// <summary>The hub from which a head was added, until its history has been read.</summary>
+    public StoredValue<V1.HubEnvironment?> HistoryHub(string model, string revision) =>
+        Hub($"history_hub:{model}@{revision}");
+
+    /// <summary>The latest of an entry's commits under a name whose history has been read.</summary>
+    public StoredValue<string?> HistoryHead(Hash256 entry, string model) =>
+        Text<string>($"history_head:{entry}:{model}", id => id, id => $"{id}");
 
     /// <summary>The networks for which this node has signed a site with a key derived from its own.</summary>
     internal StoredValue<ImmutableList<NetworkId>?> SiteNetworks => Text<ImmutableList<NetworkId>>(
@@ -184,6 +190,10 @@ public sealed class StoredValues(Database database)
 
     /// <summary>How often in a row the container was restarted for a missing volume; null if never.</summary>
     internal StoredValue<long?> VolumeRestarts => Number("volume-restarts");
+
+    private StoredValue<V1.HubEnvironment?> Hub(string key) => Text<V1.HubEnvironment>(
+        key, text => V1.HubEnvironment.Parser.ParseFrom(Convert.FromBase64String(text)),
+        hub => $"{Convert.ToBase64String(hub.ToByteArray())}");
 
     private StoredValue<long?> Number(string key) =>
         new(database, session => session.GetMeta(key), (session, value) => session.SetMeta(key, value));

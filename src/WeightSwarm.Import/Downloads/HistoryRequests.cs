@@ -1,0 +1,64 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Threading;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>
+/// Remembers the hub from which each head was added, until its history has been read. A restart loses only the token
+/// and the proxy's password. Thread-safe.
+/// </summary>
+public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys)
+{
+    /// <summary>Tells the reader of a preview that more than one commit is published.</summary>
+    public const string Note =
+        "earlier commits that need no other weights are published too, with their tags, in the background";
+
+    private readonly ConcurrentDictionary<(string Model, string Revision), HuggingFaceConnection> _connections = new();
+
+    /// <summary>Set when a head may have been catalogued.</summary>
+    internal WakeSignal Changed { get; } = new();
+
+    /// <summary>Whether a plan adds main, and not a revision at which main merely happens to be.</summary>
+    internal static bool IsHead(HuggingFaceAddPlan plan) =>
+        plan.Model.Aliases?.FindRef(GitRef.Main) is { IsIncidental: false };
+
+    /// <summary>Requests the history of a commit that is being added, if it is a head.</summary>
+    internal void Record(HuggingFaceLookupResult found)
+    {
+        var (plan, access, model) = (found.Plan, found.Access, $"{found.Plan.Name}");
+        if (!IsHead(plan))
+        {
+            // The user may have cancelled the download of the head, to add only this commit.
+            if (plan.Known is null) Remove(model, plan.Revision);
+            return;
+        }
+        using var key = keys.FindForModel(model);
+        if (key is null) return;
+        _connections[(model, plan.Revision)] = access with { Token = plan.Model.IsGated ? access.Token : "" };
+        store.Values.HistoryHub(model, plan.Revision)
+            .Save(new() { Endpoint = access.Hub, Proxy = ProofHubSelector.ToStored(access.Proxy) });
+        if (found.Download is null) Changed.Set();
+    }
+
+    /// <summary>Returns a request made since the daemon started, or null. Each request is a new instance.</summary>
+    internal HuggingFaceConnection? FindRecent(ModelCommit head) =>
+        _connections.GetValueOrDefault((head.Model, head.Revision));
+
+    /// <summary>Returns the hub of any open request, or null. Reads the database.</summary>
+    internal HuggingFaceConnection? Find(ModelCommit head)
+    {
+        if (FindRecent(head) is { } recent) return recent;
+        var saved = store.Values.HistoryHub(head.Model, head.Revision).Get();
+        return saved is null ? null : new(saved.Endpoint, Token: "", ProofHubSelector.ToVariables(saved.Proxy));
+    }
+
+    internal void Remove(string model, string revision)
+    {
+        _connections.TryRemove((model, revision), out _);
+        store.Values.HistoryHub(model, revision).Save(null);
+    }
+}
