@@ -204,9 +204,11 @@ public sealed class HuggingFaceApiEndpoint(
                 write = json => HuggingFaceApiJsonWriter.WritePaths(json, revision, paths, expand);
                 break;
             default:
+                // With an error code, hf would print its own text instead of the remedy.
                 throw new ModelEndpointException(
-                    StatusCodes.Status404NotFound, "EntryNotFound",
-                    "a WeightSwarm node does not serve files through Xet; set HF_HUB_DISABLE_XET=1");
+                    StatusCodes.Status400BadRequest, "",
+                    "a WeightSwarm node does not serve files through Xet; " +
+                    $"set {HuggingFaceClientSettings.DisableXet} and run the program again");
         }
         await HuggingFaceResponseWriter.WriteJsonAsync(context, write);
     }

@@ -22,7 +22,7 @@ internal static class HuggingFaceResponseRelay
         "Accept-Ranges", "Content-Disposition", "Content-Encoding", "Content-Range", "Content-Type", "ETag",
         "Last-Modified", "RateLimit", "RateLimit-Policy", "Retry-After", "X-Error-Code", "X-Error-Message",
         "X-HF-Warning", "X-Linked-ETag", "X-Linked-Size", "X-Repo-Commit", "X-Request-Id", "X-Xet-Hash",
-        "X-Xet-Refresh-Route",
+        "X-Xet-Refresh-Route", "X-Xet-Access-Token", "X-Xet-Cas-Url", "X-Xet-Token-Expiration",
     ];
 
     public static string? GetHeader(HttpResponseMessage response, string name) =>

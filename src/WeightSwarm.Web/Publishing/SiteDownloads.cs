@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
@@ -98,12 +99,12 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
         """);
 
     private Html RenderHub(string what, List<GatewayUrl> gateways, ImmutableArray<ManifestFile> files) => Html.Of($"""
-        <p><bdi>{what}</bdi>, with Hugging Face's program. The first setting keeps your token on your machine:</p>
+        <p><bdi>{what}</bdi>, with Hugging Face's program. The second setting keeps your token on your machine:</p>
         {Html.Each(gateways, gateway => ShellCommandMarkup.Line(FormatHubCommand(gateway, files)))}
         """);
 
     private string FormatHubCommand(GatewayUrl gateway, ImmutableArray<ManifestFile> files) =>
-        $"HF_HUB_DISABLE_IMPLICIT_TOKEN=1 HF_ENDPOINT={ShellQuoting.Quote($"{gateway}")} hf download "
+        string.Join(' ', HuggingFaceClientSettings.List($"{gateway}")) + " hf download "
         + ShellQuoting.Quote(DatasetName.GetId(_commit.Repository))
         + string.Concat(files.Select(file => $" {ShellQuoting.Quote(file.Path)}"))
         + (_commit.IsDataset ? " --repo-type dataset" : "")

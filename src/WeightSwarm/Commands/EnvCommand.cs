@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -11,7 +12,8 @@ namespace WeightSwarm.Cli.Commands;
 internal static class EnvCommand
 {
     // Stops clients from sending the user's Hugging Face token.
-    private const string WithholdToken = "export HF_HUB_DISABLE_IMPLICIT_TOKEN=1", UnsetToken = "unset HF_TOKEN";
+    private const string WithholdToken = $"export {HuggingFaceClientSettings.WithholdToken}";
+    private const string UnsetToken = "unset HF_TOKEN";
 
     // The first entry is the default, because most programs read these variables.
     private static readonly (string Tool, Func<string, string[]> Lines)[] _tools =
@@ -99,5 +101,6 @@ internal static class EnvCommand
         }
     }
 
-    private static string[] ForPython(string url) => [$"export HF_ENDPOINT={url}", WithholdToken];
+    private static string[] ForPython(string url) =>
+        [.. HuggingFaceClientSettings.List(url).Select(setting => $"export {setting}")];
 }

@@ -79,7 +79,10 @@ public sealed class PublishTests : IDisposable
         foreach (var gateway in gateways)
         {
             Assert.Contains($"href=\"{gateway}/seed/{id}/lab--m1/config.json\" rel=\"nofollow\"", page);
-            Assert.Contains($"_DISABLE_IMPLICIT_TOKEN=1 HF_ENDPOINT={gateway} hf download lab/m1 --revision ", page);
+            Assert.Contains(
+                $"HF_ENDPOINT={gateway} HF_HUB_DISABLE_IMPLICIT_TOKEN=1 HF_HUB_DISABLE_XET=1 " +
+                "hf download lab/m1 --revision ",
+                page);
             Assert.All(links, link => Assert.Contains(
                 $"{gateway}/seed/{id}/", Uri.UnescapeDataString(link), StringComparison.Ordinal));
         }

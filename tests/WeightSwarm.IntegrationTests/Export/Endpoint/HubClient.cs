@@ -17,6 +17,8 @@ internal static class HubClient
             (await RunResult.RunAsync(
                 "npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"], packageFolder,
                 _installTimeout)).Succeeded();
-        return await RunResult.RunAsync("node", [Path.Combine(packageFolder, script), .. arguments]);
+        // The tester's HF_* variables could hide a fault.
+        var path = $"PATH={Environment.GetEnvironmentVariable("PATH")}";
+        return await RunResult.RunAsync("env", ["-i", path, "node", Path.Combine(packageFolder, script), .. arguments]);
     }
 }

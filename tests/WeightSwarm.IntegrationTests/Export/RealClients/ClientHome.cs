@@ -28,6 +28,16 @@ internal sealed class ClientHome(string folder)
         (await CommandLineUnderTest.RunAsync(
             ["--state", node.State, "--json", .. command], Variables.GetValueOrDefault)).Succeeded().Json;
 
+    /// <summary>Sets the variables that <c>weightswarm env</c> prints for a node.</summary>
+    public async Task UseEndpointAsync(DaemonProcess node)
+    {
+        foreach (var line in (await AskAsync(node, "env")).GetProperty("lines").EnumerateArray())
+        {
+            var setting = line.GetString()!["export ".Length..].Split('=', 2);
+            Variables[setting[0]] = setting[1];
+        }
+    }
+
     private string[] BuildArguments(string[] command) =>
         ["-i", .. Variables.Select(variable => $"{variable.Key}={variable.Value}"), .. command];
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Export.Endpoint;
 using WeightSwarm.IntegrationTests.Export.Gateway;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Web;
@@ -18,8 +19,10 @@ public sealed class GatewayClientTests
         var target = internet.Work.At("downloaded");
 
         await internet.VisitAsync(
-            $"HF_ENDPOINT={GatewayInternet.GatewayUrl}", $"{prefix}/bin/hf", "download", NatSites.Model,
-            "--local-dir", target);
+        [
+            .. HuggingFaceClientSettings.List(GatewayInternet.GatewayUrl), $"{prefix}/bin/hf", "download",
+            NatSites.Model, "--local-dir", target,
+        ]);
 
         Directory.Delete(Path.Combine(target, ".cache"), recursive: true);
         ModelFolder.AssertSame(internet.Model, target);
@@ -54,9 +57,10 @@ public sealed class GatewayClientTests
             string[] command =
             [
                 .. (await sites.Internet.AddServerAsync(3 + file)).Wrapper, "env", "-i", $"HOME={sites.Work.Path}",
-                "HF_TOKEN=secret", "HF_HUB_DISABLE_IMPLICIT_TOKEN=1",
-                $"HF_ENDPOINT=http://{NatInternet.GetPublicAddress(0)}/gateway", $"{prefix}/bin/hf", "download",
-                "bench/crowd", SparseModel.GetFileName(file), "--local-dir", sites.Work.At("got"),
+                "HF_TOKEN=secret",
+                .. HuggingFaceClientSettings.List($"http://{NatInternet.GetPublicAddress(0)}/gateway"),
+                $"{prefix}/bin/hf", "download", "bench/crowd", SparseModel.GetFileName(file),
+                "--local-dir", sites.Work.At("got"),
             ];
             downloads.Add(RunResult.RunAsync(command[0], command[1..], within: TimeSpan.FromMinutes(10)));
         }

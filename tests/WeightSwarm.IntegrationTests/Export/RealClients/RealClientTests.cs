@@ -14,6 +14,9 @@ public sealed class RealClientTests : IAsyncLifetime
     private const string Model = "acme/Tiny-GGUF", Q4 = "Tiny-Q4_K_M.gguf", Q8 = "Tiny-Q8_0.gguf";
     private const string Template = "user {{ .Prompt }} assistant";
 
+    // Only for downloads from the test hub, which lists Xet hashes but has no Xet storage.
+    private const string WithoutXet = "HF_HUB_DISABLE_XET=1";
+
     private Swarm _swarm = null!;
     private HubRepository _repository = null!;
 
@@ -38,7 +41,7 @@ public sealed class RealClientTests : IAsyncLifetime
     {
         await AddFromHubAsync();
         var online = CreateHome("online");
-        online.Variables["HF_ENDPOINT"] = Endpoint;
+        await online.UseEndpointAsync(_swarm[1]);
         ModelFolder.AssertSame(_repository.Folder, await online.RunAsync("hf", "download", Model, "--quiet"));
 
         var offline = CreateHome("offline");
@@ -50,21 +53,39 @@ public sealed class RealClientTests : IAsyncLifetime
     }
 
     [RealClientFact]
+    public async Task Hf_WithTheHubsFileListInItsCache_NamesTheMissingSetting_AndLoadsWithEnv()
+    {
+        await AddFromHubAsync();
+        var home = CreateHome("home");
+        await using (var hub = await HubUnderTest.StartAsync(_repository))
+        {
+            hub.Misbehave = AddFileHeaders;
+            await home.RunAsync($"HF_ENDPOINT={hub.Url}", WithoutXet, "hf", "download", Model, "--include", Q4);
+        }
+
+        var error = await home.RunAsync($"HF_ENDPOINT={Endpoint}", "sh", "-c", $"! hf download {Model} 2>&1");
+        Assert.Contains("set HF_HUB_DISABLE_XET=1", error, StringComparison.Ordinal);
+
+        await home.UseEndpointAsync(_swarm[1]);
+        ModelFolder.AssertSame(_repository.Folder, await home.RunAsync("hf", "download", Model, "--quiet"));
+    }
+
+    [RealClientFact]
     public async Task Hf_DownloadWithoutCard_IsAdoptedWithTheHubsLicence_AndLoadsAfterTheHubIsGone()
     {
         var owner = CreateHome("owner");
         await using (var hub = await HubUnderTest.StartAsync(_repository))
         {
             hub.Misbehave = AddFileHeaders;
-            (owner.Variables["HF_ENDPOINT"], owner.Variables["HF_HUB_DISABLE_XET"]) = (hub.Url, "1");
-            await owner.RunAsync("hf", "download", Model, Q4);
+            owner.Variables["HF_ENDPOINT"] = hub.Url;
+            await owner.RunAsync(WithoutXet, "hf", "download", Model, Q4);
             var adopted = GetAdopted(await owner.AskAsync(_swarm[0], "adopt", "--yes"));
             Assert.Equal($"{Model} Apache-2.0", $"{adopted.GetProperty("name")} {adopted.GetProperty("licence")}");
         }
         await _swarm.WaitForCopiesAsync(_swarm[1], Model, 2);
 
         var reader = CreateHome("reader");
-        reader.Variables["HF_ENDPOINT"] = Endpoint;
+        await reader.UseEndpointAsync(_swarm[1]);
         var file = await reader.RunAsync("hf", "download", Model, Q4, "--revision", _repository.Commit, "--quiet");
         Assert.Equal(_repository.Read(Q4), await File.ReadAllBytesAsync(file));
     }

@@ -11,7 +11,10 @@ public class EnvTests
     public async Task Env_WithoutTool_PrintsShellExports()
     {
         var run = await FakeDaemon.Run(_status, "env");
-        Assert.Equal("export HF_ENDPOINT=http://127.0.0.1:7001\nexport HF_HUB_DISABLE_IMPLICIT_TOKEN=1\n", run.Out);
+        Assert.Equal(
+            "export HF_ENDPOINT=http://127.0.0.1:7001\nexport HF_HUB_DISABLE_IMPLICIT_TOKEN=1\n" +
+            "export HF_HUB_DISABLE_XET=1\n",
+            run.Out);
         Assert.Equal("", run.Error);
     }
 
@@ -25,7 +28,7 @@ public class EnvTests
             daemon.Control.Requests[^1] is StatusRequest ? _status : new SettingsReply { Settings = { hub } },
         }.ToAsyncEnumerable();
         var run = await daemon.RunAsync(new CliRun { IsTerminal = true }, ["env"]);
-        Assert.Equal("export HF_ENDPOINT=http://127.0.0.1:7001\n", run.Out);
+        Assert.Equal("export HF_ENDPOINT=http://127.0.0.1:7001\nexport HF_HUB_DISABLE_XET=1\n", run.Out);
         Assert.Contains(hub.Value, run.Error, StringComparison.Ordinal);
     }
 
