@@ -169,6 +169,24 @@ public sealed class PartialModelTests(PartialModelFixture node) : IClassFixture<
     }
 
     [Fact]
+    public async Task Fallback_ForwardsUnknownReads_AndXetTokens()
+    {
+        await node.SetFallbackAsync(node.Hub.Url);
+        node.Hub.Misbehave = async request =>
+        {
+            request.Response.Headers["X-Xet-Access-Token"] = "read";
+            await request.Response.WriteAsync("from the hub");
+            return true;
+        };
+
+        Assert.Equal("from the hub", (await node.SendAsync("GET /api/kernels/acme/k/refs")).Body);
+        Assert.Equal("from the hub", (await node.SendAsync("GET /kernels/acme/k/resolve/main/a.so")).Body);
+        Assert.Equal(405, (await node.SendAsync("POST /api/kernels/acme/k/commit/main")).Status);
+        var token = await node.SendAsync($"GET /api/models/{Uncatalogued}/xet-read-token/main");
+        Assert.Equal("read", token["X-Xet-Access-Token"]);
+    }
+
+    [Fact]
     public async Task Fallback_DoesNotForwardWritesBrowsersOrOtherPages()
     {
         await node.SetFallbackAsync(node.Hub.Url);

@@ -9,6 +9,10 @@ public class ProxiedHuggingFaceRoutesTests
     [InlineData("/org/m/resolve/refs%2Fpr%2F4/a%20b/c%3F%23.json")]
     [InlineData("/datasets/org/d/resolve/main/train.csv")]
     [InlineData("/api/models/org/m/tree/main/a%2Fb")]
+    [InlineData("/api/kernels/org/k/tree/main")]
+    [InlineData("/api/future")]
+    [InlineData("/kernels/org/k/resolve/main/build/a.so")]
+    [InlineData("/buckets/org/b/resolve/a.bin")]
     [InlineData("/api/whoami-v2")]
     [InlineData("/v2/org/m/blobs/sha256:00")]
     public void ReadRoute_KeepsItsPathBelowTheHub(string path)
@@ -22,6 +26,10 @@ public class ProxiedHuggingFaceRoutesTests
 
     [Theory]
     [InlineData("/")]
+    [InlineData("/metrics")]
+    [InlineData("/~0123456789abcdef0123456789abcdef/m/resolve/main/a")]
+    [InlineData("/api/Settings%2Ftokens")]
+    [InlineData("/api/models/org/m/xet-write-token/main")]
     [InlineData("/settings/tokens")]
     [InlineData("/api/settings/resolve/a/b")]
     [InlineData("/api/models/../../settings")]
