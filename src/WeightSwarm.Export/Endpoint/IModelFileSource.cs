@@ -22,6 +22,9 @@ public interface IVerifiedFileReader : IDisposable
     /// <exception cref="ModelEndpointException">They are not worth waiting for.</exception>
     Task<ReadDelay> WaitAsync(long offset, CancellationToken cancellation);
 
+    /// <summary>Estimates the time until the missing bytes can be read; 0 if it is unknown.</summary>
+    long EstimateWaitMs() => 0;
+
     /// <summary>Keeps fetching after disposal, because the client is to come back after a delay.</summary>
     void ExpectRetry(TimeSpan delay)
     {

@@ -93,9 +93,12 @@ public sealed class OllamaRegistryHandler(
     {
         ModelEndpointException? unavailable = null;
         var isValid = Hash256.TryParseHex(digest.Replace("sha256:", "", StringComparison.Ordinal), out var hash);
+        var awaited = new HashSet<Hash256>();
         foreach (var named in isValid ? revisions : [])
             try
             {
+                // A model's commits share their sources, so the client must not wait once for each of them.
+                if (named.Entries.All(commit => awaited.Contains(commit.ModelId))) continue;
                 if (await TrySendBlobAsync(context, await library.OpenAsync(named, context.RequestAborted), hash))
                     return;
             }
@@ -104,6 +107,7 @@ public sealed class OllamaRegistryHandler(
             {
                 // Another revision may have the same file.
                 unavailable ??= error;
+                if (error.IsTemporary) awaited.UnionWith(named.Entries.Select(commit => commit.ModelId));
                 context.Response.Clear();
             }
         throw unavailable ?? CreateNotFoundError(

@@ -14,7 +14,7 @@ internal sealed partial class ReplicaFileSource(
 {
     public async Task<IVerifiedFileReader> OpenAsync(ServedModelFile file, ByteRange range, HttpContext context)
     {
-        if (file.Attached is { } attached) return await attached.OpenAsync(context.RequestAborted);
+        if (file.Attached is { } attached) return attached.Open();
         var read = await fetcher.RequestAsync(file, range, context);
         return new Reader(read, context.Response, table, fetcher, damage, log);
     }

@@ -1,31 +1,74 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Endpoint;
 
 /// <summary>A file of an attached commit, which is sent from the node's store instead of from pieces.</summary>
-internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit, AttachmentFetcher Fetcher)
+internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit, AttachmentFetcher Fetcher, Clock Clock)
 {
-    /// <summary>Verifies the file, and opens it for reading.</summary>
-    /// <exception cref="ModelEndpointException">No reachable node has the file.</exception>
-    public async Task<IVerifiedFileReader> OpenAsync(CancellationToken cancellation) => new Reader(
-        await Fetcher.OpenAsync(Commit, File, cancellation) ?? throw ModelEndpointException.Temporary(
-            $"{File.Path} of this commit is unavailable, or a pause is holding it back; " +
-            $"{Commit.Entry.ShortName} has the same weights"));
+    public bool IsStored => Fetcher.IsStored(File);
 
-    private sealed class Reader(FileStream source) : IVerifiedFileReader
+    /// <summary>
+    /// Opens the file, which is fetched if necessary. It has only one hash, so no byte can be read until all have
+    /// arrived. The fetch outlives the reader, which owns <paramref name="subscription"/>.
+    /// </summary>
+    public IVerifiedFileReader Open(IDisposable? subscription = null) => new Reader(this, subscription);
+
+    private sealed class Reader(ServedAttachedFile file, IDisposable? subscription) : IVerifiedFileReader
     {
+        private static readonly TimeSpan _waitTime = TimeSpan.FromMilliseconds(250);
+
         private readonly byte[] _buffer = new byte[64 << 10];
+        private FileStream? _source;
+        private Task? _fetch;
+        private Instant _waitingSince;
+        private long _pendingAtStart;
 
         public async Task<ReadOnlyMemory<byte>> ReadAsync(long offset, CancellationToken cancellation)
         {
-            source.Position = offset;
-            return _buffer.AsMemory(0, await source.ReadAsync(_buffer, cancellation));
+            // Checked first, because the fetch may end just after the store has been searched.
+            var endedFetch = _fetch is { IsCompleted: true } ? _fetch : null;
+            _source ??= file.Fetcher.OpenStored(file.File);
+            if (_source is not null)
+            {
+                _source.Position = offset;
+                return _buffer.AsMemory(0, await _source.ReadAsync(_buffer, cancellation));
+            }
+            if (endedFetch is null) return default;
+            await endedFetch;
+            throw ModelEndpointException.Temporary(
+                $"{file.File.Path} of this commit is unavailable, or a pause is holding it back; " +
+                $"{file.Commit.Entry.ShortName} has the same weights");
         }
 
-        public Task<ReadDelay> WaitAsync(long offset, CancellationToken cancellation) =>
-            throw new EndOfStreamException("the file has been truncated");
+        public async Task<ReadDelay> WaitAsync(long offset, CancellationToken cancellation)
+        {
+            if (_source is not null) throw new EndOfStreamException("the file has been truncated");
+            if (_fetch is null)
+            {
+                (_waitingSince, _pendingAtStart) = (file.Clock.Now, CountPendingBytes());
+                _fetch = file.Fetcher.FetchAsync(file.Commit, dials: true, cancellation);
+            }
+            await _fetch.WaitAsync(_waitTime, file.Clock.Time, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return new ReadDelay("is still arriving from the nodes that store it; try again later");
+        }
 
-        public void Dispose() => source.Dispose();
+        public long EstimateWaitMs()
+        {
+            var pending = CountPendingBytes();
+            var received = _pendingAtStart - pending;
+            var isArriving = _fetch is { IsCompleted: false } && received > 0;
+            return isArriving ? pending * file.Clock.Now.Since(_waitingSince) / received : 0;
+        }
+
+        public void Dispose()
+        {
+            _source?.Dispose();
+            subscription?.Dispose();
+        }
+
+        private long CountPendingBytes() => file.Fetcher.CountPendingBytes(file.Commit, file.File);
     }
 }

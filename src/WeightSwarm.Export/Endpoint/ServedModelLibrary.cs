@@ -218,7 +218,7 @@ public sealed class ServedModelLibrary(
         return content.CommitManifest.Files.Select((file, at) =>
             new ServedModelFile(stored, indexes.GetValueOrDefault(file, -1), content.Commit, proof?.Chain.Files[at])
             {
-                Attached = indexes.ContainsKey(file) ? null : new(file, content.Commit, attachments),
+                Attached = indexes.ContainsKey(file) ? null : new(file, content.Commit, attachments, clock),
             });
     }
 

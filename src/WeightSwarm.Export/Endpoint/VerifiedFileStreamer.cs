@@ -56,11 +56,12 @@ public sealed class VerifiedFileStreamer(
         return buffer;
     }
 
-    /// <summary>Whether reading a file that is not empty needs no download of a slice.</summary>
+    /// <summary>Whether reading a file that is not empty needs no download.</summary>
     internal bool IsHeld(ServedModelFile file)
     {
+        if (file.Attached is { } attached) return attached.IsStored;
         var entry = file.Content.Entry;
-        return file.Attached is not null || Enumerable.Range(file.Layout.FirstPiece, file.Layout.Pieces)
+        return Enumerable.Range(file.Layout.FirstPiece, file.Layout.Pieces)
             .All(piece => table.GetSliceState(entry.ModelId, entry.GetSliceIndex(piece)).Held);
     }
 
@@ -94,7 +95,8 @@ public sealed class VerifiedFileStreamer(
         }
         catch (ModelEndpointException error) when (error.IsTemporary && !context.Response.HasStarted)
         {
-            error.RetryAfter = _delays.Next(file.File.Sha256, range.First, clock.Now.MonotonicMs);
+            error.RetryAfter = _delays.Next(
+                file.File.Sha256, range.First, clock.Now.MonotonicMs, reader?.EstimateWaitMs() ?? 0);
             reader?.ExpectRetry(error.RetryAfter);
             throw;
         }

@@ -18,7 +18,6 @@ public sealed class GatewayFileSource(
         if (file.Attached is not { } attached)
             return new GatewayFileReader(file, range, Visitor.From(context), policy, buffer, fetcher, clock);
         await policy.GetModelAsync(file.Content.Entry.ModelId, context.RequestAborted);
-        using var interest = subscriptions.Subscribe(file.Content.Entry.ModelId);
-        return await attached.OpenAsync(context.RequestAborted);
+        return attached.Open(subscriptions.Subscribe(file.Content.Entry.ModelId));
     }
 }

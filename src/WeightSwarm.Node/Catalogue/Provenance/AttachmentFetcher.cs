@@ -13,8 +13,11 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <summary>Gets the files of attached commits from this node's store or from other nodes. Thread-safe.</summary>
 public sealed class AttachmentFetcher(
     PeerMetadataFetcher fetcher, ContentAddressedStore store, DeclinedHashMatcher declined, SwarmHandle swarm,
-    IHostApplicationLifetime lifetime)
+    IHostApplicationLifetime lifetime, Clock clock)
 {
+    // Long enough for a fast line to show that one of a commit's files is lost.
+    private static readonly TimeSpan _outcomeWait = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<(Hash256 Model, Hash256 Manifest), Lazy<Task<Outcome>>> _running = new();
 
     private enum Outcome
@@ -35,11 +38,19 @@ public sealed class AttachmentFetcher(
         await FetchSharedAsync(commit, dials, cancellation) == Outcome.Complete;
 
     /// <summary>
-    /// Fetches a commit in the same way, and returns whether a name should still lead to it: it is complete, or only a
-    /// pause keeps its files away.
+    /// Fetches a commit in the same way, and returns whether a name should still lead to it: it is complete, its files
+    /// are arriving, or only a pause keeps them away.
     /// </summary>
-    public async Task<bool> IsObtainableAsync(ModelCommit commit, bool dials, CancellationToken cancellation) =>
-        await FetchSharedAsync(commit, dials, cancellation) != Outcome.Unavailable;
+    public async Task<bool> IsObtainableAsync(ModelCommit commit, bool dials, CancellationToken cancellation)
+    {
+        var fetch = FetchSharedAsync(commit, dials, cancellation);
+        while (await Task.WhenAny(fetch, Task.Delay(_outcomeWait, clock.Time, cancellation)) != fetch)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (ListMissingFiles(commit).Any(file => fetcher.GetReceivedBytes(file.Hash) > 0)) return true;
+        }
+        return await fetch != Outcome.Unavailable;
+    }
 
     /// <summary>Fetches a commit for the owner's own command, which runs even while this node is paused.</summary>
     /// <exception cref="TransferPausedException">Only a paused node has one of the files.</exception>
@@ -70,13 +81,15 @@ public sealed class AttachmentFetcher(
     public async Task<byte[]?> ReadAsync(Hash256 model, AttachedContent content, CancellationToken cancellation) =>
         await TryGetAsync(content, await swarm.GetHoldersAsync(model, cancellation), FetchLimits.Rate, cancellation);
 
-    /// <summary>Opens an attached file that has just been verified; null if no reachable node has it.</summary>
-    public async Task<FileStream?> OpenAsync(ModelCommit commit, ManifestFile file, CancellationToken cancellation)
-    {
-        if (store.Open(file.Sha256) is { } stored) return stored;
-        await FetchAsync(commit, dials: true, cancellation);
-        return store.Open(file.Sha256);
-    }
+    /// <summary>Whether this node has an attached file.</summary>
+    public bool IsStored(ManifestFile file) => store.GetSize(file.Sha256) is not null;
+
+    /// <summary>Verifies and opens an attached file; null if this node has no intact copy.</summary>
+    public FileStream? OpenStored(ManifestFile file) => store.Open(file.Sha256);
+
+    /// <summary>Counts the bytes that a commit's fetch still has to receive before one of its files is whole.</summary>
+    public long CountPendingBytes(ModelCommit commit, ManifestFile file) => ListMissingFiles(commit)
+        .Where(one => one.MaxBytes <= file.Bytes).Sum(one => one.MaxBytes - fetcher.GetReceivedBytes(one.Hash));
 
     /// <summary>Fetches up to <paramref name="maxBytes"/> of a commit, and returns whether it is complete.</summary>
     internal async Task<bool> FetchAsync(
@@ -91,6 +104,13 @@ public sealed class AttachmentFetcher(
         {
             return false;
         }
+    }
+
+    private IEnumerable<AttachedContent> ListMissingFiles(ModelCommit commit)
+    {
+        if (commit.Attachment is not { } attached) return [];
+        var files = store.Attachments.FindFiles(commit.Entry, attached) ?? [];
+        return files.Where(file => store.GetSize(file.Hash) is null);
     }
 
     private async Task<Outcome> FetchSharedAsync(ModelCommit commit, bool dials, CancellationToken cancellation)

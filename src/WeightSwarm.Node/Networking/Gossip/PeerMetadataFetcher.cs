@@ -35,6 +35,10 @@ public sealed class PeerMetadataFetcher(
 
     // Responses identify the content, not the requester, so requests for one hash must be serialised.
     private readonly ConcurrentDictionary<Hash256, Task> _pendingFetches = new();
+    private readonly ConcurrentDictionary<Hash256, Download> _downloads = new();
+
+    /// <summary>Returns how many bytes of a running fetch have arrived; 0 if none is running.</summary>
+    internal int GetReceivedBytes(Hash256 hash) => _downloads.TryGetValue(hash, out var running) ? running.Offset : 0;
 
     /// <summary>
     /// Returns the content with this SHA-256 and saves it in the store; null if no reachable peer has it. The
@@ -47,6 +51,7 @@ public sealed class PeerMetadataFetcher(
         Hash256 hash, long maxBytes, IReadOnlyList<NodeId> holders, CancellationToken cancellation,
         Func<byte[], bool>? isValid = null, FetchLimits limits = FetchLimits.None)
     {
+        var download = new Download(hash, maxBytes, limits);
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         while (store.GetSize(hash) is null && _pendingFetches.GetOrAdd(hash, turn.Task) is var first
             && first != turn.Task)
@@ -54,13 +59,15 @@ public sealed class PeerMetadataFetcher(
         try
         {
             if (store.Read(hash).Bytes is { } local) return isValid?.Invoke(local) != false ? local : null;
-            var bytes = await FetchAsync(new Download(hash, maxBytes, limits), holders, cancellation);
+            _downloads[hash] = download;
+            var bytes = await FetchAsync(download, holders, cancellation);
             if (bytes is null || isValid?.Invoke(bytes) == false) return null;
             store.Put(bytes);
             return bytes;
         }
         finally
         {
+            _downloads.TryRemove(KeyValuePair.Create(hash, download));
             _pendingFetches.TryRemove(KeyValuePair.Create(hash, turn.Task));
             turn.SetResult();
         }

@@ -60,13 +60,17 @@ public sealed class AttachmentIndex(ContentAddressedStore store)
 
     private bool IsStored(Hash256 hash) => store.GetSize(hash) is not null;
 
-    private AttachedContent[]? FindFiles(CatalogueEntry entry, CommitAttachment commit)
+    /// <summary>
+    /// Lists a commit's attached files; null without its manifests. The smallest come first, so that a reader of the
+    /// configuration does not wait for the tokenizer.
+    /// </summary>
+    internal AttachedContent[]? FindFiles(CatalogueEntry entry, CommitAttachment commit)
     {
         var key = (commit.ManifestHash, entry.ManifestHash);
         if (_files.TryGetValue(key, out var known)) return known;
         if (Read(entry, commit) is not ({ } manifest, { } torrent)) return null;
         return _files[key] =
-            [.. CommitAttachment.ListFiles(manifest, torrent)
+            [.. CommitAttachment.ListFiles(manifest, torrent).OrderBy(one => one.Bytes)
                 .Select(one => new AttachedContent(one.Sha256, one.Bytes))];
     }
 
