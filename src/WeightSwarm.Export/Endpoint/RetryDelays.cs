@@ -24,8 +24,8 @@ internal sealed class RetryDelays
             var firstMs = isKnown ? times.FirstMs : nowMs;
             if (_refused.Count >= MaxEntries) _refused.Remove(_refused.MinBy(entry => entry.Value.LastMs).Key);
             var usualMs = Math.Min(MinMs + nowMs - firstMs, MaxMs);
-            // Only half, because the line may become faster.
-            var delayMs = Math.Clamp(expectedWaitMs / 2, usualMs, MaxStretch * usualMs);
+            // Less than expected, because the line may become faster.
+            var delayMs = Math.Clamp(expectedWaitMs * 3 / 4, usualMs, MaxStretch * usualMs);
             // The refusal must still be known when the client returns.
             _refused[(file, offset)] = (firstMs, nowMs + delayMs - usualMs);
             return TimeSpan.FromMilliseconds(delayMs);

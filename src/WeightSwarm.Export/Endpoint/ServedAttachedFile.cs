@@ -48,7 +48,7 @@ internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit,
             if (_fetch is null)
             {
                 (_waitingSince, _pendingAtStart) = (file.Clock.Now, CountPendingBytes());
-                _fetch = file.Fetcher.FetchAsync(file.Commit, dials: true, cancellation);
+                _fetch = FetchAsync(cancellation);
             }
             await _fetch.WaitAsync(_waitTime, file.Clock.Time, cancellation)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -68,6 +68,9 @@ internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit,
             _source?.Dispose();
             subscription?.Dispose();
         }
+
+        private async Task FetchAsync(CancellationToken cancellation) =>
+            await file.Fetcher.FetchAsync(file.Commit, dials: true, cancellation);
 
         private long CountPendingBytes() => file.Fetcher.CountPendingBytes(file.Commit, file.File);
     }
