@@ -169,20 +169,20 @@ public sealed class PartialModelTests(PartialModelFixture node) : IClassFixture<
     }
 
     [Fact]
-    public async Task Fallback_ForwardsUnknownReads_AndXetTokens()
+    public async Task Fallback_ForwardsUnknownReads_AndRelaysXetHeaders()
     {
         await node.SetFallbackAsync(node.Hub.Url);
-        node.Hub.Misbehave = async request =>
+        node.Hub.Misbehave = request =>
         {
             request.Response.Headers["X-Xet-Access-Token"] = "read";
-            await request.Response.WriteAsync("from the hub");
-            return true;
+            return Task.FromResult(true);
         };
 
-        Assert.Equal("from the hub", (await node.SendAsync("GET /api/kernels/acme/k/refs")).Body);
-        Assert.Equal("from the hub", (await node.SendAsync("GET /kernels/acme/k/resolve/main/a.so")).Body);
+        // The message is the test hub's.
+        Assert.Equal("no such page", (await node.SendAsync("GET /api/kernels/acme/k/refs"))["X-Error-Message"]);
+        Assert.Equal("no such page", (await node.SendAsync("GET /kernels/acme/k/resolve/main/a"))["X-Error-Message"]);
         Assert.Equal(405, (await node.SendAsync("POST /api/kernels/acme/k/commit/main")).Status);
-        var token = await node.SendAsync($"GET /api/models/{Uncatalogued}/xet-read-token/main");
+        var token = await node.SendAsync($"GET /api/models/{Uncatalogued}/tree/main");
         Assert.Equal("read", token["X-Xet-Access-Token"]);
     }
 

@@ -45,7 +45,7 @@ internal sealed class GatewayInternet : IAsyncDisposable
     /// <summary>The prefix that runs a command as the visitor, who has only the proxy.</summary>
     public string[] Visitor =>
     [
-        .. GetWrapper(Campus), "env", $"HTTPS_PROXY={Proxy}", $"HOME={Work.At("home")}",
+        .. GetWrapper(Campus), "env", .. ListUnsetOptions(), $"HTTPS_PROXY={Proxy}", $"HOME={Work.At("home")}",
         $"SSL_CERT_FILE={Work.At("site.crt")}", $"CURL_CA_BUNDLE={Work.At("site.crt")}",
     ];
 
@@ -67,6 +67,10 @@ internal sealed class GatewayInternet : IAsyncDisposable
 
     public async Task<RunResult> VisitAsync(params string[] command) =>
         (await RunResult.RunAsync(Visitor[0], [.. Visitor[1..], .. command])).Succeeded();
+
+    // The tester's own settings for hf could hide a fault.
+    private static IEnumerable<string> ListUnsetOptions() => Environment.GetEnvironmentVariables().Keys.Cast<string>()
+        .Where(name => name.StartsWith("HF_", StringComparison.Ordinal)).Select(name => $"--unset={name}");
 
     /// <summary>Has a stock client on a new machine download a published torrent, and compares the files.</summary>
     public async Task DownloadTorrentAsync(string client, string torrent)
