@@ -1,5 +1,6 @@
 using System.Text.Json;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 
@@ -136,9 +137,11 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
     private void ReadAdapterConfig(JsonElement root)
     {
         var model = GetString(root, "base_model_name_or_path");
+        // Unsloth used to write its own name here, which is not a revision.
+        var revision = GetString(root, "revision") is not "unsloth" and var pinned ? pinned : "";
         // If the adapter was merged into the weights, its config is only a leftover.
         if (HasFullWeights) _builder.AddDerivedFrom(model);
-        else _builder.AddRequired(model, BaseModel);
+        else _builder.AddRequired(model, BaseModel, revision);
     }
 
     private void ReadModelConfig(JsonElement root)
@@ -165,9 +168,10 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         {
             if (component.Value.ValueKind != JsonValueKind.Array || component.Value.GetArrayLength() < 3) continue;
             var source = component.Value[2];
+            var revision = GetString(source, "revision");
             var part = component.Name.ToLowerInvariant().Replace('_', '-').TrimEnd("-0123456789".ToCharArray());
-            _builder.AddRequired(GetString(source, "repo"), part);
-            _builder.AddRequired(GetString(source, "pretrained_model_name_or_path"), part);
+            _builder.AddRequired(GetString(source, "repo"), part, revision);
+            _builder.AddRequired(GetString(source, "pretrained_model_name_or_path"), part, revision);
         }
     }
 
@@ -207,7 +211,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
 /// <summary>Collects the references that a model's files make to other models, ignoring its own ORG/MODEL.</summary>
 internal sealed class RelatedModelsBuilder(string self)
 {
-    private readonly List<(string Model, string Part)> _needed = [];
+    private readonly List<(RequiredModel Model, string Part)> _needed = [];
     private readonly List<string> _madeFrom = [];
 
     /// <summary>Whether a required model is recorded for a component, such as "tokenizer".</summary>
@@ -215,11 +219,13 @@ internal sealed class RelatedModelsBuilder(string self)
 
     /// <summary>
     /// Records that this model takes a component, such as "tokenizer", from the model that <paramref name="text"/>
-    /// names. Ignores text that is not a model name.
+    /// names. Ignores text that is not a model name. The text may have the revision, as in ORG/MODEL@REVISION.
     /// </summary>
-    public void AddRequired(string text, string part)
+    public void AddRequired(string text, string part, string revision = "")
     {
-        if (HuggingFaceNameParser.Parse(text) is { } model) _needed.Add((model, part));
+        if (HuggingFaceNameParser.Parse(text) is not { } model) return;
+        if (revision.Length == 0) revision = ModelReference.Parse(text).Revision;
+        _needed.Add((new RequiredModel(model, []) { Revision = GitRef.Shorten(revision) }, part));
     }
 
     /// <summary>
@@ -233,9 +239,9 @@ internal sealed class RelatedModelsBuilder(string self)
     /// <summary>Returns the distinct models in order of first mention.</summary>
     public RelatedModels Build()
     {
-        var needed = _needed.Where(item => !IsSame(item.Model, self))
-            .GroupBy(item => AsciiCase.ToLower(item.Model), StringComparer.Ordinal)
-            .Select(group => new RequiredModel(group.First().Model, [.. group.Select(item => item.Part)])).ToList();
+        var needed = _needed.Where(item => !IsSame(item.Model.Reference, self))
+            .GroupBy(item => (AsciiCase.ToLower(item.Model.Model), item.Model.Revision))
+            .Select(group => group.First().Model with { Parts = [.. group.Select(item => item.Part)] }).ToList();
         return RelatedModels.Create(
             needed,
             _madeFrom.Where(model => !IsSame(model, self) && !needed.Exists(item => IsSame(item.Model, model)))

@@ -31,6 +31,9 @@ public sealed record CommitAttachment(
     /// <summary>Its <see cref="CatalogueEntry.LicenceTag"/>; null if that is the entry's.</summary>
     public string? LicenceTag { get; init; }
 
+    /// <summary>The models that it requires; null if they are the entry's, or an older version attached it.</summary>
+    public RelatedModels? Related { get; init; }
+
     /// <summary>Its branches and tags, and whether it is off main. No other alias is kept.</summary>
     public ModelAliases Aliases { get; init => field = ModelAliases.Create(value.Refs, [], value.IsOffMain); } =
         ModelAliases.None;

@@ -90,7 +90,12 @@ public sealed class CommitList
         (a.Key, a.Round, a.Bytes, a.Files, a.AddedMs) == (b.Key, b.Round, b.Bytes, b.Files, b.AddedMs)
         && (a.ProofHash, a.WasPublic, a.LicenceTag) == (b.ProofHash, b.WasPublic, b.LicenceTag)
         && (a.Aliases.IsOffMain, a.IsHistory) == (b.Aliases.IsOffMain, b.IsHistory)
+        && CompareRelated(a, b) == 0
         && HaveSameItems(a.Aliases.Refs, b.Aliases.Refs) && HaveSameItems(a.Hazards, b.Hazards);
+
+    // Null comes first, so a copy from which an older version dropped the list cannot erase it.
+    private static int CompareRelated(CommitAttachment a, CommitAttachment b) =>
+        string.CompareOrdinal(a.Related?.FormatRequired(), b.Related?.FormatRequired());
 
     private static bool HaveSameItems<T>(ImmutableArray<T> a, ImmutableArray<T> b) =>
         a.Length == b.Length && a.All(b.Contains);
@@ -111,6 +116,7 @@ public sealed class CommitList
             AddedMs = Math.Min(a.AddedMs, b.AddedMs),
             ProofHash = Nullable.Compare(a.ProofHash, b.ProofHash) >= 0 ? a.ProofHash : b.ProofHash,
             LicenceTag = string.CompareOrdinal(a.LicenceTag, b.LicenceTag) >= 0 ? a.LicenceTag : b.LicenceTag,
+            Related = CompareRelated(a, b) >= 0 ? a.Related : b.Related,
             WasPublic = a.WasPublic || b.WasPublic,
             Hazards = [.. a.Hazards.Union(b.Hazards).Order(StringComparer.Ordinal)],
             Aliases = ModelAliases.Create(refs, [], a.Aliases.IsOffMain || b.Aliases.IsOffMain),

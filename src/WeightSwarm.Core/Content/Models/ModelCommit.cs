@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Content.Models;
 
@@ -44,6 +45,10 @@ public sealed record ModelCommit(CatalogueEntry Entry, CommitAttachment? Attachm
     /// <inheritdoc cref="CatalogueEntry.LicenceTag"/>
     public string? LicenceTag => (Attachment?.LicenceTag ?? Entry.LicenceTag)
         is { Length: <= SpdxLicenceValidator.MaxLength } tag ? tag : null;
+
+    /// <summary>The models that this commit refers to; null if its files were never inspected.</summary>
+    public RelatedModels? Related => Attachment?.Related is { } own
+        ? own with { DerivedFrom = Entry.WeightMetadata?.Related.DerivedFrom ?? [] } : Entry.WeightMetadata?.Related;
 
     /// <inheritdoc cref="CatalogueEntry.Aliases"/>
     public ModelAliases Aliases => Attachment?.Aliases ?? Entry.Aliases;

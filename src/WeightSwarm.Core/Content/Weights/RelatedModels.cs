@@ -14,6 +14,16 @@ public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
     /// <summary>Maximum number of components that one required model supplies.</summary>
     public const int MaxParts = 8;
 
+    /// <summary>The branch, tag or commit that is required; empty for main. An invalid one is dropped.</summary>
+    public string Revision { get; init => field = IsPin(value) ? value : ""; } = "";
+
+    /// <summary>NAME or NAME@REVISION, as a loader asks for it.</summary>
+    public string Reference => Revision.Length == 0 ? Model : $"{Model}@{Revision}";
+
+    // Git allows neither ':' nor "..", which would select a quantisation or another URL.
+    private static bool IsPin(string text) => text != "main" && ModelName.ValidateRevision(text) is null
+        && !text.Contains(':', StringComparison.Ordinal) && !text.Contains("..", StringComparison.Ordinal);
+
     internal static bool IsValidPart(string text) =>
         text.Length is > 0 and <= MaxPartLength && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
 }
@@ -29,7 +39,7 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Required, Immut
 
     /// <summary>Maximum number of models in <see cref="Required"/>, and in <see cref="DerivedFrom"/>.</summary>
     public const int MaxModels = 8;
-    /// <summary>Maximum combined length of all model and component names, in characters.</summary>
+    /// <summary>Maximum combined length of all model names, revisions and component names, in characters.</summary>
     public const int MaxCharacters = 1024;
 
     /// <summary>
@@ -44,11 +54,15 @@ public sealed record RelatedModels(ImmutableArray<RequiredModel> Required, Immut
                 Parts = [.. item.Parts.Where(RequiredModel.IsValidPart).Distinct().Take(RequiredModel.MaxParts)],
             })
             .Where(item => item.Parts.Length > 0).Take(MaxModels)
-            .TakeWhile(item => (left -= item.Model.Length + item.Parts.Sum(part => part.Length)) >= 0)
+            .TakeWhile(item => (left -= item.Reference.Length + item.Parts.Sum(part => part.Length)) >= 0)
             .ToImmutableArray();
         return new RelatedModels(
             valid, [.. madeFrom.Where(IsValidName).Take(MaxModels).TakeWhile(name => (left -= name.Length) >= 0)]);
     }
+
+    /// <summary>Returns <see cref="Required"/> as text, by which two lists are compared and ordered.</summary>
+    public string FormatRequired() =>
+        string.Join(' ', Required.Select(item => $"{item.Reference}={string.Join(',', item.Parts)}"));
 
     private static bool IsValidName(string text) => ModelName.Parse(text, out _) is not null;
 }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
@@ -54,6 +55,8 @@ internal static class CommitCodec
             WasPublic = body.WasPublic,
             Round = body.Round,
             LicenceTag = body.HasLicenceTag ? body.LicenceTag : null,
+            Related = body.Needed is null
+                ? null : RelatedModels.Create(body.Needed.Models.Select(WeightMetadataCodec.MapNeeded), []),
         };
     }
 
@@ -76,6 +79,8 @@ internal static class CommitCodec
             Round = attachment.Round,
         };
         if (attachment.LicenceTag is { } tag) body.LicenceTag = tag;
+        if (attachment.Related is { } related)
+            body.Needed = new() { Models = { related.Required.Select(WeightMetadataCodec.MapNeeded) } };
         return body;
     }
 }

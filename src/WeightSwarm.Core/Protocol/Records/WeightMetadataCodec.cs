@@ -21,8 +21,7 @@ internal static class WeightMetadataCodec
         BrokenFiles = (int)body.BrokenFiles,
         Missing = ModelWeightMetadata.LimitMissing(body.Missing),
         Hazards = [.. body.Hazards],
-        Related = RelatedModels.Create(
-            body.Needed.Select(needed => new RequiredModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
+        Related = RelatedModels.Create(body.Needed.Select(MapNeeded), body.MadeFrom),
     };
 
     public static V1.Facts Map(ModelWeightMetadata metadata) => new()
@@ -35,9 +34,15 @@ internal static class WeightMetadataCodec
         BrokenFiles = (uint)metadata.BrokenFiles,
         Missing = { metadata.Missing },
         Hazards = { metadata.Hazards },
-        Needed = { metadata.Related.Required.Select(r => new V1.NeededModel { Model = r.Model, Parts = { r.Parts } }) },
+        Needed = { metadata.Related.Required.Select(MapNeeded) },
         MadeFrom = { metadata.Related.DerivedFrom },
     };
+
+    public static RequiredModel MapNeeded(V1.NeededModel body) =>
+        new(body.Model, [.. body.Parts]) { Revision = body.Revision };
+
+    public static V1.NeededModel MapNeeded(RequiredModel needed) =>
+        new() { Model = needed.Model, Parts = { needed.Parts }, Revision = needed.Revision };
 
     private static V1.DtypeCount Map(TensorDtypeCount count) =>
         new() { Dtype = count.Dtype, Parameters = (ulong)count.Parameters, Bytes = (ulong)count.Bytes };
