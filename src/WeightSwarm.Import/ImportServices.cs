@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Diagnostics;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.History;
@@ -26,6 +27,8 @@ public static class ImportServices
             .AddSingleton<FilePublishPermissionCheck>()
             .AddSingleton<CatalogueMatcher>()
             .AddSingleton<LicenceInheritance>()
+            .AddSingleton<CommitDependencyReader>()
+            .AddSingleton<WeightBranchFinder>()
             .AddSingleton<AddModelPlanner>()
             .AddSingleton<ModelSeeder>()
             .AddSingleton<PublishingTurns>()
@@ -77,6 +80,7 @@ public static class ImportServices
             .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DownloadJobManager>())
             .AddSingleton<IDiagnosticSource, OmittedFileDiagnostics>()
             .AddSingleton<IDiagnosticSource, FollowDiagnostics>()
+            .AddSingleton<IDiagnosticSource, MissingDependencyDiagnostics>()
             .AddSingleton<OriginProbe>()
             .AddSingleton<HuggingFaceOriginProbe>()
             .AddSingleton<DownloadUrlChecker>()

@@ -1,10 +1,12 @@
 using Grpc.Core;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Restoring;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.HuggingFace;
@@ -78,11 +80,53 @@ public sealed class AddHandler(
         var reply = request is { FromHub: null, FromTorrent: null, FromAnywhere: null }
             ? await PreviewPathAsync(Map(request, caller), cancellation)
             : await PreviewDownloadAsync(request, cancellation);
+        if (request.NeededFrom is { } hub) reply.Needed = await PreviewNeededAsync(reply, hub, cancellation);
         var (bytes, proposals) = await catalogue.GetAllowanceAsync(
             reply.Models.FirstOrDefault(model => model.Name.Length > 0)?.Name ?? "", cancellation);
         if (bytes is not null) reply.BudgetBytes = (ulong)Math.Max(0, bytes.Value);
         if (proposals is not null) reply.ProposalsLeft = (uint)Math.Max(0, proposals.Value);
         return reply;
+    }
+
+    /// <summary>Previews the direct and indirect dependencies of previewed models that the network lacks.</summary>
+    public async Task<NeededPreview> PreviewNeededAsync(
+        PreviewReply preview, HubSource hub, CancellationToken cancellation)
+    {
+        var (found, states) = (new NeededPreview(), await replies.ReadDependenciesAsync(cancellation));
+        var handled = preview.Models.Select(model => DependencyWalk.GetKey(model.Name)).ToHashSet();
+        foreach (var model in preview.Models.Where(model => model.Problem is null))
+        {
+            var walk = new DependencyWalk(states.Catalogue);
+            walk.Add(model.Name.Length > 0 ? model.Name : model.Path, model.Needed.Select(one => one.GetReference()));
+            foreach (var (by, reference) in walk.Visit())
+            {
+                if (!states.IsMissing(reference) || !handled.Add(DependencyWalk.GetKey(reference))) continue;
+                try
+                {
+                    var request = CreateNeededRequest(reference, hub, copies: 0);
+                    var dependency = (await PreviewDownloadAsync(request, cancellation)).Models[0];
+                    dependency.Reference = reference;
+                    found.Models.Add(dependency);
+                    walk.Add(reference, dependency.Needed.Select(one => one.GetReference()));
+                }
+                catch (CommandException e)
+                {
+                    found.Problems.Add($"{by} needs {reference}, which cannot be added: {e.Message}");
+                }
+            }
+            found.Problems.AddRange(walk.Unvisited.Where(one => states.IsMissing(one.Reference)).Select(one =>
+                $"{one.NeededBy} needs {one.Reference}, which is beyond the limit of {DependencyWalk.MaxModels} " +
+                "dependencies: add it separately"));
+        }
+        return found;
+    }
+
+    /// <summary>Creates the request that adds all files of a dependency, under its name as written.</summary>
+    public static AddRequest CreateNeededRequest(string reference, HubSource hub, uint copies)
+    {
+        var source = new HubSource(hub) { Model = reference };
+        source.Files.Clear();
+        return new AddRequest { Path = reference, FromHub = source, Copies = copies };
     }
 
     private async Task<CheckAddReply> CheckAsync(CheckAddRequest request, CancellationToken cancellation)

@@ -65,12 +65,13 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
             PrivateNetwork = swarm.Charter is { Policy.IsPrivate: true },
         };
         if (previews.All(one => one.Related is null)) return reply;
-        var dependencies = new ModelDependencyMapper(
-            await swarm.GetViewAsync(cancellation), await swarm.ListProposalsAsync(cancellation), jobs.Fetching,
-            clock.Now, previews.Select(one => one.Related));
+        var dependencies = await ReadDependenciesAsync(cancellation);
         foreach (var (info, related) in previews) info.Needed.AddRange(dependencies.Map(related));
         return reply;
     }
+
+    internal async Task<ModelDependencyMapper> ReadDependenciesAsync(CancellationToken cancellation) => new(
+        await swarm.GetViewAsync(cancellation), await swarm.ListProposalsAsync(cancellation), jobs.Fetching, clock.Now);
 
     /// <summary>Maps a finished download or, without a job, the model that the network already preserves.</summary>
     internal async Task<AddResult> MapDownloadAsync(
@@ -91,13 +92,13 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
     private async Task<AddResult> MapAsync(AddModelResult result, bool isPreserved, CancellationToken cancellation)
     {
         var commit = result.Commit;
-        var related = (result.Inspection?.WeightMetadata ?? commit.Entry.WeightMetadata)?.Related;
+        var related = result.Inspection?.WeightMetadata.Related ?? commit.Related;
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var proposals = await swarm.ListProposalsAsync(cancellation);
         var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
         var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(commit.ModelId)?.Holders ?? [])
             .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty));
-        var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now, related);
+        var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now);
         var isProposedCommit = commit.IsAttached
             && snapshot.View?.Find(commit.ModelId)?.Entry.FindCommit(commit.Model, commit.Revision) is null;
         var reply = new AddResult

@@ -91,7 +91,7 @@ public sealed class ModelHealthHandler(
         var audits = report.Audits.CreateEvaluator();
         var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
-        var needed = reports.FindDependencies(report, requested.Watched);
+        var needed = reports.FindDependencies(report);
         var gettingRoom = ListBeneficiariesOfHostedModels(view);
         var moved = new Lazy<IReadOnlySet<Hash256>>(store.Membership.ListRecentlyMoved);
         var next = new NextReplicaTimeEstimator(view, now);
@@ -116,7 +116,7 @@ public sealed class ModelHealthHandler(
             if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
                 && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
-            if (model.Entry.WeightMetadata?.Related is { } related) info.Needed.AddRange(needed.Map(related));
+            info.Needed.AddRange(needed.MapCurrent(model.Entry));
             // The estimate is about the weights, so it would understate the risk of a commit with fewer copies.
             if (loss is not null && health.Risk != ModelLossRisk.Checking && health.Risk == health.WeightsRisk)
                 info.LossWithinAYear = loss.Compute(model);

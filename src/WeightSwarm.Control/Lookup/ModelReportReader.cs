@@ -33,8 +33,6 @@ public sealed class ModelReportReader(SwarmHandle swarm, DownloadJobManager jobs
             model is { } id ? core.ExplainUntracked(id) : null),
         cancellation);
 
-    internal ModelDependencyMapper FindDependencies(
-        ModelReportSnapshot report, params IEnumerable<ModelView> models) => new(
-            report.View, report.Proposals, jobs.Fetching, report.Reach.Now,
-            models.Select(model => model.Entry.WeightMetadata?.Related));
+    internal ModelDependencyMapper FindDependencies(ModelReportSnapshot report) =>
+        new(report.View, report.Proposals, jobs.Fetching, report.Reach.Now);
 }

@@ -34,7 +34,7 @@ public sealed class ModelCommandHandler(
     {
         var reply = new ShowReply { Model = await lookup.DescribeAsync(commit, cancellation) };
         var report = await reports.ReadAsync(commit.ModelId, cancellation);
-        if (report?.View.Find(commit.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued);
+        if (report?.View.Find(commit.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued, commit);
         var (content, problem) = await files.GetMetadataAsync(commit, cancellation);
         reply.Commits.AddRange(MapCommits(commit.Entry, report?.View, reply.Model.AddedMs));
         reply.Read = scrubs.Map(commit.ModelId);
@@ -69,7 +69,7 @@ public sealed class ModelCommandHandler(
         });
     }
 
-    private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelView model)
+    private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelView model, ModelCommit commit)
     {
         reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, report.Reach.Now));
         var old = model.Holders.Count(one => report.View.Nodes.GetValueOrDefault(one.Node)?.IsBeforeVersion05 == true);
@@ -77,6 +77,6 @@ public sealed class ModelCommandHandler(
             reply.Notes.Add($"warning: only the first commit is kept on {Plural.Format(old, "node")} older than 0.5");
         reply.Notes.AddRange(CommitMessages.Explain(report.Reach, model).Select(note => $"warning: {note}"));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
-        reply.Needed.AddRange(reports.FindDependencies(report, model).Map(model.Entry.WeightMetadata?.Related));
+        reply.Needed.AddRange(reports.FindDependencies(report).Map(commit.Related));
     }
 }

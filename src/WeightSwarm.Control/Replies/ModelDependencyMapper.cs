@@ -2,58 +2,66 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Import.Dependencies;
 using WeightSwarm.V1;
 using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
 namespace WeightSwarm.Control.Replies;
 
-/// <summary>Maps the state of a model's dependencies to control API replies.</summary>
-internal sealed class ModelDependencyMapper
+/// <summary>
+/// Maps the state of a model's dependencies to control API replies. <c>view</c> is null until the network rules arrive.
+/// <c>fetching</c> names (ORG/MODEL) the models that this node is downloading.
+/// </summary>
+internal sealed class ModelDependencyMapper(
+    SwarmView? view, IEnumerable<CatalogueProposal> proposals, IEnumerable<string> fetching, Instant now)
 {
-    private readonly Dictionary<string, string> _states;
+    private readonly Dictionary<string, string> _states = [];
 
-    /// <summary>
-    /// Creates a mapper for the dependencies in <c>relatedModels</c>; no others can be mapped. <c>view</c> is null
-    /// until the network rules arrive. <c>fetching</c> names (ORG/MODEL) the models that this node is downloading.
-    /// </summary>
-    public ModelDependencyMapper(
-        SwarmView? view, IEnumerable<CatalogueProposal> proposals, IEnumerable<string> fetching, Instant now,
-        params IEnumerable<RelatedModels?> relatedModels)
-    {
-        _states = relatedModels.SelectMany(GetNeeded).Select(needed => needed.Model)
-            .Distinct(StringComparer.OrdinalIgnoreCase)
-            .ToDictionary(name => name, _ => DependencyState.None.ToName(), StringComparer.OrdinalIgnoreCase);
-        if (_states.Count == 0) return;
-        // Later states override earlier ones, since other revisions of a model may be proposed or downloading.
-        foreach (var proposal in proposals.Where(proposal => proposal.RejectionReason is null))
-            Set(proposal.Entry.Model, DependencyState.Proposed.ToName());
-        foreach (var name in fetching) Set(name, DependencyState.Fetching.ToName());
-        if (view is null) return;
-        var known = view with { Models = [.. view.Models.Where(model => _states.ContainsKey(model.Entry.Model))] };
-        foreach (var model in known.Models.Where(model => !model.IsWatched))
-            Set(model.Entry.Model, DependencyState.Unwatched.ToName());
-        foreach (var health in ModelHealthReport.FromView(known, now).Models.Select(RateUse).OrderByDescending(GetRank))
-            if (health.Risk != ModelLossRisk.Lost || _states[health.Entry.Model] == DependencyState.None.ToName())
-                Set(health.Entry.Model, IsPartial(health) ? DependencyState.Partial.ToName() : health.Risk.ToName());
-    }
+    public DependencyCatalogue Catalogue => field ??= new(view?.Models ?? []);
+
+    private DependencyCatalogue Proposed => field ??= new(
+        [.. proposals.Where(one => one.RejectionReason is null).Select(one => new ModelView(one.Entry, [], []))]);
 
     /// <summary>
     /// Lists the models that a model requires, each with its state in the network. Empty for null, which means that the
     /// model's files were never inspected.
     /// </summary>
-    public IEnumerable<NeededInfo> Map(RelatedModels? related) => GetNeeded(related).Select(needed => new NeededInfo
-    {
-        Model = needed.Model,
-        Parts = { needed.Parts },
-        State = _states[needed.Model],
-    });
+    public IEnumerable<NeededInfo> Map(RelatedModels? related) =>
+        (related ?? RelatedModels.None).Required.Select(needed => new NeededInfo
+        {
+            Model = needed.Model,
+            Revision = needed.Revision,
+            Parts = { needed.Parts },
+            State = GetState(needed.Reference),
+        });
 
-    private static IEnumerable<RequiredModel> GetNeeded(RelatedModels? related) =>
-        related is null ? [] : related.Required;
-
-    private void Set(string model, string state)
+    /// <summary>Lists the dependencies of the entry's latest commit of main.</summary>
+    public IEnumerable<NeededInfo> MapCurrent(CatalogueEntry entry)
     {
-        if (_states.ContainsKey(model)) _states[model] = state;
+        var commitsDiffer = entry.Attachments.Any(commit => commit.Related is not null);
+        var main = commitsDiffer ? MainHistory.FindMain(entry.ListCommits()).FirstOrDefault() : null;
+        return Map((main ?? entry.FirstCommit).Related);
+    }
+
+    /// <summary>Whether NAME[@REVISION] has to be added.</summary>
+    public bool IsMissing(string reference) => new NeededInfo { State = GetState(reference) }.IsMissing();
+
+    private string GetState(string reference) =>
+        _states.TryGetValue(reference, out var state) ? state : _states[reference] = FindState(reference);
+
+    private string FindState(string reference)
+    {
+        var models = Catalogue.Resolve(reference).Matches.ListEntries().OrderBy(entry => entry.ModelId)
+            .Select(entry => view?.Find(entry.ModelId)).OfType<ModelView>().ToImmutableArray();
+        var best = view is null || models.IsEmpty ? null
+            : ModelHealthReport.FromView(view with { Models = models }, now).Models.Select(RateUse).MinBy(GetRank);
+        if (best is { Risk: not ModelLossRisk.Lost })
+            return IsPartial(best) ? DependencyState.Partial.ToName() : best.Risk.ToName();
+        if (models.Any(model => !model.IsWatched)) return DependencyState.Unwatched.ToName();
+        // A download may be of any revision, so it does not count for a pinned one.
+        if (fetching.Contains(reference, StringComparer.OrdinalIgnoreCase)) return DependencyState.Fetching.ToName();
+        if (Proposed.Has(reference)) return DependencyState.Proposed.ToName();
+        return best is null ? DependencyState.None.ToName() : best.Risk.ToName();
     }
 
     // A model that has lost only a commit still runs from an earlier one.

@@ -35,6 +35,10 @@ public static class ReplyStateReader
     /// <inheritdoc cref="ModelLossRisk"/>
     public static ModelLossRisk? GetRisk(this NeededInfo reply) => EnumNames.Parse<ModelLossRisk>(reply.State);
 
+    /// <summary>Returns NAME or NAME@REVISION.</summary>
+    public static string GetReference(this NeededInfo needed) =>
+        needed.Revision.Length == 0 ? needed.Model : $"{needed.Model}@{needed.Revision}";
+
     /// <inheritdoc cref="DependencyState"/>
     public static DependencyState? GetState(this NeededInfo reply) => EnumNames.Parse<DependencyState>(reply.State);
 

@@ -39,7 +39,7 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
 public sealed class CommitAttacher(
     SwarmHandle swarm, ModelContentProvider contents, ContentAddressedStore store, CatalogueService catalogue,
     CommitCurator curator, NetworkMembershipService network, PublishingTurns turns, OfferQueue offers,
-    CommitReporter reporter, Clock clock)
+    CommitReporter reporter, CommitDependencyReader dependencies, Clock clock)
 {
     private const int MaxCompared = 32;
 
@@ -106,6 +106,7 @@ public sealed class CommitAttacher(
             LicenceTag = commit.LicenceTag == torrent.Entry.LicenceTag ? null : commit.LicenceTag,
             Aliases = commit.Aliases,
             Hazards = [.. hazards],
+            Related = dependencies.Read(torrent, commit.Model, manifest),
         };
 
         byte[] Read(ManifestFile file) => store.Read(file.Sha256).Bytes

@@ -15,6 +15,9 @@ namespace WeightSwarm.Import.Downloads;
 internal sealed record HuggingFaceLookupResult(
     HuggingFaceAddPlan Plan, HuggingFaceConnection Access, AddOptions Options)
 {
+    /// <summary>The note from <see cref="WeightBranchFinder"/>; usually empty.</summary>
+    public string BranchNote { get; init; } = "";
+
     /// <summary>The download to start; null if the network already has the model.</summary>
     public DownloadPlan? Download => Plan.IsPreserved || Plan.SharedWeights is not null ? null : new(
         new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Plan.Model.Bytes }.WithOptions(
@@ -26,7 +29,7 @@ internal sealed record HuggingFaceLookupResult(
 public sealed class HuggingFaceAddPlanner(
     HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
     HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, HistoryRequests history,
-    SwarmHandle swarm, Clock clock)
+    WeightBranchFinder branches, SwarmHandle swarm, Clock clock)
 {
     /// <summary>Describes the job that looks a model up in the background.</summary>
     internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
@@ -100,7 +103,11 @@ public sealed class HuggingFaceAddPlanner(
             await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
         if (isPreview && HistoryRequests.IsHead(plan))
             plan = plan with { Notes = plan.Notes.Add(HistoryRequests.Note) };
-        var found = new HuggingFaceLookupResult(plan, access, request.Options);
+        var isModelHead = !choice.IsDataset && GitRef.Shorten(choice.Revision) is "" or GitRef.Main;
+        var leftOut = isModelHead
+            ? await branches.DescribeAsync(model, access, request.Options.Trigger, cancellation) : "";
+        if (leftOut.Length > 0) plan = plan with { Notes = plan.Notes.Add(leftOut) };
+        var found = new HuggingFaceLookupResult(plan, access, request.Options) { BranchNote = leftOut };
         // A rule's download may take over the space of the one that it replaces.
         if (found.Download is { Job.IsFollowed: false } download) space.Choose(download);
         if (isPreview) return found;

@@ -85,8 +85,7 @@ internal sealed class HuggingFaceModelInspector(
             message += $"; its other branches are {SentenceFormatter.JoinFirst(branches, MaxListedBranches)}";
         foreach (var branch in branches.Take(MaxProbedBranches))
         {
-            var other = new HuggingFaceModelReader(client, new(choice.Hub, model.Name, branch), hasToken: true);
-            if (!HasWeights(await other.ReadCommitAsync(cancellation))) continue;
+            if (!await HasWeightsAsync(branch, cancellation)) continue;
             var hub = choice.Hub == HuggingFaceServerUrl.Public ? "" : $" --hub {ShellQuoting.Quote($"{choice.Hub}")}";
             throw CommandException.Usage(
                 ErrorCode.NoWeights,
@@ -94,6 +93,20 @@ internal sealed class HuggingFaceModelInspector(
         }
         if (!model.Files.Any(file => IsUsedByOtherModels(file.Path)))
             throw CommandException.Usage(ErrorCode.NoWeights, $"{message}; use --force to preserve it as it is");
+    }
+
+    private async Task<bool> HasWeightsAsync(string branch, CancellationToken cancellation)
+    {
+        try
+        {
+            var other = new HuggingFaceModelReader(client, new(choice.Hub, model.Name, branch), hasToken: true);
+            return HasWeights(await other.ReadCommitAsync(cancellation));
+        }
+        catch (CommandException)
+        {
+            // An unreadable branch must not keep out the code or tokenizer on this one.
+            return false;
+        }
     }
 
     private static bool HasWeights(HuggingFaceModel commit) =>

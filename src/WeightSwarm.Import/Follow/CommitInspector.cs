@@ -31,7 +31,7 @@ internal static class CommitInspector
     // Beyond these, the download finds out whether the files are new.
     private const int MaxCompared = 32, MaxHashed = 100;
 
-    /// <summary>The verdict about a placeholder, or a repository of code or a tokenizer.</summary>
+    /// <summary>The verdict about a placeholder, or a repository of code or a tokenizer that no model needs.</summary>
     public static FollowVerdict NoWeights { get; } = new(FollowCode.Incomplete, "has no weights yet");
 
     /// <summary>Returns the change that records the inspection in the repository.</summary>
@@ -44,8 +44,9 @@ internal static class CommitInspector
         Func<FollowedRepository, FollowedRepository> Record(InspectedCommit? head, FollowVerdict verdict) =>
             now => now with { Bytes = bytes, Head = head, Verdict = verdict, Revisions = revisions.Count };
 
-        if (!files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes))) return Record(null, NoWeights);
-        if (await commit.FindMissingAsync(files, cancellation) is { } missing)
+        var hasWeights = files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes));
+        if (!hasWeights && repository.Need is null) return Record(null, NoWeights);
+        if (hasWeights && await commit.FindMissingAsync(files, cancellation) is { } missing)
             return Record(null, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(missing)}"));
         var licence = await LicenceInheritance.ApplyAsync(
             await commit.ReadLicenceAsync(files, cancellation), revisions,

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Platform.Runtime;
 
@@ -69,6 +70,8 @@ public sealed class FollowContext(
     internal ILookup<string, ModelView> Models { get; } = models
         .SelectMany(model => ListNames(model.Entry), (model, name) => (model, name))
         .ToLookup(one => one.name, one => one.model, StringComparer.OrdinalIgnoreCase);
+
+    internal DependencyCatalogue Catalogue { get; } = new(models);
 
     internal ILookup<string, FollowJob> Jobs { get; } = jobs.ToLookup(job => job.Stored.FollowKey);
 

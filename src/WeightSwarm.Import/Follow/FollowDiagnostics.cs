@@ -119,7 +119,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
 
     // A new release is a problem of its own.
     private static bool IsRelease(FollowDecision decision, FollowRule rule) =>
-        rule.AwaitsReleases && decision.Repository.IsNew;
+        rule.AwaitsReleases && decision.Repository is { IsNew: true, IsDependency: false };
 
     private static string FormatNames(List<FollowDecision> models) =>
         SentenceFormatter.JoinFirst([.. models.Select(one => one.Repository.Name)]);

@@ -102,6 +102,7 @@ public sealed class FollowDownloads(
     [
         .. jobs.List().Where(job => job.DiscardAtMs <= clock.Now.MonotonicMs && job.Stored switch
         {
+            HubDownloadJob pinned when store.All.Any(follower => follower.Plan?.Requires(pinned) == true) => false,
             HubDownloadJob { IsFollowed: true } hub when hub.Outcome is JobOutcome.Running or JobOutcome.Failed =>
                 store.All.Any(follower => follower.Plan?.Supersedes(hub) == true) || IsOutdatedFailure(hub, context),
             var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),

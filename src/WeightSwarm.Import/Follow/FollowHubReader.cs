@@ -13,8 +13,11 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Makes a rule's requests to its hub, within the rate limit, and records the results.</summary>
 public sealed class FollowHubReader(
     HuggingFaceClientFactory clients, HuggingFaceAddPlanner adds, ModelContentProvider contents,
-    GitCommitCatalogueMatcher matcher, SwarmHandle swarm, Clock clock)
+    GitCommitCatalogueMatcher matcher, WeightBranchFinder branches, SwarmHandle swarm, Clock clock)
 {
+    // Six hours between requests for a dependency that the hub does not have.
+    private const int UnavailableChecks = 72;
+
     /// <summary>
     /// Selects the server as <c>add</c> does. <paramref name="server"/> is from a pasted URL, or empty.
     /// </summary>
@@ -30,7 +33,51 @@ public sealed class FollowHubReader(
         var (target, access) = clients.Parse(request);
         using var client = clients.Create(target, access, CreateWait(follower), request.Options.Trigger);
         var commit = new HubCommitReader(client, target, repository.Listed, contents);
-        follower.Update(repository, await CommitInspector.InspectAsync(commit, repository, context, cancellation));
+        var record = await CommitInspector.InspectAsync(commit, repository, context, cancellation);
+        var inspected = record(repository);
+        // With weights, the lookup before the download lists the branches anyway.
+        var note = inspected.Verdict != CommitInspector.NoWeights ? null : await branches.DescribeAsync(
+            await commit.ReadBranchesAsync(cancellation), access, request.Options.Trigger, cancellation);
+        var requires = inspected.Head is null ? null : await commit.ListRequiredAsync(clock, cancellation);
+        follower.Update(
+            repository, now => record(now) with { Requires = requires, BranchNote = note, SurveyedMs = context.NowMs });
+    }
+
+    /// <summary>Records a commit's dependencies, and the branches with other weights.</summary>
+    internal async Task SurveyAsync(Follower follower, FollowedRepository repository, CancellationToken cancellation)
+    {
+        follower.Update(repository, now => now with { SurveyedMs = clock.Now.UnixMs });
+        var (target, access) = clients.Parse(CreateRequest(follower, repository));
+        using var client = clients.Create(target, access, CreateWait(follower), AddTrigger.Backfill);
+        var commit = new HubCommitReader(client, target, repository.Listed, contents);
+        var requires = await commit.ListRequiredAsync(clock, cancellation);
+        var note = await branches.DescribeAsync(
+            await commit.ReadBranchesAsync(cancellation), access, AddTrigger.Backfill, cancellation);
+        follower.Update(repository, now => now with { Requires = requires, BranchNote = note });
+    }
+
+    /// <summary>
+    /// Looks up a dependency that no listing covers, always anonymously. Returns whether it still has the recorded
+    /// commit. Otherwise records what was found, which the rule must accept before it is inspected.
+    /// </summary>
+    internal async Task<bool> ConfirmDependencyAsync(
+        Follower follower, FollowedRepository repository, CancellationToken cancellation)
+    {
+        // It has only just been looked up.
+        if (repository is { Listed.IsServed: true, Verdict: null }) return true;
+        var request = CreateRequest(follower, repository) with { Token = "" };
+        var (target, access) = clients.Parse(request);
+        using var client = clients.Create(target, access, CreateWait(follower), request.Options.Trigger);
+        var found = await new RepositoryLister(client, target, follower.State)
+            .DescribeAsync(target.Model, target.Revision, cancellation);
+        var known = repository.Listed;
+        var listed = found is null ? known with { Commit = "" } : found with { Reference = known.Reference };
+        if (listed.IsServed && listed == known) return true;
+        FollowVerdict? verdict = listed.IsServed ? null : new FollowVerdict(
+            FollowCode.Gone, "the hub has no such public model or revision",
+            clock.Now.UnixMs + UnavailableChecks * swarm.Timings.FollowMs);
+        follower.Update(repository, now => now with { Listed = listed, Head = null, Verdict = verdict });
+        return false;
     }
 
     /// <summary>
@@ -49,7 +96,8 @@ public sealed class FollowHubReader(
                 CommandExitCode.Incomplete, ErrorCode.Changed, "it has changed since it was listed");
         }
 
-        if (repository.Head?.SameAs is { } same)
+        // A dependency may not be the head, and only the lookup records the name and revision as they are written.
+        if (!repository.IsDependency && repository.Head?.SameAs is { } same)
         {
             var (target, access) = clients.Parse(request);
             using var client = clients.Create(target, access, CreateWait(follower), request.Options.Trigger);
@@ -67,6 +115,9 @@ public sealed class FollowHubReader(
         // A commit that could not be attached must pass the checks of space and budget before its download starts.
         if (found.Download is not null && repository.Head is { IsSmall: true } head)
             follower.Update(repository, now => now with { Head = head with { IsSmall = false } });
+        if (found.Download is not null && repository.Head is { SameAs: not null })
+            follower.Update(repository, now => now with { Head = new(now.Bytes, now.Licence) });
+        follower.Update(repository, now => now with { BranchNote = found.BranchNote });
         clients.GetQuota(found.Access).CountFiles(found.Plan.Model.Files.Length);
         return found.Download;
     }

@@ -64,6 +64,9 @@ internal sealed class FollowLoop(
             if (due.Count > 0) StartWorker((rules.Key, "check", ""), () => CheckAsync(due, stopping));
             StartNext(rules, AddTrigger.NewRelease, context, stopping);
             StartNext(rules, AddTrigger.Backfill, context, stopping);
+            foreach (var follower in rules.Where(one => one.Failures == 0))
+                if (follower.Plan!.ListSurveys().FirstOrDefault() is { } repository)
+                    StartWorker((rules.Key, "survey", ""), () => reader.SurveyAsync(follower, repository, stopping));
         }
     }
 

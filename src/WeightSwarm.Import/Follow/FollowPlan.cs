@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 
 namespace WeightSwarm.Import.Follow;
@@ -25,6 +26,9 @@ public sealed record FollowDecision(FollowedRepository Repository, FollowStatus 
 /// <summary>Decides, without I/O, which of a rule's repositories to add and in which order. Immutable.</summary>
 public sealed class FollowPlan
 {
+    // An hour.
+    private const int MinSurveyChecks = 12;
+
     private readonly FollowRule _rule;
     private readonly FollowContext _context;
     private readonly bool _hasToken;
@@ -39,7 +43,7 @@ public sealed class FollowPlan
         Budget = new FollowBudget(state, context);
         var ordered = state.Repositories.Values.OrderBy(one => one.GetRank(context.NowMs))
             .ThenBy(one => one.Name, StringComparer.Ordinal);
-        Decisions = [.. Budget.Apply(ordered.Select(Decide))];
+        Decisions = [.. Budget.Apply(ordered.Select(Decide)).Select(Explain)];
     }
 
     /// <summary>Why the rule may add nothing now; empty if it may.</summary>
@@ -77,6 +81,11 @@ public sealed class FollowPlan
     internal bool Wants(string key) => Decisions.Where(one => one.Repository.Keys.Contains(key))
         .Any(one => one.Status != FollowStatus.Skipped || one.Code == FollowCode.Missing);
 
+    /// <summary>Whether a job downloads the very commit that a model needs, which no later one replaces.</summary>
+    internal bool Requires(HubDownloadJob job) => Decisions.Where(one => one.Status != FollowStatus.Preserved)
+        .Select(one => one.Repository)
+        .Any(one => one is { IsDependency: true, Need: not null } && one.Listed.Commit == job.Revision);
+
     /// <summary>Whether the head has taken the place of the commit that a job downloads.</summary>
     internal bool Supersedes(HubDownloadJob job) => Decisions.Any(head => Supersedes(head, job));
 
@@ -84,7 +93,7 @@ public sealed class FollowPlan
     {
         var repository = head.Repository;
         var isSameRepository = repository is { IsGone: false, NewOwner: null } && repository.Keys.Contains(job.Model);
-        if (!isSameRepository) return false;
+        if (!isSameRepository || repository.IsDependency) return false;
         var downloadsHead = job.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
         if (downloadsHead) return false;
 
@@ -107,9 +116,54 @@ public sealed class FollowPlan
         IEnumerable<FollowDecision> List(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
             .OrderBy(one => _site is null ? 0 : one.Repository.Failures);
 
-        var ready = mayDownload ? List(FollowCode.Ready) : [];
+        var ready = mayDownload ? List(FollowCode.Ready).Where(one => MayStart(one.Repository)) : [];
         // The backfill cannot be ordered until every size is known.
         return isNew ? ready.Concat(List(FollowCode.Unchecked)) : List(FollowCode.Unchecked).Concat(ready);
+    }
+
+    // A pinned commit goes after the head, which would otherwise count as a change and have to wait.
+    private bool MayStart(FollowedRepository repository)
+    {
+        if (!repository.IsDependency) return true;
+        return repository.Need is { IsDue: true } && !this[FollowCode.Ready].Concat(this[FollowCode.Unchecked])
+            .Any(head => head.Repository.Key == repository.Listed.Name);
+    }
+
+    /// <summary>
+    /// Lists the repositories to read again although their commit is the same, at growing intervals. Weights may have
+    /// arrived on a branch, and older versions recorded neither revisions nor the dependencies of attached commits.
+    /// </summary>
+    internal IEnumerable<FollowedRepository> ListSurveys() =>
+        Decisions.Where(one => _rule.AwaitsReleases && IsSurveyDue(one)).Select(one => one.Repository);
+
+    private bool IsSurveyDue(FollowDecision decision)
+    {
+        var repository = decision.Repository;
+        if (repository is not { IsGone: false, IsDependency: false, Listed: { IsServed: true, IsGated: false } })
+            return false;
+        var intervalMs = Math.Max(MinSurveyChecks * _context.CheckMs, repository.SurveyedMs - repository.SeenMs);
+        if (_context.NowMs - repository.SurveyedMs < intervalMs) return false;
+        if (LacksWeights(decision) || repository.BranchNote is { Length: > 0 }) return true;
+        return decision.Status == FollowStatus.Preserved && repository.Requires is null
+            && _context.GetRevisions(repository).Select(model => model.Entry).Any(entry =>
+                !entry.Attachments.IsEmpty || entry.WeightMetadata is null || DependencyCatalogue.MayNeedOthers(entry));
+    }
+
+    private static bool LacksWeights(FollowDecision decision) =>
+        decision.Code == FollowCode.Incomplete && decision.Repository.Verdict == CommitInspector.NoWeights;
+
+    /// <summary>Adds to the reason which model needs the repository, and which branches are left out.</summary>
+    private static FollowDecision Explain(FollowDecision decision)
+    {
+        var (need, branches) = (decision.Repository.Need, decision.Repository.BranchNote ?? "");
+        if (need is null && branches.Length == 0) return decision;
+        string[] parts =
+        [
+            need is null ? "" : $"needed by {need.By}",
+            LacksWeights(decision) && branches.Length > 0 ? "its weights are not on main" : decision.Reason,
+            branches,
+        ];
+        return decision with { Reason = string.Join("; ", parts.Where(part => part.Length > 0)) };
     }
 
     /// <summary>Whether the owner's own options or decline rules leave a repository out.</summary>
@@ -137,7 +191,9 @@ public sealed class FollowPlan
                 : "; an earlier revision is catalogued"));
 
         var isLost = _context.Lost.Contains(listed.Key);
-        if (!isLost && HasHead(repository, revisions))
+        var isCatalogued = listed.Reference is { } reference
+            ? _context.Catalogue.Has(reference) : HasHead(repository, revisions);
+        if (!isLost && isCatalogued)
             return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
         var isWithdrawn = repository.WasWithdrawn || _context.IsWithdrawn(repository);
         if (!isLost && isWithdrawn)
@@ -148,15 +204,21 @@ public sealed class FollowPlan
             return Skip(new(FollowCode.Missing, "was catalogued earlier, but this node has no entry for it now"));
         if (repository is { IsGone: true, Verdict.Code: FollowCode.Unchanged })
             return Keep(FollowCode.Gone, "no longer listed");
+        if (repository is { IsDependency: true, Need: null })
+            return Skip(new(FollowCode.Excluded, "no model of this rule needs it any more"));
+        if (repository.IsDependency && verdict?.Code == FollowCode.Unchanged)
+            return Skip(new(FollowCode.Scope, "its files are catalogued, but this node could not record that name"));
         if (verdict?.Code == FollowCode.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);
         // This includes an earlier commit, with which the current one can be compared only once it is catalogued.
         if (_context.GetJobs(repository).FirstOrDefault(job => !job.IsFinished) is { } running)
             return Queue(FollowCode.Downloading, running.WaitReason);
+        if (repository.IsDependency && !listed.IsServed)
+            return verdict is null ? Queue(FollowCode.Unchecked) : Skip(verdict);
         if (repository.IsGone || !listed.IsServed) return Skip(new(FollowCode.Gone, "no longer available"));
         if (listed.IsGated && !_hasToken)
             return Skip(new(FollowCode.Gated, "gated: if its terms allow redistribution, set HF_TOKEN and run " +
-                $"`{MissedReleases.FormatAdd(_rule, listed.Name)}`"));
+                $"`{MissedReleases.FormatAdd(_rule, repository.Name)}`"));
         if (listed.IsOnSite) verdict ??= new(FollowCode.Ready, isLost ? "this network has lost it" : "");
         if (verdict is null) return Queue(FollowCode.Unchecked);
         if (verdict.Code is not (FollowCode.Ready or FollowCode.NoSeeder)) return Skip(verdict);
@@ -190,6 +252,7 @@ public sealed class FollowPlan
     /// <summary>Says what a later revision waits for; null if it need not wait. The first one never does.</summary>
     private string? DescribeWait(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
     {
+        if (repository.IsDependency) return null;
         if (!_rule.AwaitsReleases || revisions.All(one => one.Entry.Completeness != ModelFileSetCompleteness.Commit))
             return null;
         var quietMs = QuietTime.GetMs(repository, _context);
@@ -249,7 +312,7 @@ public sealed class FollowPlan
     private FollowVerdict? FindFilter(FollowedRepository repository)
     {
         var listed = repository.Listed;
-        if (listed.Likes < _rule.MinLikes)
+        if (listed.Likes < _rule.MinLikes && repository.Need is null)
             return new(FollowCode.Likes, $"fewer than {Plural.Format(_rule.MinLikes, "like")}");
         if (_rule.MaxModelBytes > 0 && repository.Bytes > _rule.MaxModelBytes)
             return new(FollowCode.Size, $"larger than --max-size {ByteSize.Format(_rule.MaxModelBytes)}");

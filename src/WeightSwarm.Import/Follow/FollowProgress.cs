@@ -26,7 +26,11 @@ internal static class FollowProgress
                 ? (state with { Network = context.Network, Lineage = context.Lineage })
                     .Change(one => Reconcile(FollowBudget.Recharge(one, state.Unrecorded, context), context))
                 : state);
-        var plan = new FollowPlan(follower.State, context, follower.Access.Token.Length > 0, follower.Site);
+        FollowPlan Create(FollowState state) => new(state, context, follower.Access.Token.Length > 0, follower.Site);
+        var planned = follower.State;
+        var plan = Create(planned);
+        follower.Update(state => FollowDependencies.Update(state, plan, context));
+        if (follower.State != planned) plan = Create(follower.State);
         follower.Update(state => MissedReleases.Record(state, plan, context));
         follower.Plan = plan;
     }
@@ -85,10 +89,13 @@ internal static class FollowProgress
         if (job is null && repository.JobRevision is not null && !IsCatalogued(repository, revisions))
             return updated with { Verdict = _cancelled };
         var isSite = repository.Listed.IsOnSite;
-        var isOfListedCommit = job?.Model == repository.Key && job.Revision.Split('+')[0] == repository.Listed.Commit;
+        var isOfListedCommit = job?.Model == repository.Listed.Name
+            && job.Revision.Split('+')[0] == repository.Listed.Commit;
         var isOfHead = isSite || isOfListedCommit;
         if (job is not { IsFinished: true } || !isOfHead) return updated;
         if (job.Outcome == JobOutcome.Failed) return Fail(updated, job.GetError(), context.NowMs, context.CheckMs);
+        // The job was started under another name, so the required one has yet to be recorded.
+        if (repository is { IsDependency: true, WasCharged: false }) return updated with { Verdict = null };
         // On a site the verdict expires, because the model may have to be repaired.
         return updated with
         {

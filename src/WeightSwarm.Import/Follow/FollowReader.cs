@@ -28,7 +28,16 @@ public sealed partial class FollowReader(
     /// <summary>Records the size and verdict of a repository's commit, or the failure to get them.</summary>
     internal Task InspectAsync(
         Follower follower, FollowedRepository repository, FollowContext context, CancellationToken cancellation) =>
-        AttemptAsync(follower, repository, () => hub.InspectAsync(follower, repository, context, cancellation));
+        AttemptAsync(follower, repository, async () =>
+        {
+            var isCurrent = !repository.IsDependency
+                || await hub.ConfirmDependencyAsync(follower, repository, cancellation);
+            if (isCurrent) await hub.InspectAsync(follower, repository, context, cancellation);
+        });
+
+    /// <summary>Reads a repository's dependencies and branches again. A failure does not change its verdict.</summary>
+    internal Task SurveyAsync(Follower follower, FollowedRepository repository, CancellationToken cancellation) =>
+        TryAsync(repository.Name, () => hub.SurveyAsync(follower, repository, cancellation));
 
     /// <summary>Passes a repository's download to <paramref name="start"/>. Records any failure.</summary>
     internal Task LookUpAsync(

@@ -36,6 +36,7 @@ public sealed class FollowService(
             follower.Site?.Version = null;
             if (!follower.Rule.IsOnce) await reader.CheckAsync(follower, cancellation);
             follower.Update(state => state.Change(one => Retry(one) with { WasCatalogued = one.Revisions > 0 }));
+            follower.Update(state => state.Change(ReadAgain));
         }
         downloads.Changed.Set();
     }
@@ -99,7 +100,10 @@ public sealed class FollowService(
     {
         if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         var context = await planner.RefreshAsync([draft], cancellation);
-        foreach (var next in draft.Plan![FollowCode.Unchecked])
+        // An inspection may reveal dependencies, which are inspected in turn. A failure is not retried here.
+        HashSet<(string Key, bool IsServed, bool IsNeeded)> tried = [];
+        bool IsFirstTry(FollowedRepository one) => tried.Add((one.Key, one.Listed.IsServed, one.Need is not null));
+        while (draft.Plan![FollowCode.Unchecked].FirstOrDefault(one => IsFirstTry(one.Repository)) is { } next)
         {
             await reader.InspectAsync(draft, next.Repository, context, cancellation);
             context = await planner.RefreshAsync([draft], cancellation);
@@ -150,6 +154,12 @@ public sealed class FollowService(
                 CommandExitCode.NotFound, ErrorCode.NoSuchRule,
                 $"{source} is not followed; `weightswarm follow` lists the rules");
     }
+
+    // A listing shows neither a new branch nor any change in an unlisted dependency.
+    private static FollowedRepository ReadAgain(FollowedRepository repository) =>
+        repository is { IsDependency: true, JobRevision: null }
+            ? repository with { Listed = repository.Listed with { Commit = "" }, Verdict = null }
+            : repository with { SurveyedMs = 0 };
 
     private static FollowedRepository Retry(FollowedRepository repository) =>
         repository.Verdict?.Code is FollowCode.Failed or FollowCode.Cancelled or FollowCode.NoSeeder

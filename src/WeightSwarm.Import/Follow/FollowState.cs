@@ -40,6 +40,9 @@ public sealed record FollowState(
     [JsonIgnore]
     internal FollowRule ListedRule => MovedTo is null ? Rule : Rule.WithOrganisation(MovedTo);
 
+    /// <summary>The repositories that the rule's source has listed.</summary>
+    internal IEnumerable<FollowedRepository> ListOwn() => Repositories.Values.Where(one => !one.IsDependency);
+
     internal FollowState Change(Func<FollowedRepository, FollowedRepository> change) => this with
     {
         Repositories =
@@ -58,7 +61,8 @@ public sealed record FollowState(
     internal FollowState WithInspections(FollowState preview) => Change(own => own.Verdict is null
         && preview.Repositories.GetValueOrDefault(own.Key) is { Verdict.Code: FollowCode.Ready } other
         && (other.Listed.Commit, other.Revisions) == (own.Listed.Commit, own.Revisions)
-            ? own with { Bytes = other.Bytes, Head = other.Head, Verdict = other.Verdict } : own);
+            ? own with { Bytes = other.Bytes, Head = other.Head, Verdict = other.Verdict, Requires = other.Requires }
+            : own);
 
     /// <summary>Merges a complete listing that was read at a time in Unix milliseconds.</summary>
     internal FollowState WithListing(IReadOnlyList<ListedRepository> listing, long nowMs)

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Dependencies;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -11,12 +12,27 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
 {
     /// <summary>The name to show to users.</summary>
     [JsonIgnore]
-    public string Name => Listed.Site?.Label ?? Listed.Name;
+    public string Name => Listed.Site?.Label ?? Listed.Reference ?? Listed.Name;
 
     internal string Key => Listed.Key;
 
     /// <summary>The key, and the former names under which entries and jobs may exist.</summary>
-    internal IEnumerable<string> Keys => FormerNames.Prepend(Key);
+    internal IEnumerable<string> Keys => FormerNames.Prepend(IsDependency ? Listed.Name : Key);
+
+    /// <summary>Whether the rule has it only because another model needs it, and not from its listing.</summary>
+    internal bool IsDependency => Listed.Reference is not null;
+
+    /// <summary>Null unless one of the rule's models needs this repository.</summary>
+    public RepositoryNeed? Need { get; init; }
+
+    /// <summary>The commit's dependencies as NAME[@REVISION]; null until they have been read from the hub.</summary>
+    public ImmutableList<string>? Requires { get; init; }
+
+    /// <summary>The note about branches with other weights; null or empty if none is known.</summary>
+    public string? BranchNote { get; init; }
+
+    /// <summary>When <see cref="Requires"/> was last requested, in Unix milliseconds; 0 if never.</summary>
+    public long SurveyedMs { get; init; }
 
     /// <summary>The earlier names that no other repository has taken.</summary>
     public ImmutableList<string> FormerNames { get => field ?? []; init; } = [];
@@ -83,11 +99,18 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
 
     /// <summary>
     /// Returns the download order, lowest first. A model from the last few days has no likes yet, but is the most
-    /// likely to be taken down.
+    /// likely to be taken down. Making a catalogued model load comes before adding further old ones.
     /// </summary>
     internal (int Age, long BytesPerLike) GetRank(long nowMs) => Listed.Site is { } site ? (site.Rank, Bytes)
+        : Need is { IsDue: true } ? (IsNew ? 0 : 1, 0L)
+        : IsDependency ? (3, Bytes)
         : (IsNew ? 0 : Listed.IsRecent(nowMs) ? 1 : 2, Bytes / (Listed.Likes + 1L));
 }
+
+/// <summary>The reason why a rule wants a dependency.</summary>
+/// <param name="By">A model that needs it.</param>
+/// <param name="IsDue">Whether that model is catalogued, rather than queued.</param>
+public sealed record RepositoryNeed(string By, bool IsDue);
 
 /// <summary>The result of inspecting a commit.</summary>
 /// <param name="NewBytes">The size of the files that none of the repository's catalogued revisions has.</param>
@@ -127,7 +150,10 @@ public sealed record ListedRepository(
 
     internal bool IsServed => Commit.Length > 0;
 
-    internal string Key => IsOnSite ? Commit : Name;
+    /// <summary>NAME[@REVISION] as another model requires it; null for a row of the rule's own listing.</summary>
+    public string? Reference { get; init; }
+
+    internal string Key => Reference is not null ? DependencyWalk.GetKey(Reference) : IsOnSite ? Commit : Name;
 
     internal bool HasId => !string.IsNullOrEmpty(Id);
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
@@ -15,9 +16,28 @@ internal sealed class HubCommitReader(
     : ICommitReader
 {
     private readonly HuggingFaceModelReader _reader = new(client, target, hasToken: true);
+    private Task<ImmutableArray<HuggingFaceFile>>? _files;
 
     public Task<ImmutableArray<HuggingFaceFile>> ListFilesAsync(CancellationToken cancellation) =>
-        _reader.ReadFilesAsync(listed.Name, listed.Commit, cancellation);
+        _files ??= _reader.ReadFilesAsync(listed.Name, listed.Commit, cancellation);
+
+    /// <summary>Lists the dependencies that the commit's small files name, as NAME[@REVISION].</summary>
+    public async Task<ImmutableList<string>> ListRequiredAsync(Clock clock, CancellationToken cancellation)
+    {
+        var model = Describe(await ListFilesAsync(cancellation));
+        // An adapter without a configuration names its base model only in its card.
+        if (!model.Files.Any(file => file.Path == "config.json"))
+            model = model with { Card = await TryReadCardAsync(model.Files, cancellation) };
+        var related = await new HuggingFaceModelInspector(client, target, model).ReadRelatedAsync(clock, cancellation);
+        return [.. DependencyWalk.ListReferences(related)];
+    }
+
+    /// <summary>Describes the commit together with its repository's branches.</summary>
+    public async Task<HuggingFaceModel> ReadBranchesAsync(CancellationToken cancellation) =>
+        Describe(await ListFilesAsync(cancellation)) with
+        {
+            Branches = (await _reader.ReadRefsAsync(listed.Name, cancellation)).RemoveAll(one => one.Ref.IsTag),
+        };
 
     public async Task<string?> FindMissingAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation)
     {
@@ -40,6 +60,23 @@ internal sealed class HubCommitReader(
     public async Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(
         ModelCommit commit, CancellationToken cancellation) =>
         (await contents.GetAsync(commit, cancellation)).Content?.CommitManifest.Files ?? [];
+
+    private async Task<ModelCard?> TryReadCardAsync(
+        ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation)
+    {
+        var card = files.FirstOrDefault(file => ModelCardReader.IsCard(file.Path));
+        var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(listed.Name, listed.Commit), out _);
+        if (origin is null || card is not { Bytes: > 0 and <= ModelCard.MaxBytes }) return null;
+        try
+        {
+            return ModelCard.Read((await client.ReadFileAsync(origin, card, cancellation)).Span);
+        }
+        catch (CommandException)
+        {
+            // The download reads the card again, and records what it names.
+            return null;
+        }
+    }
 
     private HuggingFaceModel Describe(ImmutableArray<HuggingFaceFile> files) =>
         new(listed.Name, listed.Commit, listed.Licence.Length > 0 ? [listed.Licence] : [], "", listed.IsGated, files);

@@ -22,7 +22,7 @@ internal sealed record LabListing(IReadOnlyList<ListedRepository> Repositories, 
         FollowState state, IRepositoryLister hub, CancellationToken cancellation)
     {
         var listing = new LabListing(await hub.ListAsync(state.ListedRule, cancellation), state.MovedTo, null);
-        var known = state.Repositories.Values.Where(one => one is { NewOwner: null, Listed.HasId: true }).ToList();
+        var known = state.ListOwn().Where(one => one is { NewOwner: null, Listed.HasId: true }).ToList();
         var ids = known.Select(one => one.Listed.Id).ToHashSet();
         if (state.ListedRule.Organisation is not { } organisation || known.Count == 0
             || listing.Repositories.Any(listed => ids.Contains(listed.Id))) return listing;

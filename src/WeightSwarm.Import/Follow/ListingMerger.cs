@@ -17,7 +17,7 @@ internal sealed class ListingMerger
     public ListingMerger(FollowState state, IReadOnlyList<ListedRepository> listing, long nowMs)
     {
         (_state, _nowMs) = (state, nowMs);
-        var all = state.Repositories.Values.ToList();
+        var all = state.ListOwn().ToList();
         var byId = all.Where(known => known.Listed.HasId).ToLookup(known => known.Listed.Id);
         _listedKeys = [.. listing.Select(listed => listed.Key)];
         _continuedKeys = [.. listing.Where(KeepsItsName).Select(listed => listed.Key)];
@@ -37,7 +37,7 @@ internal sealed class ListingMerger
 
     public ImmutableDictionary<string, FollowedRepository> Merge()
     {
-        var absent = _state.Repositories.Values.Where(known => !_listedKeys.Contains(known.Key)).ToList();
+        var absent = _state.ListOwn().Where(known => !_listedKeys.Contains(known.Key)).ToList();
         // A site can list any number of ids over time.
         var removed = absent.Where(known => _continuedKeys.Contains(known.Key)
             || known is { Listed.IsOnSite: true, IsGone: true, WasCharged: false, WasWithdrawn: false });
@@ -99,6 +99,7 @@ internal sealed class ListingMerger
                 || listed.IsRecent(_nowMs),
             Bytes = 0,
             Failures = 0,
+            Requires = null,
         };
     }
 

@@ -58,7 +58,7 @@ internal static class MissedReleases
     {
         var repository = decision.Repository;
         var isOldRelease = !repository.IsNew && repository.NewOwner is null;
-        if (decision.Status == FollowStatus.Preserved || isOldRelease
+        if (decision.Status == FollowStatus.Preserved || isOldRelease || repository.IsDependency
             || decision.Code is FollowCode.Withdrawn or FollowCode.Cancelled or FollowCode.Missing
             || plan.IsLeftOutByOwner(repository)) return null;
         if (repository.IsGone && decision.Status == FollowStatus.Skipped)

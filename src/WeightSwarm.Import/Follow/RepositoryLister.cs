@@ -46,11 +46,15 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
         return listing;
     }
 
-    public async Task<ListedRepository?> DescribeAsync(string name, CancellationToken cancellation)
+    public Task<ListedRepository?> DescribeAsync(string name, CancellationToken cancellation) =>
+        DescribeAsync(name, revision: "", cancellation);
+
+    /// <summary>Describes a branch, tag or commit; null if it does not exist or is not public.</summary>
+    public async Task<ListedRepository?> DescribeAsync(string name, string revision, CancellationToken cancellation)
     {
         try
         {
-            using var json = (await client.GetJsonAsync(target.Hub.GetInfoUrl(name, ""), cancellation)).Json;
+            using var json = (await client.GetJsonAsync(target.Hub.GetInfoUrl(name, revision), cancellation)).Json;
             return Read(json.RootElement);
         }
         catch (CommandException e) when (e.Exit is CommandExitCode.NotFound or CommandExitCode.Refused)

@@ -57,6 +57,9 @@ public sealed record HuggingFaceModel(
     [JsonIgnore]
     public ModelLicence? Licence { get; init; }
 
+    /// <summary>The repository's branches with their commits; empty if they were not listed.</summary>
+    internal ImmutableArray<(GitRef Ref, string Commit)> Branches { get; init; } = [];
+
     /// <summary>The total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 }

@@ -43,6 +43,7 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
             Aliases = aliases,
             MainCommit = main,
             IsOldCommit = main is not null && aliases.Refs.IsEmpty,
+            Branches = refs.RemoveAll(one => one.Ref.IsTag),
             Licence = await ReadLicenceAsync(model, cancellation),
         };
     }

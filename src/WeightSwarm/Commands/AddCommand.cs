@@ -183,10 +183,12 @@ internal static class AddCommand
         if (!needsPreview)
             return AddedModelsReport.Print(
                 session, [await AddAsync(daemon, session, options.Request)]);
-        var preview = await daemon.Client.PreviewAsync(options.Request, daemon.Streaming());
+        var query = MissingModelDependencies.Include(options.Request, options, session);
+        var preview = options.WithNeeded ? await JobWaitReasonPrinter.PreviewAsync(daemon, session, query)
+            : await daemon.Client.PreviewAsync(query, daemon.Streaming());
         if (shouldConfirm && !options.DryRun)
             foreach (var model in preview.Models) model.Problem ??= model.Obstacle;
-        var needed = await FindNeededAsync(daemon, session, options, preview);
+        var needed = MissingModelDependencies.Read(preview, options, session);
         var shown = preview.Clone();
         if (options.WithNeeded) shown.Models.AddRange(needed);
         if (options.DryRun) return AddModelPreviewReport.Print(session, shown);
@@ -215,9 +217,7 @@ internal static class AddCommand
         }
         if (withNeeded && needed.Count > 0)
         {
-            var requests = needed.Select(
-                model => HuggingFaceAddRunner.CreateDependencyRequest(options, model.Name, session))
-                .ToList();
+            var requests = MissingModelDependencies.CreateRequests(needed, options, session).ToList();
             var fetched = await HuggingFaceAddRunner.FetchAsync(daemon, session, requests, results);
             return worst == ExitCode.Ok ? fetched : worst;
         }
@@ -226,18 +226,6 @@ internal static class AddCommand
     }
 
     public static bool ShouldConfirm(Options options, CliSession session) => session.CanAsk && !options.Yes;
-
-    /// <summary>
-    /// Finds dependencies of the previewed models that the network lacks. Returns none unless <c>--with-needed</c> is
-    /// given or the user can be asked about them.
-    /// </summary>
-    public static async Task<IReadOnlyList<PreviewInfo>> FindNeededAsync(
-        DaemonConnection daemon, CliSession session, Options options, PreviewReply preview) =>
-        options.WithNeeded || (ShouldConfirm(options, session) && !options.DryRun)
-            ? await MissingModelDependencies.FindAsync(
-                daemon, session, preview,
-                model => HuggingFaceAddRunner.CreateDependencyRequest(options, model, session))
-            : [];
 
     /// <summary>Shows what would be published and asks for confirmation.</summary>
     /// <exception cref="CliException">The user did not confirm.</exception>

@@ -62,12 +62,13 @@ internal static class HuggingFaceAddRunner
         var asks = AddCommand.ShouldConfirm(options, session);
         if (!options.DryRun && !asks && !options.WithNeeded && options.Request.Exclude.Count == 0)
             return await FetchAsync(daemon, session, requests, []);
-        var (preview, failures) = await PreviewAsync(daemon, session, requests);
+        var (preview, failures) = await PreviewAsync(
+            daemon, session, requests.ConvertAll(one => MissingModelDependencies.Include(one, options, session)));
         if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
             throw CliException.Usage(
                 "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
                 ServiceAdvice.Restart(session.Machine));
-        var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
+        var needed = MissingModelDependencies.Read(preview, options, session);
         if (options.WithNeeded) preview.Models.AddRange(needed);
         // A catalogued model is already public and needs no confirmation.
         var needsConfirmation = asks && preview.Models.Any(model => model.Alike.Length == 0);
@@ -77,7 +78,7 @@ internal static class HuggingFaceAddRunner
         else foreach (var failure in failures) session.PrintMessage(FormatFailure(failure));
         requests.RemoveAll(request => failures.Exists(failure => failure.Path == request.Path));
         if (options.WithNeeded || (asks && MissingModelDependencies.AskToAdd(session, needed)))
-            requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
+            requests.AddRange(MissingModelDependencies.CreateRequests(needed, options, session));
         var code = await FetchAsync(daemon, session, requests, []);
         return failures is [var first, ..] ? (ExitCode)first.Problem.ExitCode : code;
     }
@@ -112,10 +113,6 @@ internal static class HuggingFaceAddRunner
 
     private static string FormatFailure(PreviewInfo model) =>
         AddModelPreviewReport.FormatProblem(model.Path, model.Problem.Message);
-
-    /// <summary>Creates a request to add a dependency, with all files of its latest revision.</summary>
-    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, CliSession session) =>
-        CreateRequest(options with { Request = new() { Copies = options.Request.Copies }, Files = [] }, model, session);
 
     /// <summary>
     /// Downloads and adds models, and prints their results after those of models added earlier by this command.
@@ -201,7 +198,8 @@ internal static class HuggingFaceAddRunner
             if (worst == ExitCode.Ok) worst = problem.ExitCode;
         }
         AddedModelsReport.Print(
-            session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()]);
+            session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()],
+            [.. requests.Where((_, index) => outcomes[index].Result is not null).Select(request => request.Path)]);
         return worst;
     }
 

@@ -25,13 +25,16 @@ internal sealed class JobWaitReasonPrinter(CliSession session)
     public static async Task<PreviewReply> PreviewAsync(DaemonConnection daemon, CliSession session, AddRequest request)
     {
         var printer = new JobWaitReasonPrinter(session);
+        // The names of the dependencies are not known yet.
+        bool MayBeOwn(JobInfo job) =>
+            request.NeededFrom is not null || request.Path.Contains(job.Model, StringComparison.OrdinalIgnoreCase);
         using var call = daemon.Client.PreviewAsync(request, daemon.Streaming());
         while (await Task.WhenAny(call.ResponseAsync, Task.Delay(_pollInterval)) != call.ResponseAsync)
         {
             try
             {
                 foreach (var job in (await daemon.Client.JobsAsync(new JobsRequest(), daemon.Unary())).Jobs)
-                    if (job.Preview && request.Path.Contains(job.Model, StringComparison.OrdinalIgnoreCase))
+                    if (job.Preview && MayBeOwn(job))
                         printer.Observe(job);
             }
             catch (RpcException)

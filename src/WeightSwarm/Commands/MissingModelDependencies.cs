@@ -1,34 +1,41 @@
-using Grpc.Core;
-using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Control.Replies;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Control.Adding;
+using WeightSwarm.Import.Dependencies;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Finds models that the added models need but the network lacks, and offers to add them.</summary>
+/// <summary>Asks the daemon which models the added ones need but the network lacks, and offers to add them.</summary>
 internal static class MissingModelDependencies
 {
-    private const int MaxModels = 16;
-
-    /// <summary>Previews the missing dependencies, transitively, and warns about any that cannot be added.</summary>
-    public static async Task<IReadOnlyList<PreviewInfo>> FindAsync(
-        DaemonConnection daemon, CliSession session, PreviewReply preview, Func<string, AddRequest> createRequest)
+    /// <summary>Makes a preview include them, if <c>--with-needed</c> is given or the user can be asked.</summary>
+    public static AddRequest Include(AddRequest request, AddCommand.Options options, CliSession session)
     {
-        var found = new List<PreviewInfo>();
-        var seen = preview.Models.Select(model => model.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var pending = new Queue<PreviewInfo>(preview.Models);
-        while (pending.TryDequeue(out var model))
-            foreach (var needed in model.Needed.Where(ReplyStateReader.IsMissing))
-            {
-                if (found.Count == MaxModels || !seen.Add(needed.Model)) continue;
-                if (await TryPreviewAsync(daemon, session, model, needed, createRequest) is not { } dependency)
-                    continue;
-                found.Add(dependency);
-                pending.Enqueue(dependency);
-            }
-        return found;
+        var mayAsk = AddCommand.ShouldConfirm(options, session) && !options.DryRun;
+        if (!options.WithNeeded && !mayAsk) return request;
+        return new AddRequest(request) { NeededFrom = HuggingFaceAddRunner.CreateSource("", options.Hub, session) };
     }
+
+    /// <summary>Returns those that can be added, from one or more merged previews, and warns about the rest.</summary>
+    /// <exception cref="CliException">The daemon is too old to find them.</exception>
+    public static IReadOnlyList<PreviewInfo> Read(PreviewReply preview, AddCommand.Options options, CliSession session)
+    {
+        if (preview.Needed is null && options.WithNeeded && preview.Models.Any(model => model.Needed.Count > 0))
+            throw CliException.Usage(
+                "the running daemon is too old to find the models that this one needs. Restart it: " +
+                ServiceAdvice.Restart(session.Machine));
+        if (preview.Needed is not { } needed) return [];
+        foreach (var problem in needed.Problems.Distinct()) session.PrintMessage(problem);
+        var named = options.Models.Select(DependencyWalk.GetKey);
+        return [.. needed.Models.ExceptBy(named, model => DependencyWalk.GetKey(model.Reference))];
+    }
+
+    /// <summary>Creates the requests that add them.</summary>
+    public static IEnumerable<AddRequest> CreateRequests(
+        IEnumerable<PreviewInfo> needed, AddCommand.Options options, CliSession session) =>
+        needed.Select(model => AddHandler.CreateNeededRequest(
+            model.Reference, HuggingFaceAddRunner.CreateSource("", options.Hub, session), options.Request.Copies));
 
     /// <summary>Asks whether to add the dependencies too. Returns false if there are none.</summary>
     public static bool AskToAdd(CliSession session, IReadOnlyList<PreviewInfo> needed)
@@ -37,26 +44,8 @@ internal static class MissingModelDependencies
         var text = session.Terminal.CreateErrorOutput();
         foreach (var model in needed)
             text.Line(
-                $"It also needs {model.Name}, which the network does not have: {ByteSize.FormatCompact(model.Bytes)}, "
-                    + DisplayFormatter.OrDash(model.Licence));
+                $"It also needs {model.Reference}, which the network does not have: " +
+                $"{ByteSize.FormatCompact(model.Bytes)}, {DisplayFormatter.OrDash(model.Licence)}");
         return session.Confirm(needed.Count == 1 ? "Publish that too?" : "Publish those too?");
-    }
-
-    private static async Task<PreviewInfo?> TryPreviewAsync(
-        DaemonConnection daemon, CliSession session, PreviewInfo model, NeededInfo needed,
-        Func<string, AddRequest> createRequest)
-    {
-        try
-        {
-            return (await JobWaitReasonPrinter.PreviewAsync(daemon, session, createRequest(needed.Model))).Models[0];
-        }
-        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
-        {
-            session.PrintMessage(
-                $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs " +
-                $"{ModelDependencyFormatter.FormatName(needed)}, which cannot be added: " +
-                $"{DaemonErrorMapper.From(e).Message}");
-            return null;
-        }
     }
 }

@@ -6,22 +6,28 @@ namespace WeightSwarm.Cli.Output;
 
 internal static class AddedModelsReport
 {
-    /// <summary>Prints the added models. In JSON, one is the top-level object; several form a "models" list.</summary>
-    public static ExitCode Print(CliSession session, IReadOnlyList<AddResult> results) => session.Print(
-        results is [var only] ? only : new AddOutput { Models = { results } }, text => WriteAll(text, results));
+    /// <summary>
+    /// Prints the added models. In JSON, one is the top-level object; several form a "models" list.
+    /// <paramref name="references"/> are the names under which they were requested, which are no longer missing.
+    /// </summary>
+    public static ExitCode Print(CliSession session, IReadOnlyList<AddResult> results, params string[] references) =>
+        session.Print(
+            results is [var only] ? only : new AddOutput { Models = { results } },
+            text => WriteAll(text, results, references));
 
     /// <summary>Prints the models that <c>adopt</c> shared. The JSON output also lists those that it skipped.</summary>
     public static void PrintAdopted(
         CliSession session, IReadOnlyList<AddResult> results, IReadOnlyList<SkippedModel> skipped) =>
         session.Print(new AdoptOutput { Models = { results }, Skipped = { skipped } }, text => WriteAll(text, results));
 
-    private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
+    private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results, params string[] references)
     {
+        var added = results.Select(result => result.Model.Name).Concat(references).ToList();
         if (ModelListSummary.Applies(text, results.Count)) WriteRows(text, results);
         else foreach (var result in results) Write(text, result);
         foreach (var needed in results.SelectMany(result => result.Needed).Where(ReplyStateReader.IsMissing)
-            .Where(needed => !results.Any(result => IsSameName(result.Model.Name, needed.Model)))
-            .DistinctBy(needed => needed.Model))
+            .Where(needed => !added.Exists(name => IsSameName(name, needed.GetReference())))
+            .DistinctBy(needed => needed.GetReference()))
             text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +
                 $"{ModelDependencyFormatter.FormatRemedy(needed)}");
     }

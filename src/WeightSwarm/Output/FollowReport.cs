@@ -29,7 +29,8 @@ internal static class FollowReport
     private static void WriteModels(TextOutput text, FollowRuleInfo rule, int maxShown)
     {
         var models = rule.Models.OrderBy(model => model.GetState() == FollowStatus.Preserved)
-            .ThenBy(model => model.GetState() != FollowStatus.Queued);
+            .ThenBy(model => model.GetState() != FollowStatus.Queued)
+            .ThenBy(model => model.GetState() == FollowStatus.Preserved && model.Reason.Length == 0);
         var (table, shown) = (new Table("MODEL", ">SIZE", "STATE"), text.GetShownCount(rule.Models.Count, maxShown));
         foreach (var (model, state) in models.Take(shown).Select(one => (one, FollowFormatter.FormatState(one))))
             table.Add(

@@ -9,7 +9,7 @@ internal static class ModelDependencyFormatter
 {
     /// <summary>Formats a dependency's name and roles, such as "ORG/MODEL (base model, tokenizer)".</summary>
     public static string FormatName(NeededInfo needed) =>
-        $"{needed.Model} ({string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')))})";
+        $"{needed.GetReference()} ({string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')))})";
 
     /// <summary>Describes the dependency's state, as a phrase to follow its name.</summary>
     public static string FormatState(NeededInfo needed) => needed.GetState() switch
@@ -25,5 +25,5 @@ internal static class ModelDependencyFormatter
 
     /// <summary>Describes a missing dependency and the command that adds it.</summary>
     public static string FormatRemedy(NeededInfo needed) =>
-        $"{FormatState(needed)}. Add it: 'weightswarm add {ShellQuoting.Quote(needed.Model)}'";
+        $"{FormatState(needed)}. Add it: 'weightswarm add {ShellQuoting.Quote(needed.GetReference())}'";
 }

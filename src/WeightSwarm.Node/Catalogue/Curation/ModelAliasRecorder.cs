@@ -17,6 +17,18 @@ public sealed class ModelAliasRecorder(
     public async Task<(ModelCommit Commit, string Note)> RecordAsync(
         ModelCommit commit, ModelAliases seen, bool isRequested, CancellationToken cancellation)
     {
+        var recorded = await RecordOnCommitAsync(commit, seen, isRequested, cancellation);
+        var names = seen.Names.Remove(commit.Entry.Model, StringComparer.OrdinalIgnoreCase);
+        if (!commit.IsAttached || names.IsEmpty) return recorded;
+        // Only an entry has former names, which apply to all of its commits.
+        var (_, note) = await RecordOnCommitAsync(
+            recorded.Commit.Entry.FirstCommit, ModelAliases.Create([], names), isRequested, cancellation);
+        return note.Length == 0 ? recorded : (recorded.Commit, note);
+    }
+
+    private async Task<(ModelCommit Commit, string Note)> RecordOnCommitAsync(
+        ModelCommit commit, ModelAliases seen, bool isRequested, CancellationToken cancellation)
+    {
         // Adding a commit again by its id must not take main from an entry that has been answering for it.
         if (seen.Refs.IsEmpty) seen = seen with { IsOffMain = false };
         if (commit.IsAttached) seen = ModelAliases.Create(seen.Refs, [], seen.IsOffMain);

@@ -70,6 +70,7 @@ public static class DiagnosticKinds
         OriginUnusable = new("origin-unusable", Note, "a model's download URL does not work") { IsWarning = true },
         OriginChanged = new("origin-changed", Note, "a model has changed at its source"),
         ModelIncomplete = new("model-incomplete", Attention, "one of your models is missing files"),
+        DependencyMissing = new("dependency-missing", Note, "a model cannot load without another"),
         FilesOmitted = new("files-omitted", Note, "a model lacks its hidden files"),
         TaskFailing = new("task-failing", Attention, "a background task is failing") { IsWarning = true },
         NotFindable = new("not-findable", Note, "models here are not findable by name"),

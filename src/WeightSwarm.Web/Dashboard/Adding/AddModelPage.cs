@@ -62,6 +62,12 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         if (!isAsShown && areOnlyFilesNew && preview.Models[0].Notes.Count > 0)
             return DashboardActionResult.Show(AddModelPreviewPage.Render(
                 selection, form, "Nothing was added yet. Check the notes on your selection, then confirm it."));
+        var ticked = form.GetAll("needed").ToHashSet();
+        var needed = preview.Needed.Models
+            .Where(model => ticked.Contains(AddModelPreviewPage.GetNeededTerms(model))).ToList();
+        if (needed.Count < ticked.Count)
+            return DashboardActionResult.Show(AddModelPreviewPage.Render(
+                selection, form, "Nothing was added yet, because the models that it needs have changed. Check them."));
         if (!isAsShown && !areOnlyFilesNew)
             return DashboardActionResult.Show(page with
             {
@@ -70,15 +76,25 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
                     "nothing was added, because the model has changed since you looked it up, or the network has "
                         + "changed between public and private: check again"),
             });
+        var request = selection.Request;
+        var first = await StartAsync(request, cancellation);
+        foreach (var model in needed)
+            await StartAsync(
+                AddHandler.CreateNeededRequest(model.Reference, request.FromHub, request.Copies), cancellation);
+        return DashboardActionResult.Redirect(
+            first.Result is { } existing && needed.Count == 0 ? new CatalogueQuery(existing.Model.Name).ToUrl() : Path);
+    }
+
+    private async Task<AddEvent> StartAsync(AddRequest request, CancellationToken cancellation)
+    {
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var events = new FirstEventCapturingWriter();
-        var adding = adder.DownloadAsync(selection.Request, events, call.Token);
+        var adding = adder.DownloadAsync(request, events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
         await call.CancelAsync();
         await adding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return DashboardActionResult.Redirect((await events.First).Result is { } existing
-            ? new CatalogueQuery(existing.Model.Name).ToUrl() : Path);
+        return await events.First;
     }
 
     private async Task<DashboardActionResult> CancelAsync(FormValues form)

@@ -20,6 +20,9 @@ internal static class AddModelPreviewPage
     public static string GetConditions(PreviewReply preview) =>
         $" {preview.Models[0].Licence} {preview.PrivateNetwork}";
 
+    /// <summary>Returns the value of a dependency's checkbox, which changes with its revision or licence.</summary>
+    public static string GetNeededTerms(PreviewInfo needed) => $"{needed.Reference}|{needed.Revision}|{needed.Licence}";
+
     public static DashboardPage Render(RepositorySelection selection, FormValues form, string notice = "")
     {
         var (name, preview) = (selection.Repository.Name, selection.Preview);
@@ -31,7 +34,7 @@ internal static class AddModelPreviewPage
             <section class="card" aria-labelledby="files"><h2 id="files">Files</h2>
             {DashboardActionControls.Owner.Form("add", preview is null ? "Check these files" : "Add this model", "",
                 Html.Of($"""
-                {AddModelForm.RenderHidden(form)}{RenderFiles(selection)}
+                {AddModelForm.RenderHidden(form)}{RenderFiles(selection)}{RenderNeeded(preview?.Needed, form)}
                 {DashboardActionControls.Hidden("terms", preview is null ? "" : GetTerms(preview))}
                 """))}
             <p><a href="/add">Do not add it</a></p></section>
@@ -54,6 +57,21 @@ internal static class AddModelPreviewPage
                 """))}</div>
             """);
 
+    private static Html RenderNeeded(NeededPreview? needed, FormValues form)
+    {
+        if (needed is null || needed.Models.Count + needed.Problems.Count == 0) return Html.None;
+        bool IsTicked(PreviewInfo model) =>
+            form["terms"].Length == 0 || form.GetAll("needed").Contains(GetNeededTerms(model));
+        return Html.Of($"""
+            {Html.Each(needed.Models, model => Html.Of($"""
+                <label class="choice"><input type="checkbox" name="needed" value="{GetNeededTerms(model)}"
+                {(IsTicked(model) ? "checked" : "")}><span>Also add <bdi>{model.Reference}</bdi>, which it needs</span>
+                <span class="small">{ByteSize.Format(model.Bytes)}, {model.Licence}</span></label>
+                """))}
+            {ShellCommandMarkup.Notes(needed.Problems)}
+            """);
+    }
+
     private static Html RenderFacts(PreviewReply preview)
     {
         var model = preview.Models[0];
@@ -64,8 +82,8 @@ internal static class AddModelPreviewPage
             <div><dt>Licence</dt><dd>{(model.Licence.Length > 0 ? model.Licence : "not stated")}</dd></div>
             <div><dt>Source</dt><dd><bdi>{model.Path}</bdi></dd></div>
             {Html.Each(model.Needed, needed => Html.Of($"""
-                <div><dt>Needs</dt><dd><bdi>{needed.Model}</bdi>{(
-                    needed.IsMissing() ? ", which the network lacks: add it as well" : "")}</dd></div>
+                <div><dt>Needs</dt><dd><bdi>{needed.GetReference()}</bdi>{(
+                    needed.IsMissing() ? ", which the network lacks" : "")}</dd></div>
                 """))}
             </dl>
             {ShellCommandMarkup.Notes(model.Notes)}

@@ -22,7 +22,7 @@ internal sealed record RepositorySelection(HuggingFaceModel Repository, HashSet<
 /// <summary>Lists the repository that the "Add a model" form names, and previews adding the selected files.</summary>
 internal sealed class RepositoryLookup(
     HuggingFaceClientFactory clients, HuggingFaceAdder adder, AddReplyWriter replies, LiveSettings settings,
-    TimeProvider time)
+    AddHandler handler, TimeProvider time)
 {
     // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
     private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
@@ -66,11 +66,9 @@ internal sealed class RepositoryLookup(
             // The checkboxes hold positions, which have a meaning only within their commit.
             if (form["commit"] == model.Commit) ApplyCheckboxes(selection, choice, [.. form.GetAll("file")]);
             var (plan, related) = await adder.PreviewAsync(AddHandler.ToHubRequest(request), cancellation);
-            return selection with
-            {
-                Ticked = [.. plan.Model.Files.Select(file => file.Path)],
-                Preview = await replies.MapAsync([(AddModelPreviewMapper.Map(plan), related)], cancellation),
-            };
+            var preview = await replies.MapAsync([(AddModelPreviewMapper.Map(plan), related)], cancellation);
+            preview.Needed = await handler.PreviewNeededAsync(preview, request.FromHub, cancellation);
+            return selection with { Ticked = [.. plan.Model.Files.Select(file => file.Path)], Preview = preview };
         }
         catch (CommandException e) when (e.Code != ErrorCode.Gated)
         {

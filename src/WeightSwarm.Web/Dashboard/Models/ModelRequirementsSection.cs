@@ -19,9 +19,9 @@ internal static class ModelRequirementsSection
         ? "This model's files have not been inspected." : "This model does not depend on any other model.";
 
     private static Html Render(NeededInfo needed) => Html.Of($"""
-        <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed)}</span>
+        <li><bdi>{needed.GetReference()}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed)}</span>
         {(needed.IsMissing()
-            ? ShellCommandMarkup.Line($"weightswarm add {ShellQuoting.Quote(needed.Model)}") : Html.None)}</li>
+            ? ShellCommandMarkup.Line($"weightswarm add {ShellQuoting.Quote(needed.GetReference())}") : Html.None)}</li>
         """);
 
     private static string FormatParts(NeededInfo needed) =>

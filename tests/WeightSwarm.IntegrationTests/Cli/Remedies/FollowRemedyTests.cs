@@ -37,6 +37,25 @@ public sealed class FollowRemedyTests
         (await rig.Node.RunAsync("show", "lab/more")).Succeeded();
     }
 
+    [RemedyFact("dependency-missing")]
+    public async Task SkippedDependency_Add()
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await using var hub = await FollowAsync(rig, "--exclude", "other/*");
+        var folder = rig.Swarm.At("adapter");
+        ModelFolder.Write(folder, "adapter_model.bin", 20_000, seed: 4);
+        await File.WriteAllTextAsync(
+            Path.Combine(folder, "adapter_config.json"), """{"base_model_name_or_path": "other/base"}""");
+        hub.Add(new HubRepository("other/base", ModelFolder.Create(rig.Swarm.At("base"), seed: 8, shards: 1, 100_000)));
+        hub.Add(new HubRepository("lab/my-adapter", folder));
+        var problem = await rig.WaitForAsync("dependency-missing");
+
+        await rig.RunAsync(problem.Command);
+
+        await rig.WaitUntilClearedAsync(problem);
+        (await rig.Node.RunAsync("show", "other/base")).Succeeded();
+    }
+
     [RemedyFact("commit-missing")]
     public async Task MissingCommit_FallsBackOnTheEarlierOne_UntilAdd()
     {

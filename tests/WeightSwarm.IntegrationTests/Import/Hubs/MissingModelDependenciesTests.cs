@@ -53,6 +53,49 @@ public sealed class MissingModelDependenciesTests
         Assert.Equal((Base, "base-model", "safe"), GetDependency(await Swarm.GetHealthAsync(swarm[0], Adapter)));
     }
 
+    [Fact]
+    public async Task Follow_AddsCodeAndRenamedBase_WithinItsLicences()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        ModelFolder.Write(swarm.At("code"), "modeling.py", 100, seed: 5);
+        ModelFolder.Write(swarm.At("tower"), "model.bin", 20_000, seed: 6);
+        Directory.CreateDirectory(swarm.At("adapter"));
+        await File.WriteAllTextAsync(swarm.At("adapter", "config.json"), """
+            {"auto_map": {"AutoModel": "org/code--modeling.Encoder"}, "vision_tower": "other/tower"}
+            """);
+        await using var hub = await HubUnderTest.StartAsync(
+            CreateAdapter(swarm, "former/Base-1"), CreateBase(swarm), new HubRepository("org/code", swarm.At("code")),
+            new HubRepository("other/tower", swarm.At("tower")) { Licence = "llama3.1" });
+        hub.Renamed["former/Base-1"] = Base;
+        await swarm.DonateAsync(0, "100MB");
+
+        await swarm[0].AskAsync("follow", "org", "--hub", hub.Url);
+
+        async Task<bool> HasAsync(string name) => (await swarm[0].RunAsync("show", name)).ExitCode == 0;
+        await swarm.UntilAsync(
+            async () => await HasAsync("org/code") && await HasAsync("former/Base-1"), "the dependencies");
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("follow")).GetRawText()
+                .Contains($"needed by {Adapter}; the licence", StringComparison.Ordinal),
+            "the reason for skipping the vision tower");
+        Assert.False(await HasAsync("other/tower"));
+    }
+
+    [Fact]
+    public async Task Preview_NamesOnlyBranchesWithOtherWeights()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var main = CreateBase(swarm);
+        await using var hub = await HubUnderTest.StartAsync(main);
+        hub.Branches["same"] = main with { Commit = new string('a', 40) };
+        hub.Branches["4.0bpw"] = new(Base, ModelFolder.Create(swarm.At("small"), seed: 9, shards: 1, 100_000));
+        await swarm.DonateAsync(0, "100MB");
+
+        var preview = await swarm[0].AskAsync("add", Base, "--dry-run", "--hub", hub.Url);
+
+        Assert.Contains("other weights are left out: 4.0bpw; add one", preview.GetRawText(), StringComparison.Ordinal);
+    }
+
     private static (string?, string?, string?) GetDependency(JsonElement reply)
     {
         var needed = reply.GetProperty("needed").EnumerateArray().Single();

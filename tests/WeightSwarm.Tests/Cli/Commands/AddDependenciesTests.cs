@@ -1,4 +1,3 @@
-using Grpc.Core;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
@@ -15,7 +14,7 @@ public class AddDependenciesTests
     public async Task Add_OnTerminal_AsksBothQuestionsBeforeFetching(string answers, params string[] added)
     {
         var (result, requests) = await RunAsync(answers, "add", Adapter);
-        Assert.Equal([Adapter, Base, Code, .. added], requests);
+        Assert.Equal([Adapter, .. added], requests);
         if (added.Length == 0) return;
         Assert.Contains("It also needs org/base, which the network does not have: 16.1 GB, MIT", result.Error,
             StringComparison.Ordinal);
@@ -27,7 +26,7 @@ public class AddDependenciesTests
     {
         Assert.Equal([Adapter], (await RunAsync(null, "add", Adapter)).Requests);
         Assert.Equal(
-            [Adapter, Base, Code, Adapter, Base, Code],
+            [Adapter, Adapter, Base, Code],
             (await RunAsync(null, "add", Adapter, "--with-needed", "--files", "*.safetensors")).Requests);
     }
 
@@ -36,7 +35,7 @@ public class AddDependenciesTests
     {
         var (result, requests) = await RunAsync(null, "add", Folder, "--with-needed", "--hub", "http://127.0.0.1:9");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Equal([Folder, Base, Code, Folder, Base, Code], requests);
+        Assert.Equal([Folder, Folder, Base, Code], requests);
     }
 
     [Fact]
@@ -45,9 +44,9 @@ public class AddDependenciesTests
         var (result, requests) = await RunAsync("y\n", "add", "org/gated-adapter");
         Assert.Equal(0, result.Code);
         Assert.Contains(
-            "org/gated-adapter needs org/gated (base model), which cannot be added: accept its terms",
+            "org/gated-adapter needs org/gated, which cannot be added: accept its terms",
             result.Error.Replace("\n  ", " ", StringComparison.Ordinal), StringComparison.Ordinal);
-        Assert.Equal(["org/gated-adapter", "org/gated", "org/gated-adapter"], requests);
+        Assert.Equal(["org/gated-adapter", "org/gated-adapter"], requests);
     }
 
     [Fact]
@@ -77,7 +76,7 @@ public class AddDependenciesTests
         daemon.Control.OnPreview = request =>
         {
             previews++;
-            return new PreviewReply { Models = { CreatePreview(request) } };
+            return CreatePreview(request);
         };
         daemon.ReplyWith(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
         var result = await daemon.RunAsync(new CliRun { IsTerminal = answers is not null, Answers = answers }, args);
@@ -88,17 +87,20 @@ public class AddDependenciesTests
         return (result, [.. paths[..previews], .. paths[previews..].Order(StringComparer.Ordinal)]);
     }
 
-    private static PreviewInfo CreatePreview(AddRequest request)
+    private static PreviewReply CreatePreview(AddRequest request)
     {
-        if (request.Path == "org/gated") throw new RpcException(new Status(StatusCode.NotFound, "accept its terms"));
-        var name = request.Path == Folder ? Adapter : request.Path;
-        var info = new PreviewInfo { Path = request.Path, Name = name, Licence = "MIT" };
-        info.Bytes = 16_100_000_000;
-        if (request.Path is Adapter or Folder) info.Needed.Add(CreateDependency(Base, "base-model"));
-        if (request.Path == "org/gated-adapter") info.Needed.Add(CreateDependency("org/gated", "base-model"));
-        if (request.Path == Base) info.Needed.Add([CreateDependency(Code, "code"), CreateDependency(Adapter, "code")]);
-        return info;
+        var info = new PreviewInfo { Path = request.Path, Name = Adapter, Licence = "MIT" };
+        var needed = request.Path == "org/gated-adapter"
+            ? new NeededPreview
+            {
+                Problems = { "org/gated-adapter needs org/gated, which cannot be added: accept its terms" },
+            }
+            : new NeededPreview { Models = { CreateRenamed(Base), CreateRenamed(Code) } };
+        return new PreviewReply { Models = { info }, Needed = request.NeededFrom is null ? null : needed };
     }
+
+    private static PreviewInfo CreateRenamed(string reference) =>
+        new() { Reference = reference, Name = $"new-{reference}", Licence = "MIT", Bytes = 16_100_000_000 };
 
     private static NeededInfo CreateDependency(string model, string part, string state = "none") =>
         new() { Model = model, Parts = { part }, State = state };

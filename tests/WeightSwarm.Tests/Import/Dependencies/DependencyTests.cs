@@ -1,0 +1,112 @@
+using System.Text;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Dependencies;
+using WeightSwarm.Import.Diagnostics;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Tests.Core.Content.Models;
+
+namespace WeightSwarm.Tests.Import.Dependencies;
+
+/// <summary>How dependencies are read, merged, resolved, walked and followed.</summary>
+public sealed class DependencyTests
+{
+    [Theory]
+    [InlineData("v1", "lab/base@v1")]
+    [InlineData("refs/pr/4", "lab/base@refs/pr/4")]
+    [InlineData("main", null)]
+    [InlineData("unsloth", null)]
+    [InlineData("../other", null)]
+    [InlineData("a b", null)]
+    public void AttachedCommit_RecordsOnlyAChangedList(string revision, string? expected)
+    {
+        var config = Encoding.UTF8.GetBytes(
+            $$"""{"base_model_name_or_path": "lab/base", "revision": "{{revision}}"}""");
+        ManifestFile[] files = [new("adapter_config.json", config.Length, default, default)];
+
+        var related = CommitDependencyReader.Read("me/lora", files, Require("lab/base"), _ => config);
+
+        Assert.Equal(expected, related?.Required[0].Reference);
+        Assert.Null(CommitDependencyReader.Read("me/lora", files, Require("lab/base"), _ => null));
+    }
+
+    [Fact]
+    public void Merge_KeepsTheListInEitherOrder()
+    {
+        var known = CreateHead("me/lora", Require("lab/base"));
+        var older = known with { Related = null };
+
+        Assert.NotNull(CommitList.Create([known]).Merge([older]).All[0].Related);
+        Assert.NotNull(CommitList.Create([older]).Merge([known]).All[0].Related);
+    }
+
+    [Theory]
+    [InlineData("gpt2", true)]
+    [InlineData("OLD/Base", true)]
+    [InlineData("old/base@v1", true)]
+    [InlineData("old/base@v2", false)]
+    public void Catalogue_JudgesNameAndRevision(string reference, bool expected)
+    {
+        var entry = Create("openai-community/gpt2", 1) with
+        {
+            Aliases = ModelAliases.Create([new("main", false, 1), new("v1", true, 1)], ["old/base"]),
+        };
+
+        Assert.Equal(expected, new DependencyCatalogue(View(entry)).Has(reference));
+    }
+
+    [Fact]
+    public void Walk_PassesThroughCataloguedModels_AndEndsInACycle()
+    {
+        var walk = new DependencyWalk(new(View(Create("a/a", 1, "b/b"), Create("b/b", 2, "A/A", "c/c"))));
+        walk.Add("me/lora", ["a/a"]);
+
+        Assert.Equal(["a/a", "b/b", "c/c"], walk.Visit().Select(step => step.Reference).ToList());
+    }
+
+    [Fact]
+    public void Walk_OfAnEndlessChain_IsBounded()
+    {
+        var walk = new DependencyWalk(new(View()));
+        walk.Add("me/lora", ["a/a"]);
+
+        foreach (var (_, reference) in walk.Visit()) walk.Add(reference, [reference + "a"]);
+
+        Assert.Single(walk.Unvisited);
+    }
+
+    [Fact]
+    public void StatusAndFollow_JudgeTheCurrentCommit()
+    {
+        var head = CreateHead("me/lora", Require("lab/later"));
+        var models = View(Create("me/lora", 1, "lab/earlier").Attach([head]));
+        ListedRepository[] listing = [new("me/lora", head.Revision, "MIT", false, 0, 0, 0)];
+        var rule = FollowRule.Create("me", "http://127.0.0.1", isOnce: false);
+        var follower = new Follower(new FollowState(rule, "", []).WithListing(listing, 1));
+
+        FollowProgress.Plan(follower, new FollowContext(2, models, [], []) { Scope = "" });
+
+        Assert.Equal("lab/later", Assert.Single(MissingDependencyDiagnostics.FindMissing(models)).Reference);
+        var next = Assert.Single(follower.Plan![FollowStatus.Queued]);
+        Assert.Equal(("lab/later", "needed by me/lora"), (next.Repository.Name, next.Reason));
+        Assert.DoesNotContain(follower.State.WithListing(listing, 3).Repositories.Values, one => one.IsGone);
+    }
+
+    private static RelatedModels Require(params string[] models) =>
+        RelatedModels.Create(models.Select(model => new RequiredModel(model, ["base-model"])), []);
+
+    private static CatalogueEntry Create(string name, byte id, params string[] needed) =>
+        NamedEntry.Create(name, new string('a', 40), id) with { WeightMetadata = new() { Related = Require(needed) } };
+
+    private static CommitAttachment CreateHead(string name, RelatedModels related) =>
+        new(name, new string('b', 40), default, 1, 1, 1)
+        {
+            Related = related,
+            Aliases = ModelAliases.Create([new("main", false, 2)], []),
+        };
+
+    private static List<ModelView> View(params CatalogueEntry[] entries) =>
+        [.. entries.Select(entry => new ModelView(entry, [], []))];
+}
