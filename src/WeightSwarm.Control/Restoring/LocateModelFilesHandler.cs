@@ -4,6 +4,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
@@ -27,15 +28,11 @@ internal sealed class LocateModelFilesHandler(
 
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
-        // An empty or overlong pattern cannot match any file, which the command reports.
-        var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes);
         List<string> warnings = [];
-        var choice = new RestoreChoice(warnings.Add, IsArchive: false);
-        var name = await fileLookup.FindAsync(request.Model, patterns, choice, cancellation);
+        var name = await FindAsync(request, warnings.Add, cancellation);
         var (commit, globs) = (name.Commit!, name.Files);
         var reply = new LocateReply { Model = await lookup.DescribeAsync(commit, cancellation) };
         reply.Model.Warnings.Add(warnings);
-        ModelReplyMapper.AddOthers(reply.Model, name);
         // Programs will ask their cache for the commit that the user named.
         (reply.Model.Name, reply.Commit) = (name.Revision!.Name, name.Revision.BaseCommit);
         var main = ServedModelLibrary.Resolve(
@@ -46,6 +43,75 @@ internal sealed class LocateModelFilesHandler(
             .SelectMany(revision => revision.Refs, (_, one) => one.Name));
         reply.OllamaLayers.AddRange(commit.Entry.OllamaLayers);
         reply.Architecture = commit.Entry.WeightMetadata?.Architecture ?? "";
+        await AddFilesAsync(reply, commit, globs, hasPatterns: request.Files.Count > 0, cancellation);
+        if (request.AsDownload)
+        {
+            var whole = globs.IsEmpty ? name : await FindWholeAsync(name, cancellation);
+            reply.Download = await new HubDownloadDescriber(library).DescribeAsync(name, whole, reply, cancellation);
+            foreach (var other in whole.Covered.Where(one => one != commit && name.Tag.Length == 0))
+                if (await TryAddOtherAsync(reply, other, globs, cancellation))
+                    name = name with { Others = name.Others.RemoveAll(one => one.Commit == other) };
+        }
+        ModelReplyMapper.AddOthers(reply.Model, name);
+        return reply;
+    }
+
+    private async Task<ResolvedName> FindAsync(
+        LocateRequest request, Action<string> warn, CancellationToken cancellation)
+    {
+        // An empty or overlong pattern cannot match any file, which the command reports.
+        var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes).ToList();
+        var choice = new RestoreChoice(warn, IsArchive: request.AsDownload);
+        try
+        {
+            return await fileLookup.FindAsync(request.Model, patterns, choice, cancellation);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.Ambiguous && request.AsDownload && patterns.Count > 0)
+        {
+            // The patterns may select files of several entries, which one snapshot can hold.
+            var whole = await fileLookup.FindAsync(request.Model, [], choice, cancellation);
+            if (whole.Others.IsEmpty) throw;
+            return whole with { Files = [.. patterns.Select(pattern => new FileGlob(pattern))] };
+        }
+    }
+
+    /// <summary>Resolves a name without its selection of files, unless only that makes it unambiguous.</summary>
+    private async Task<ResolvedName> FindWholeAsync(ResolvedName name, CancellationToken cancellation)
+    {
+        var reference = ModelReference.Parse(name.Text).SplitTag().Reference;
+        var selectsFiles = name.Tag.Length > 0 || reference.Path.Length > 0;
+        var text = selectsFiles ? (reference with { Path = "" }).Format() : name.Text;
+        var whole = await lookup.FindAsync(text, cancellation);
+        return whole is { Commit: not null, Rivals.IsEmpty: true } ? whole : name;
+    }
+
+    /// <summary>Adds the files that another entry supplies to the download, if this node has them.</summary>
+    private async Task<bool> TryAddOtherAsync(
+        LocateReply reply, ModelCommit commit, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
+    {
+        var other = new LocateReply { Model = new ModelInfo() };
+        try
+        {
+            await AddFilesAsync(other, commit, globs, hasPatterns: true, cancellation);
+        }
+        catch (CommandException)
+        {
+            // The reply then names the entry as not included, and exporting it by its ID gives the reason.
+            return false;
+        }
+        var files = other.Files.Where(HubCacheLayoutBuilder.CreateMatcher(reply.Download.Snapshots[^1]))
+            .ExceptBy(reply.Files.Select(file => file.Path), file => file.Path).ToList();
+        // The command reports a missing file that its patterns select.
+        if (files.Count == 0 || (globs.IsEmpty && !files.TrueForAll(ToolCacheLayoutBuilder.IsLocal))) return false;
+        reply.Files.AddRange(files);
+        reply.Model.Warnings.AddRange(other.Model.Warnings.Except(reply.Model.Warnings).ToList());
+        return true;
+    }
+
+    private async Task AddFilesAsync(
+        LocateReply reply, ModelCommit commit, ImmutableArray<FileGlob> globs, bool hasPatterns,
+        CancellationToken cancellation)
+    {
         var content = table.GetContent(commit.ModelId) ?? throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NotHere,
             $"this node has no part of {commit.Model}: `weightswarm restore {ShellQuoting.Quote(commit.Model)} DIR` " +
@@ -56,7 +122,7 @@ internal sealed class LocateModelFilesHandler(
         var isDonated = table.Find(commit.ModelId) is { InPlace: false };
         var files = await fileLookup.GetFilesAsync(content, cancellation);
         // The command applies its own patterns, and needs the other files to complete what they select.
-        if (request.Files.Count == 0 && !globs.IsEmpty)
+        if (!hasPatterns && !globs.IsEmpty)
             files = files.Where(file => globs.Any(glob => glob.Matches(file.File.Path)));
         var accepted = ApplyProof(commit, [.. files], globs, GetLocalParts, reply.Model.Warnings.Add, cancellation);
         reply.Files.AddRange(accepted.Select(file =>
@@ -74,7 +140,6 @@ internal sealed class LocateModelFilesHandler(
             .Where(file => file.Path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
             .Select(file => SavedOllamaSettings.FindForOwner(state, commit.Model, file.Sha256))
             .OfType<OllamaSetupInfo>());
-        return reply;
 
         IReadOnlyList<string> GetLocalParts(ManifestFile file) => getPath(file) is { } path ? [path] : getParts(file);
     }

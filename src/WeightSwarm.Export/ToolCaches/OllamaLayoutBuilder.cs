@@ -44,7 +44,7 @@ public static class OllamaLayoutBuilder
         if (adopted is null && projector is not null) layers.Add(new Layer(OllamaLayerNames.Projector, projector));
         layers.AddRange(setup is null ? ListHubLayers(model).Where(_ => adopted is null)
             : setup.Layers.Select(layer => new Layer(layer.Kind, null, layer.Text)));
-        // A manifest that Ollama pulled from Hugging Face has further layers, and is just as good.
+        // A manifest that Ollama pulled from Hugging Face has further layers, and is kept.
         var layout = Create(name, layers, model.Architecture, isExact: setup is not null || name.IsInDefaultRegistry);
         var otherTags = kept?.Name == name.ToString() ? kept.OtherTags.ToList() : [];
         var copies = model.Refs.Where(_ => adopted is not null).Union(otherTags)
@@ -54,6 +54,7 @@ public static class OllamaLayoutBuilder
             {
                 Path = other.ManifestPath,
                 OverridingPath = other.ManifestV2Path,
+                OllamaName = other.ShortName,
                 IsRequired = false,
             });
         return layout with { Texts = layout.Texts.InsertRange(layout.Texts.Length - 1, copies) };
@@ -62,7 +63,7 @@ public static class OllamaLayoutBuilder
     private static ToolCacheLayout Create(OllamaModelName name, List<Layer> layers, string architecture, bool isExact)
     {
         var config = layers.Find(layer => layer.Kind == OllamaLayerNames.Config)
-            ?? new Layer(OllamaLayerNames.Config, null, BuildConfig(architecture, layers));
+            ?? new Layer(OllamaLayerNames.Config, null, BuildConfig(architecture, layers.Select(one => one.Sha256)));
         layers.RemoveAll(layer => layer.Kind == OllamaLayerNames.Config);
         var blobs = layers.Append(config).DistinctBy(layer => layer.Sha256).ToLookup(layer => layer.File is null);
         var significant = isExact ? layers.Select(layer => layer.Sha256)
@@ -75,7 +76,7 @@ public static class OllamaLayoutBuilder
                     OllamaCacheReader.GetBlobPath(blob.Sha256), blob.Text, [blob.Text], IsRequired: true)),
                 new ToolCacheMetadataFile(
                     name.ManifestPath, BuildManifest(config, layers), [.. significant], IsRequired: true)
-                { OverridingPath = name.ManifestV2Path },
+                { OverridingPath = name.ManifestV2Path, OllamaName = name.ShortName },
             ],
             name.ShortName);
     }
@@ -116,7 +117,8 @@ public static class OllamaLayoutBuilder
         json.WriteEndArray();
     });
 
-    private static string BuildConfig(string architecture, List<Layer> layers) => BuildJson(json =>
+    /// <summary>Builds the configuration blob for the layers with these hashes.</summary>
+    public static string BuildConfig(string architecture, IEnumerable<string> layers) => BuildJson(json =>
     {
         json.WriteString("model_format", "gguf");
         json.WriteString("model_family", architecture);
@@ -128,7 +130,7 @@ public static class OllamaLayoutBuilder
         json.WriteStartObject("rootfs");
         json.WriteString("type", "layers");
         json.WriteStartArray("diff_ids");
-        foreach (var layer in layers) json.WriteStringValue($"sha256:{layer.Sha256}");
+        foreach (var layer in layers) json.WriteStringValue($"sha256:{layer}");
         json.WriteEndArray();
         json.WriteEndObject();
     });
@@ -142,7 +144,7 @@ public static class OllamaLayoutBuilder
         json.WriteEndObject();
     }
 
-    private static string BuildJson(Action<Utf8JsonWriter> fields)
+    internal static string BuildJson(Action<Utf8JsonWriter> fields)
     {
         using var bytes = new MemoryStream();
         using (var json = new Utf8JsonWriter(bytes))

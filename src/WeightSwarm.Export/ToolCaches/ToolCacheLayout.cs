@@ -11,13 +11,25 @@ public sealed record ToolCacheLayout(
 {
     /// <summary>The paths of model files that belong with the exported ones, but are not exported.</summary>
     public ImmutableArray<string> LeftOut { get; init; } = [];
+
+    /// <summary>
+    /// The folders of a Hugging Face cache that each get <see cref="Files"/>, whose paths are then relative to them.
+    /// </summary>
+    public ImmutableArray<string> Repositories { get; init; } = [];
+
+    /// <summary>The snapshots and references for each of <see cref="Repositories"/>; null for other tools.</summary>
+    public HubDownloadInfo? Download { get; init; }
 }
 
 /// <summary>
 /// A model file to place at <c>Path</c> in another tool's cache. <c>Link</c> is the path of a symbolic link to create
 /// to it; empty for none.
 /// </summary>
-public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string Link = "");
+public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string Link = "")
+{
+    /// <summary>The path of an identical file in the cache, whose disk space can be shared; null if none.</summary>
+    public string? Duplicate { get; init; }
+}
 
 /// <summary>A small file by which a tool, such as Ollama, finds a model in its cache.</summary>
 /// <param name="Path">The path relative to the cache folder.</param>
@@ -29,4 +41,7 @@ public sealed record ToolCacheMetadataFile(
 {
     /// <summary>A path that the tool reads instead of <see cref="Path"/> if it exists; null if there is none.</summary>
     public string? OverridingPath { get; init; }
+
+    /// <summary>The model's name if this is an Ollama manifest; otherwise null.</summary>
+    public string? OllamaName { get; init; }
 }

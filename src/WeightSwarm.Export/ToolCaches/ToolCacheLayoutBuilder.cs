@@ -1,35 +1,11 @@
-using WeightSwarm.Import.Add;
 using WeightSwarm.V1;
-using GitRef = WeightSwarm.Core.Content.Models.GitRef;
 
 namespace WeightSwarm.Export.ToolCaches;
 
-/// <summary>
-/// Builds the folder layouts that Hugging Face clients and LM Studio expect in their model caches. The <c>adopt</c>
-/// command reads the same layouts.
-/// </summary>
+/// <summary>Builds LM Studio's folder layout, which <c>adopt</c> also reads, and classifies located files.</summary>
 public static class ToolCacheLayoutBuilder
 {
     private const string Gguf = ".gguf";
-
-    /// <summary>Builds the layout of the cache that Hugging Face clients share, for the selected files.</summary>
-    public static ToolCacheLayout CreateForHubCache(LocateReply model, IEnumerable<LocatedFileInfo> files)
-    {
-        var hubName = DatasetName.ToRepository(model.Model.Name, model.Model.Source);
-        var repository = HuggingFaceCache.GetRepositoryName(hubName);
-        return new ToolCacheLayout(
-            [
-                .. files.Select(file => new ToolCacheFile(
-                    file, $"{repository}/{HuggingFaceCache.GetBlobPath(file.Blob)}",
-                    $"{repository}/{HuggingFaceCache.GetSnapshotPath(model.Commit, file.Path)}")),
-            ],
-            [
-                .. (model.Newest ? model.Refs.Prepend(GitRef.Main) : model.Refs).Select(name =>
-                    new ToolCacheMetadataFile(
-                        $"{repository}/refs/{name}", model.Commit, [model.Commit], IsRequired: false)),
-            ],
-            DatasetName.GetId(hubName));
-    }
 
     /// <summary>Builds LM Studio's layout, with one folder per model, for the selected files.</summary>
     public static ToolCacheLayout CreateForLmStudio(LocateReply model, IEnumerable<LocatedFileInfo> files)
@@ -42,6 +18,10 @@ public static class ToolCacheLayoutBuilder
                 file => new ToolCacheFile(file, $"{model.Model.Name}/{(isFlat ? GetFileName(file) : file.Path)}"))],
             [], model.Model.Name);
     }
+
+    /// <summary>Whether this node has all of a file.</summary>
+    public static bool IsLocal(LocatedFileInfo file) =>
+        file.Bytes == 0 || file.Place.Length > 0 || file.Parts.Count > 0;
 
     /// <summary>Whether a file is in GGUF format, which llama.cpp and the tools built on it load.</summary>
     public static bool IsGguf(LocatedFileInfo file) => file.Path.EndsWith(Gguf, StringComparison.OrdinalIgnoreCase);

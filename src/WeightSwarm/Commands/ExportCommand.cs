@@ -13,10 +13,12 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>export MODEL --to TOOL</c>: links or copies a model into another program's folder.</summary>
 internal static class ExportCommand
 {
+    private const string HubCache = "hf-cache";
+
     private static readonly Dictionary<string, ExportTargetTool> _targets = new()
     {
         // If Hugging Face reports that a model does not exist, its clients do not fall back to the cache.
-        ["hf-cache"] = new(KnownToolCaches.HuggingFace, ExportFileSelector.ForHubCache, name =>
+        [HubCache] = new(KnownToolCaches.HuggingFace, ExportFileSelector.ForHubCache, name =>
             $"Load it as {name}; set HF_HUB_OFFLINE=1 if it is no longer on Hugging Face"),
         ["ollama"] = new(
             KnownToolCaches.Ollama, ExportFileSelector.ForOllama, name => $"Run it with 'ollama run {name}'"),
@@ -75,19 +77,90 @@ internal static class ExportCommand
         var target = _targets[options.To];
         var folder = options.Folder ?? GetDefaultFolder(target.Tool, session);
         using var daemon = await session.ConnectAsync();
-        var request = new LocateRequest { Model = options.Model, Files = { options.Files } };
-        // No timeout: under a rate limit, the files of an attached commit can take minutes.
-        var model = await daemon.Client.LocateAsync(request, daemon.Streaming());
+        options = options with { Folder = folder };
+        var model = await LocateAsync(options, daemon);
         var layout = target.Layout(model, options.Files);
-        if (!session.Json)
-            foreach (var warning in model.Model.Warnings) session.PrintHint($"Warning: {warning}.");
+        foreach (var warning in model.Model.Warnings) session.PrintHint($"Warning: {warning}.");
         session.AfterInterrupt = "run the same command again to resume";
+        var result = await WriteAsync(options, model, layout, daemon, session);
+        var output = new ExportOutput
+        {
+            Model = model.Model,
+            To = options.To,
+            Folder = folder,
+            Name = layout.Name,
+            Revision = result.Revision,
+            Files = layout.Files.Length,
+            Bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes),
+            Linked = result.Linked,
+            Copied = result.Copied,
+            Kept = result.Kept,
+            LeftOut = { layout.LeftOut },
+            Notes = { result.Notes },
+        };
+        if (layout.Download is { } download)
+            await ExportDependenciesAsync(options, new Queue<string>(download.Needed), output, daemon, session);
+        Print(session, output, result, target.FormatUsage);
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Exports dependencies and theirs. A failure is a warning, since the cache may have the model.</summary>
+    private static async Task ExportDependenciesAsync(
+        Options options, Queue<string> pending, ExportOutput output, DaemonConnection daemon, CliSession session)
+    {
+        HashSet<string> seen = [options.Model];
+        while (pending.TryDequeue(out var name))
+        {
+            if (!seen.Add(name)) continue;
+            try
+            {
+                var model = await LocateAsync(options with { Model = name, Files = [] }, daemon);
+                foreach (var needed in model.Download.Needed) pending.Enqueue(needed);
+                // The catalogue records a dependency on gpt2 with that model's organisation.
+                var layout = HubCacheLayoutBuilder.AddLegacyName(ExportFileSelector.ForHubCache(model, []));
+                foreach (var warning in model.Model.Warnings) Warn($"{name}: {warning}");
+                var result = await WriteAsync(options, model, layout, daemon, session);
+                output.Notes.AddRange(result.Notes);
+                output.Dependencies.Add(name);
+            }
+            catch (Exception e)
+                when (!session.Cancellation.IsCancellationRequested && DaemonErrorMapper.TryFrom(e) is { } error)
+            {
+                output.MissingDependencies.Add(name);
+                var quoted = ShellQuoting.Quote(name);
+                var remedy = error.Code switch
+                {
+                    ErrorCode.NoSuchModel => $"it is not in the network; run `weightswarm add {quoted}` first",
+                    ErrorCode.NotHere => $"this node does not have all of it; run `weightswarm pin {quoted}` first",
+                    _ => error.Message,
+                };
+                Warn($"{output.Name} needs {name} in order to load, but that was not exported: {remedy}");
+            }
+        }
+
+        void Warn(string message)
+        {
+            output.Model.Warnings.Add(message);
+            session.PrintHint($"Warning: {message}.");
+        }
+    }
+
+    private static async Task<LocateReply> LocateAsync(Options options, DaemonConnection daemon)
+    {
+        var request = new LocateRequest { Model = options.Model, AsDownload = options.To == HubCache };
+        request.Files.AddRange(options.Files);
+        // No timeout: under a rate limit, the files of an attached commit can take minutes.
+        return await daemon.Client.LocateAsync(request, daemon.Streaming());
+    }
+
+    private static async Task<ExportResult> WriteAsync(
+        Options options, LocateReply model, ToolCacheLayout layout, DaemonConnection daemon, CliSession session)
+    {
         try
         {
-            var counts = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
-                () => Write(layout, folder, options.Copy, FileOwner.GetUserId(daemon.SocketPath), report, session)));
-            Print(session, options.To, folder, model, layout, counts, target.FormatUsage);
-            return ExitCode.Ok;
+            var daemonUser = FileOwner.GetUserId(daemon.SocketPath);
+            return await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
+                () => Write(layout, options.Folder!, options.Copy, daemonUser, report, session)));
         }
         catch (CliException e) when (e.Code == ErrorCode.Corrupt)
         {
@@ -104,13 +177,16 @@ internal static class ExportCommand
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 
-    private static ToolCacheWriter.ExportFileCounts Write(
+    private static ExportResult Write(
         ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.ProgressCallback report,
         CliSession session)
     {
         using var tree = new ExportFolderTree(session.SudoUser?.Id ?? 0);
         var exporter = new FileExporter(daemon, copy, tree, new ExportFileVerifier(report, session.Cancellation));
-        return new ToolCacheWriter(folder, tree, exporter).Write(layout, session.Cancellation);
+        var cache = new ExportFolder(folder, tree);
+        var writer = new ToolCacheWriter(cache, exporter);
+        return layout.Download is null ? writer.Write(layout, session.Cancellation)
+            : new HubCacheWriter(cache, writer).Write(layout, session.Cancellation);
     }
 
     /// <summary>
@@ -137,43 +213,27 @@ internal static class ExportCommand
     }
 
     private static void Print(
-        CliSession session, string to, string folder, LocateReply model, ToolCacheLayout layout,
-        ToolCacheWriter.ExportFileCounts counts, Func<string, string> formatUsage)
+        CliSession session, ExportOutput output, ExportResult counts, Func<string, string> formatUsage)
     {
-        var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
-        // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
-        var revision = to == "hf-cache" && (!model.Newest || counts.ConflictingMetadataFiles.Count > 0)
-            ? model.Commit : "";
-        var output = new ExportOutput
-        {
-            Model = model.Model,
-            To = to,
-            Folder = folder,
-            Name = layout.Name,
-            Revision = revision,
-            Files = layout.Files.Length,
-            Bytes = bytes,
-            Linked = counts.Linked,
-            Copied = counts.Copied,
-            Kept = counts.Kept,
-            LeftOut = { layout.LeftOut },
-        };
+        var (name, revision) = (output.Name, output.Revision);
         session.Print(output, text =>
         {
             var how = counts.Copied > 0
                 ? $"{counts.Copied} copied" + (counts.Linked > 0 ? $" and {counts.Linked} linked" : "")
                 : counts.Linked > 0 ? "linked, using no extra disk space" : "all already present";
-            text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
-                + $"{ByteSize.FormatCompact(bytes)}, {how}");
+            text.Line($"{output.Model.Name} is in {output.Folder}: {Plural.Format(output.Files, "file")}, "
+                + $"{ByteSize.FormatCompact(output.Bytes)}, {how}");
             if (counts.UserFilesCopied > 0)
                 text.Line(
                     "Large files that you added were copied, because editing a hard link would change the " +
                     "originals. Only read-only files that belong to your user are linked.");
-            foreach (var path in layout.LeftOut)
+            foreach (var path in output.LeftOut)
                 text.Line(
                     $"Not exported, although the model may need it: {path}. To get it, run `weightswarm restore " +
-                    $"{ShellQuoting.Quote(model.Model.InfoHashV2)} DIR --files {ShellQuoting.Quote(path)}`");
-            text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
+                    $"{ShellQuoting.Quote(output.Model.InfoHashV2)} DIR --files {ShellQuoting.Quote(path)}`");
+            foreach (var needed in output.Dependencies) text.Line($"Also exported {needed}, which it needs");
+            foreach (var note in output.Notes) text.Line(note);
+            text.Line(formatUsage(revision.Length == 0 ? name : $"{name}, revision {revision}"));
         });
     }
 }

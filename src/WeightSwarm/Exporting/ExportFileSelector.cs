@@ -17,7 +17,7 @@ internal static class ExportFileSelector
         var files = SelectFiles(model, globs);
         var adopted = OllamaLayoutBuilder.FindAdoptedWeights(model);
         var weights = adopted ?? ChooseWeights(model, files, globs);
-        var projector = FindProjector(files, weights) ?? FindProjector(model.Files.Where(IsLocal), weights);
+        var projector = FindProjector(files, weights) ?? FindProjector(ListLocal(model), weights);
         var layout = OllamaLayoutBuilder.Create(model, weights, projector);
         EnsureLocal(model, [.. layout.Files.Select(file => file.Source)]);
         var unused = model.Files.ExceptBy(layout.Files.Select(file => file.Source.Sha256), file => file.Sha256);
@@ -58,7 +58,7 @@ internal static class ExportFileSelector
         if (globs.Length == 0 && files.Exists(ToolCacheLayoutBuilder.IsGguf))
             files = files.FindAll(ToolCacheLayoutBuilder.IsGguf);
         if (files.Find(ToolCacheLayoutBuilder.IsGguf) is { } weights && FindProjector(files, weights) is null
-            && FindProjector(model.Files.Where(IsLocal), weights) is { } projector) files.Add(projector);
+            && FindProjector(ListLocal(model), weights) is { } projector) files.Add(projector);
         files = AddOtherShards(model, files);
         EnsureLocal(model, files);
         return ReportProjector(model, ToolCacheLayoutBuilder.CreateForLmStudio(model, files));
@@ -69,7 +69,7 @@ internal static class ExportFileSelector
     {
         var files = AddOtherShards(model, SelectFiles(model, globs));
         EnsureLocal(model, files);
-        return ReportProjector(model, ToolCacheLayoutBuilder.CreateForHubCache(model, files));
+        return ReportProjector(model, HubCacheLayoutBuilder.Create(model, files));
     }
 
     private static List<LocatedFileInfo> SelectFiles(LocateReply model, string[] globs)
@@ -115,7 +115,7 @@ internal static class ExportFileSelector
 
     private static void EnsureLocal(LocateReply model, List<LocatedFileInfo> files)
     {
-        var missing = files.Where(file => !IsLocal(file)).Select(file => file.Path).ToList();
+        var missing = files.Where(file => !ToolCacheLayoutBuilder.IsLocal(file)).Select(file => file.Path).ToList();
         if (missing.Count == 0) return;
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
@@ -126,8 +126,8 @@ internal static class ExportFileSelector
             "ones");
     }
 
-    private static bool IsLocal(LocatedFileInfo file) =>
-        file.Bytes == 0 || file.Place.Length > 0 || file.Parts.Count > 0;
+    private static IEnumerable<LocatedFileInfo> ListLocal(LocateReply model) =>
+        model.Files.Where(ToolCacheLayoutBuilder.IsLocal);
 
     private static LocatedFileInfo? FindProjector(IEnumerable<LocatedFileInfo> files, LocatedFileInfo weights) =>
         GgufQuantisationSelector.FindProjectorFor(files.Select(file => file.Path), weights.Path) is { } path

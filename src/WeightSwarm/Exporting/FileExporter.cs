@@ -64,6 +64,18 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         return true;
     }
 
+    /// <summary>Hard-links a file that was exported under another name. Returns false if that is impossible.</summary>
+    public bool TryShare(LocatedFileInfo file, SafeFileHandle exported, SymlinkSafeFolder folder, string name)
+    {
+        // The folder's owner could have put any file in its place, for root to link.
+        if (!CheckExisting(file, exported, folder)) return false;
+        // Creating a file proves that this user may write here.
+        var probe = $".{Guid.NewGuid():N}.tmp";
+        folder.Run(probe, path => File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write)).Dispose();
+        Delete(folder, probe);
+        return HardLink.Create(exported, folder.GetEntryPath(name), out _) == HardLinkResult.Created;
+    }
+
     /// <summary>Copies a file that is stored as one file per slice, and so cannot be linked.</summary>
     private void Join(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
     {

@@ -15,6 +15,10 @@ public static class SubstituteCommitId
     public static string Create(string commit, IEnumerable<ManifestFile> files) => AddChecksum(
         GetPrefix(commit) + Hash(string.Concat(files.Select(file => $"{file.Sha256} {file.Path}\n")))[..FileDigits]);
 
+    /// <summary>Returns the ID for a cached commit or substitute with further files, given a list of all.</summary>
+    public static string Extend(string id, string fileList) =>
+        AddChecksum((HasChecksum(id) ? id[..CommitDigits] : GetPrefix(id)) + Hash(fileList)[..FileDigits]);
+
     /// <summary>Returns the digits with which all substitutes for a commit start.</summary>
     public static string GetPrefix(string commit) => Hash($"main {commit}")[..CommitDigits];
 

@@ -122,6 +122,7 @@ internal sealed class GoldenRig : IAsyncDisposable
     private void UseRealFile(LocateReply reply)
     {
         (reply.Model.Name, reply.Commit) = ("org/model", Commit);
+        reply.Download = null;
         reply.OllamaLayers.Clear();
         reply.Files.Clear();
         reply.Files.Add(new LocatedFileInfo

@@ -62,13 +62,13 @@ public sealed class CommandNameTests
             await matrix.CheckAsync(row, ExpectCommit, async name =>
                 matrix.Read(await node.RunAsync([.. row.Split(' '), name]), json => ReadCommit(all, json)));
         await CheckRestoresAsync(all, matrix, "restore", node.RunAsync);
-        await matrix.CheckAsync("export", ExpectFiles, async name =>
+        await matrix.CheckAsync("export", form => form.Covers.Contains(' ') ? form.Covers : form.Commit, async name =>
         {
             var folder = all.CreatePath();
             var result = await node.RunAsync("export", name, "--to", "hf-cache", folder);
-            return matrix.Read(result, json => ReadCommit(all, json, folder));
+            return matrix.Read(result, json => ReadExport(all, json, folder));
         });
-        foreach (var row in new[] { "show", "why", "restore --drill", "restore DIR", "export DIR --to hf-cache" })
+        foreach (var row in new[] { "show", "why", "restore --drill", "restore DIR", "export DIR --to lmstudio" })
             await matrix.CheckAsync($"{row} as text", form => form.Text == "lab/edited" ? "named" : null, async name =>
             {
                 var words = row.Split(' ').Select(word => word == "DIR" ? all.CreatePath() : word).ToArray();
@@ -275,6 +275,17 @@ public sealed class CommandNameTests
 
     // For an unknown name, `find` lists similar models instead.
     private static string? ExpectFound(NameForm form) => form.IsError ? null : form.Matches;
+
+    /// <summary>Labels the exported commit or, if main has the weights of several entries, all of those.</summary>
+    private static string ReadExport(NameCatalogue all, JsonElement reply, string folder)
+    {
+        var repository = Directory.GetDirectories(folder)[0];
+        if (!File.Exists($"{repository}/refs/main")) return ReadCommit(all, reply, folder);
+        var main = File.ReadAllText($"{repository}/refs/main");
+        var hashes = ListWeights($"{repository}/snapshots/{main}").Select(ModelFolder.ComputeSha256).ToList();
+        var labels = all.Label(entry => entry.Weights.Values.Intersect(hashes).Any());
+        return hashes.Count > 1 && labels.Contains(' ') ? labels : ReadCommit(all, reply, folder);
+    }
 
     /// <summary>Labels a reply's commit and the entries that it names, and checks any written files.</summary>
     private static string ReadCommit(NameCatalogue all, JsonElement reply, string? folder = null)

@@ -80,6 +80,10 @@ public sealed class AdoptAndExportTests
 
         Assert.Equal("hf.co/org/m:Q4_K_M", byFile.GetProperty("name").GetString());
         Assert.Equal("hf.co/org/m:Q8_0", byTag.GetProperty("name").GetString());
+
+        await swarm[0].AskAsync("export", "Org/M@HEAD", "--to", "hf-cache", swarm.At("cache"), "--files", "*.gguf");
+        var commit = await File.ReadAllTextAsync(swarm.At("cache/models--Org--M/refs/HEAD"));
+        Assert.Equal(2, Directory.GetFiles(swarm.At($"cache/models--Org--M/snapshots/{commit}")).Length);
     }
 
     [Fact]

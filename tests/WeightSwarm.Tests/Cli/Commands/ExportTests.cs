@@ -101,6 +101,7 @@ public sealed class ExportTests : IDisposable
     public async Task DifferentMainRevision_IsKept_AndOutputNamesTheExportedOne()
     {
         _folder.Write(Store + "/models--org--Tiny-GGUF/refs/main", "0123"u8.ToArray());
+        _folder.Write($"{Store}/models--org--Tiny-GGUF/snapshots/0123/{Weights}", _weights);
         var result = await ExportAsync("hf-cache");
         Assert.Contains($"revision {Commit}", result.Out, StringComparison.Ordinal);
         Assert.Equal("0123", File.ReadAllText(_folder.Path(Store + "/models--org--Tiny-GGUF/refs/main")));

@@ -84,6 +84,30 @@ public sealed class ExportToOllamaTests : IDisposable
     }
 
     [Fact]
+    public async Task SecondExport_UpdatesTheTemplateAndParameters()
+    {
+        AddFiles("m-Q4.gguf", "template", "params");
+        await ExportAsync("ollama");
+        _model.Files.Clear();
+        AddFiles("m-Q4.gguf");
+        AddFile("template", _folder.Write("fixed", "fixed"u8.ToArray()));
+
+        Assert.Contains("differed in: template, params", (await ExportAsync("ollama")).Out, StringComparison.Ordinal);
+        Assert.Equal(["model: m-Q4.gguf", "template: fixed"], ReadLayers("out", "hf.co/org/m/Q4"));
+    }
+
+    [Fact]
+    public async Task UsersOwnTemplate_IsKept_AndReported()
+    {
+        AddFiles("m-Q4.gguf", "template");
+        ToolStores.Ollama(
+            _folder.Path("out"), "hf.co/org/m/Q4", ("model", "m-Q4.gguf"u8.ToArray()), ("template", "own"u8.ToArray()));
+
+        Assert.Contains("differs in: template", (await ExportAsync("ollama")).Out, StringComparison.Ordinal);
+        Assert.Contains("template: own", ReadLayers("out", "hf.co/org/m/Q4"));
+    }
+
+    [Fact]
     public async Task SplitGguf_IsNeitherExportedNorSuggested()
     {
         AddFiles("m-00001-of-00002.gguf", "m-00002-of-00002.gguf");
