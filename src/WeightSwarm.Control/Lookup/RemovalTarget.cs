@@ -14,6 +14,7 @@ internal sealed class RemovalTarget
 {
     private readonly ResolvedName _name;
     private readonly CatalogueEntry _model;
+    private readonly bool _othersAreHistory;
 
     /// <exception cref="CommandException">The name does not mean exactly one entry.</exception>
     public RemovalTarget(ResolvedName name, Func<Hash256, CatalogueEntry?> findLocal)
@@ -21,7 +22,12 @@ internal sealed class RemovalTarget
         (_name, _model) = (name, name.RequireOnlyEntry());
         // The local entry may have further commits.
         var local = findLocal(_model.ModelId);
-        Commits = RiskyRemedy.ListCommits(local is null ? [_model] : [_model, local]);
+        CatalogueEntry[] versions = local is null ? [_model] : [_model, local];
+        Commits = RiskyRemedy.ListCommits(versions);
+        var withoutHistory = versions.Select(
+            entry => entry with { Attachments = entry.Attachments.RemoveAll(one => one.IsHistory) });
+        _othersAreHistory = !name.Matches.Any(commit => commit.IsHistory)
+            && RiskyRemedy.ListCommits([.. withoutHistory]).Count == 0;
     }
 
     /// <summary>Every commit of the model as NAME@REVISION; empty if it has only one.</summary>
@@ -38,7 +44,8 @@ internal sealed class RemovalTarget
     /// <exception cref="CommandException">The name means one commit, and the model has others.</exception>
     public CatalogueEntry RequireWholeModel(string command)
     {
-        if (!HasRevision || Commits.Count == 0) return _model;
+        // History came with its head unasked, and so goes with it.
+        if (!HasRevision || _othersAreHistory) return _model;
         throw CommandException.Usage(
             ErrorCode.Ambiguous,
             $"nothing was changed: '{_name.Text}' is only one commit of a model, and this would act on " +

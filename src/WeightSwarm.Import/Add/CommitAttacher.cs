@@ -134,8 +134,8 @@ public sealed class CommitAttacher(
             return await offers.ProposeCommitAsync(entry, attachment, cancellation);
         entry = catalogued ?? entry;
         if (entry.FindCommit(attachment.Model, attachment.Revision) is { } known
-            && (known.ProofHash is not null || attachment.ProofHash is null
-                || !await catalogue.IsAuthorAsync(entry.FirstCommit, cancellation))) return known;
+            && !(Amends(attachment, known) && await catalogue.IsAuthorAsync(entry.FirstCommit, cancellation)))
+            return known;
 
         var maySign = curator.CanAttach(entry, attachment.Model);
         if (entry.Commits.Find(attachment) is { } earlier)
@@ -148,6 +148,9 @@ public sealed class CommitAttacher(
             ? await curator.AttachAsync(entry, attachment, cancellation)
             : await offers.ProposeCommitAsync(entry, attachment, cancellation);
     }
+
+    private static bool Amends(CommitAttachment attachment, ModelCommit known) =>
+        (known.ProofHash is null && attachment.ProofHash is not null) || (known.IsHistory && !attachment.IsHistory);
 
     private bool MayAttachOrPropose(SwarmSnapshot snapshot, CatalogueEntry entry, string model)
     {

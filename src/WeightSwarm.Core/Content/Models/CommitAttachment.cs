@@ -44,7 +44,7 @@ public sealed record CommitAttachment(
     /// <summary>Raised by each withdrawal and relisting, so that the later decision wins without a clock.</summary>
     public uint Round { get; init; }
 
-    /// <summary>Whether it was attached only because it precedes a catalogued commit, and was not main since.</summary>
+    /// <summary>Whether it was attached only because it precedes a catalogued commit, and nobody added it.</summary>
     public bool IsHistory { get => field && Aliases.FindRef(GitRef.Main) is null; init; }
 
     /// <summary>Whether this value is the commit's withdrawal.</summary>

@@ -44,7 +44,7 @@ public sealed class EarlierCommitTests
         await AssertRestoresAsync(friend, $"{Model}@{pinned.Commit}", pinned);
         await AssertRestoresAsync(friend, Model, head);
 
-        await lab.Swarm[0].AskAsync("withdraw", $"{Model}@{pinned.Commit}", "--yes");
+        await lab.Swarm[0].AskAsync("withdraw", $"{Model}@{pinned.Commit}");
         (await lab.AddAsync()).Succeeded();
         await WaitForWalksAsync(lab, 2);
         Assert.Equal([tagged.Commit, head.Commit], await ListCommitsAsync(lab.Swarm[0]));

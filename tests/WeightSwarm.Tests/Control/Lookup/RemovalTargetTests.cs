@@ -34,6 +34,16 @@ public sealed class RemovalTargetTests
     }
 
     [Fact]
+    public void Head_MeansTheWholeModel_IfTheOtherCommitsAreItsHistory()
+    {
+        var history = Commit(new('b', 40), new GitRef("v1", true, 1)) with { IsHistory = true };
+        var model = _first with { Attachments = [history] };
+
+        Assert.Same(model, CreateTarget("lab/m@aaaaaaaaaaaa", model, model).RequireWholeModel("unshare"));
+        Assert.Throws<CommandException>(() => CreateTarget("lab/m@v1", model, model).RequireWholeModel("unshare"));
+    }
+
+    [Fact]
     public void NameOrId_MeansTheWholeModel() => Assert.All(
         ["lab/m", "https://huggingface.co/lab/m", $"{_model.ModelId}"],
         name => Assert.Same(_model, CreateTarget(name, _model, _model).RequireWholeModel("unshare")));
