@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -121,6 +122,7 @@ public sealed class FollowHandler(
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));
+        if (!rule.IsMirror) reply.Notes.Add(HistoryRequests.Note);
         return reply;
     }
 

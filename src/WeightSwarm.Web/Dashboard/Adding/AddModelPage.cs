@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Traffic;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Listing;
@@ -59,7 +60,8 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         var areOnlyFilesNew = form["commit"] == selection.Repository.Commit
             && form["terms"].EndsWith(AddModelPreviewPage.GetConditions(preview), StringComparison.Ordinal);
         // Publishing is permanent, so the owner first sees any notes on the new selection, such as a missing shard.
-        if (!isAsShown && areOnlyFilesNew && preview.Models[0].Notes.Count > 0)
+        var hasNotesOnFiles = preview.Models[0].Notes.Any(note => note != HistoryRequests.Note);
+        if (!isAsShown && areOnlyFilesNew && hasNotesOnFiles)
             return DashboardActionResult.Show(AddModelPreviewPage.Render(
                 selection, form, "Nothing was added yet. Check the notes on your selection, then confirm it."));
         var ticked = form.GetAll("needed").ToHashSet();
