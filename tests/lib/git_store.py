@@ -20,6 +20,16 @@ class GitStore:
                 for name, blob in blobs.items()]
         return self._create("commit-tree", self._create("mktree", data="".join(rows).encode()), "-m", message)
 
+    def append(self, blobs: dict[str, bytes], parent: str | None, time: int) -> str:
+        """Moves main to a new commit, and returns its id. The time is in Unix seconds."""
+        stream = [b"commit refs/heads/main\ncommitter lab <lab@example.org> %d +0000\ndata 6\nUpload\n" % time]
+        if parent:
+            stream.append(f"from {parent}\ndeleteall\n".encode())
+        stream += [b"M 100644 inline %s\ndata %d\n%s\n" % (path.encode(), len(blob), blob)
+                   for path, blob in blobs.items()]
+        self._run("fast-import", "--quiet", "--force", data=b"".join(stream))
+        return self._create("rev-parse", "main")
+
     def advertise(self) -> bytes:
         return self._run("upload-pack", "--stateless-rpc", "--advertise-refs", str(self._folder))
 

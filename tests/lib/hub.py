@@ -53,9 +53,9 @@ def serve_folder(name: str, folder: Path) -> str:
     return f"http://127.0.0.1:{hub.server_address[1]}"
 
 
-class Handler(BaseHTTPRequestHandler):
+class BaseHandler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    server: Hub
+    disable_nagle_algorithm = True
 
     def handle(self) -> None:
         # Daemons are killed in the middle of requests.
@@ -64,6 +64,28 @@ class Handler(BaseHTTPRequestHandler):
 
     def log_message(self, format: str, *args: object) -> None:
         """Keeps requests out of the journal."""
+
+    def _send_json(self, value: object, **headers: str) -> None:
+        self._send(200, json.dumps(value).encode(), {"Content-Type": "application/json"} | headers)
+
+    def _send_file(self, data: bytes, **headers: str) -> None:
+        if wanted := re.fullmatch(r"bytes=(\d+)-(\d*)", self.headers.get("Range", "")):
+            first, last = int(wanted[1]), min(int(wanted[2] or len(data)), len(data) - 1)
+            self._send(206, data[first:last + 1], {"Content-Range": f"bytes {first}-{last}/{len(data)}"} | headers)
+        else:
+            self._send(200, data, {"Accept-Ranges": "bytes"} | headers)
+
+    def _send(self, status: int, body: bytes, headers: dict[str, str]) -> None:
+        self.send_response(status)
+        for name, value in (headers | {"Content-Length": str(len(body))}).items():
+            self.send_header(name, value)
+        self.end_headers()
+        if self.command != "HEAD":
+            self.wfile.write(body)
+
+
+class Handler(BaseHandler):
+    server: Hub
 
     def do_GET(self) -> None:
         url, models = urlsplit(self.path), dict(self.server.models)
@@ -94,23 +116,6 @@ class Handler(BaseHTTPRequestHandler):
         else:
             self._send(404, b"", {})
 
-    def _send_json(self, value: object) -> None:
-        self._send(200, json.dumps(value).encode(), {"Content-Type": "application/json"})
-
-    def _send_file(self, data: bytes) -> None:
-        if wanted := re.fullmatch(r"bytes=(\d+)-(\d*)", self.headers.get("Range", "")):
-            first, last = int(wanted[1]), min(int(wanted[2] or len(data)), len(data) - 1)
-            self._send(206, data[first:last + 1], {"Content-Range": f"bytes {first}-{last}/{len(data)}"})
-        else:
-            self._send(200, data, {"Accept-Ranges": "bytes"})
-
-    def _send(self, status: int, body: bytes, headers: dict[str, str]) -> None:
-        self.send_response(status)
-        for name, value in (headers | {"Content-Length": str(len(body))}).items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(body)
-
 
 def describe(model: Repository) -> dict[str, object]:
     return {"id": model.name, "sha": model.commit, "private": False, "gated": False,
@@ -130,7 +135,9 @@ def describe_file(path: str, data: bytes) -> dict[str, object]:
 
 def get_blob(path: str, data: bytes) -> bytes:
     """Returns what Git stores for a file, which for weights is an LFS pointer."""
-    if not path.endswith(WEIGHTS):
-        return data
+    return make_lfs_pointer(data) if path.endswith(WEIGHTS) else data
+
+
+def make_lfs_pointer(data: bytes) -> bytes:
     digest = hashlib.sha256(data).hexdigest()
     return f"version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize {len(data)}\n".encode()
