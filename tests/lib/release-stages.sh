@@ -2,8 +2,8 @@
 # shellcheck shell=bash disable=SC2154
 
 # Stages without a function here are the script tests/packaging/STAGE.
-release_stages=(simulations daemons versions clients comparison chaos defaults service packages debian readme container
-  nas archive arm64 toolchain kernels source)
+release_stages=(simulations daemons versions clients loaders comparison chaos defaults service packages debian readme
+  container nas archive arm64 toolchain kernels source)
 
 stage_simulations() { start_simulations 'takes=long'; }
 
@@ -28,6 +28,14 @@ stage_clients() {
       { record_failure "micromamba could not install hf, llama.cpp and Ollama"; return; }
   fi
   run Clients "$integration" 'FullyQualifiedName~.RealClients.'
+}
+
+# PyTorch has its own prefix, so that its libraries do not constrain the versions of the other clients.
+stage_loaders() {
+  local prefix=${LOADERS_UNDER_TEST:-$root/out/loaders}
+  [ -n "${LOADERS_UNDER_TEST:-}" ] || install_from_conda "$prefix" transformers peft pytorch-cpu ||
+    { record_failure "micromamba could not install transformers and peft"; return; }
+  run_script loaders --program "$PROGRAM_UNDER_TEST" --python "$prefix/bin/python"
 }
 
 # This compares wall-clock times with the simulator's, so no other daemons may run at the same time.
