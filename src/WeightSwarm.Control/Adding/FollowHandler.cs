@@ -122,7 +122,7 @@ public sealed class FollowHandler(
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));
-        if (!rule.IsMirror) reply.Notes.Add(HistoryRequests.Note);
+        if (rule.Site is null) reply.Notes.Add(HistoryRequests.Note);
         return reply;
     }
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Threading;

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Downloads;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Formats.Metadata;

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
