@@ -28,7 +28,7 @@ internal static class FollowDependencies
         var needed = new Dictionary<string, FollowedRepository>();
         var listed = state.ListOwn().Where(one => !one.IsGone)
             .ToLookup(one => one.Name, StringComparer.OrdinalIgnoreCase);
-        var queued = plan[FollowStatus.Queued].Select(one => one.Repository.Key).ToHashSet();
+        var queued = plan.Decisions.Where(MayBeAdded).Select(one => one.Repository.Key).ToHashSet();
         foreach (var (root, references, isDue) in ListRoots(plan, context))
         {
             var walk = new DependencyWalk(context.Catalogue);
@@ -46,6 +46,13 @@ internal static class FollowDependencies
         }
         return needed;
     }
+
+    // Until a dependency is due, its own dependencies may take its share of the budget. Dropping them would free that
+    // share, and they would be found and looked up again without end.
+    private static bool MayBeAdded(FollowDecision decision) => decision.Status == FollowStatus.Queued || decision is
+    {
+        Code: FollowCode.Budget or FollowCode.CuratorBudget, Repository: { IsDependency: true, Need.IsDue: false },
+    };
 
     /// <summary>Lists the direct dependencies of the rule's catalogued and queued commits.</summary>
     private static IEnumerable<(FollowedRepository Root, List<string> References, bool IsDue)> ListRoots(

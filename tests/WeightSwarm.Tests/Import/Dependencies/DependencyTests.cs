@@ -94,6 +94,42 @@ public sealed class DependencyTests
         Assert.DoesNotContain(follower.State.WithListing(listing, 3).Repositories.Values, one => one.IsGone);
     }
 
+    [Fact]
+    public void Follow_OfAChainBeyondTheBudget_Settles()
+    {
+        var follower = Follow(
+            CreateReady("me/lora", 1, "a/base"), CreateReady("a/base", 600, "a/tower"), CreateReady("a/tower", 500));
+        Plan(follower);
+        var settled = follower.State;
+
+        Assert.Equal(FollowCode.Budget, Plan(follower)["a/base"]);
+        Assert.Equal(settled, follower.State);
+    }
+
+    private static Follower Follow(params FollowedRepository[] repositories) => new(new FollowState(
+        FollowRule.Create("me", "http://127.0.0.1", isOnce: false) with { BudgetBytes = 1000 }, "",
+        repositories.ToImmutableDictionary(one => one.Key)));
+
+    private static Dictionary<string, FollowCode?> Plan(Follower follower, params CatalogueEntry[] entries)
+    {
+        FollowProgress.Plan(follower, new FollowContext(2, View(entries), [], []) { Scope = "" });
+        return follower.Plan!.Decisions.ToDictionary(one => one.Repository.Name, one => one.Code);
+    }
+
+    /// <summary>Creates an inspected repository. One outside the followed organisation is a dependency.</summary>
+    private static FollowedRepository CreateReady(string name, long bytes, params string[] needed)
+    {
+        var isListed = name.StartsWith("me/", StringComparison.Ordinal);
+        var listed = new ListedRepository(name, new string('c', 40), "MIT", false, 0, 0, 0);
+        return new(listed with { Reference = isListed ? null : name }, 1, IsNew: false)
+        {
+            Bytes = bytes,
+            Verdict = new FollowVerdict(FollowCode.Ready),
+            Requires = [.. needed],
+            Need = isListed ? null : new RepositoryNeed("me/lora", IsDue: false),
+        };
+    }
+
     private static RelatedModels Require(params string[] models) =>
         RelatedModels.Create(models.Select(model => new RequiredModel(model, ["base-model"])), []);
 
