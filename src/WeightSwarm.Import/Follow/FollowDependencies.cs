@@ -19,7 +19,20 @@ internal static class FollowDependencies
         // A download stays on record, because it counts against the budget.
         foreach (var one in unneeded)
             all = one.WasCharged ? all.SetItem(one.Key, one with { Need = null }) : all.Remove(one.Key);
+        foreach (var one in state.ListOwn().Where(one => !needed.ContainsKey(one.Key) && IsNeedRevoked(one)))
+        {
+            // Without the need, a repository without weights gets another verdict.
+            var verdict = one.Verdict?.Code == FollowCode.Ready ? null : one.Verdict;
+            all = all.SetItem(one.Key, one with { Need = null, Verdict = verdict });
+        }
         return state with { Repositories = all };
+
+        // A lack of budget does not count, because the needed repository may be its cause.
+        bool IsNeedRevoked(FollowedRepository repository)
+        {
+            if (repository.Need is not { } need || !state.Repositories.TryGetValue(need.By, out var user)) return false;
+            return user.WasWithdrawn || plan.IsLeftOutByOwner(user);
+        }
     }
 
     private static Dictionary<string, FollowedRepository> FindNeeded(

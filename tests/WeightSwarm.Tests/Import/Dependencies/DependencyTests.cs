@@ -106,6 +106,17 @@ public sealed class DependencyTests
         Assert.Equal(settled, follower.State);
     }
 
+    [Fact]
+    public void Follow_ForgetsTheNeedsOfAnExcludedModel()
+    {
+        var follower = Follow(CreateReady("me/lora", 1, "me/base"), CreateReady("me/base", 1));
+        Plan(follower);
+
+        follower.Update(state => state with { Rule = state.Rule with { MinLikes = 1, Exclude = ["me/lora"] } });
+
+        Assert.Equal(FollowCode.Likes, Plan(follower)["me/base"]);
+    }
+
     private static Follower Follow(params FollowedRepository[] repositories) => new(new FollowState(
         FollowRule.Create("me", "http://127.0.0.1", isOnce: false) with { BudgetBytes = 1000 }, "",
         repositories.ToImmutableDictionary(one => one.Key)));
