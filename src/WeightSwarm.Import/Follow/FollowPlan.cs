@@ -31,6 +31,7 @@ public sealed class FollowPlan
 
     private readonly FollowRule _rule;
     private readonly FollowContext _context;
+    private readonly ImmutableDictionary<string, FollowedRepository> _repositories;
     private readonly bool _hasToken;
     private readonly FollowedSite? _site;
 
@@ -38,6 +39,7 @@ public sealed class FollowPlan
     public FollowPlan(FollowState state, FollowContext context, bool hasToken = false, FollowedSite? site = null)
     {
         (_rule, _context, _hasToken, _site) = (state.Rule, context, hasToken, site);
+        _repositories = state.Repositories;
         Suspension = state.Network != context.Network ? "this node is not in the network that the rule was made for"
             : context.Scope is null ? "this node is no longer a curator" : "";
         Budget = new FollowBudget(state, context);
@@ -195,7 +197,8 @@ public sealed class FollowPlan
             ? _context.Catalogue.Has(reference) : HasHead(repository, revisions);
         if (!isLost && isCatalogued)
             return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
-        var isWithdrawn = repository.WasWithdrawn || _context.IsWithdrawn(repository);
+        var isWithdrawn = repository.WasWithdrawn || FindListed(repository) is { WasWithdrawn: true }
+            || _context.IsWithdrawn(repository);
         if (!isLost && isWithdrawn)
             return Skip(new(FollowCode.Withdrawn, "withdrawn from the catalogue"));
         if (_context.IsHeadWithdrawn(repository))
@@ -277,7 +280,7 @@ public sealed class FollowPlan
     private FollowVerdict? FindObstacle(FollowedRepository repository)
     {
         if (FindExclusion(repository) is { } excluded) return excluded;
-        if (repository.NewOwner is { } change)
+        if ((repository.NewOwner ?? FindListed(repository)?.NewOwner) is { } change)
             return new(FollowCode.NewOwner, change.IsWholeLab
                 ? "all of the organisation's earlier models have gone, so its name may have a new owner"
                 : "it is not the repository that had this name before, and may have a new owner");
@@ -286,11 +289,17 @@ public sealed class FollowPlan
         return CheckLicence(repository) ?? FindFilter(repository);
     }
 
+    /// <summary>Finds the listing's record of a dependency, whose restrictions also apply to other revisions.</summary>
+    private FollowedRepository? FindListed(FollowedRepository repository) =>
+        repository.IsDependency ? _repositories.GetValueOrDefault(repository.Listed.Name) : null;
+
     private FollowVerdict? FindExclusion(FollowedRepository repository)
     {
         var name = repository.Listed.Name;
         // A pattern may name the organisation as it was called when the rule was made.
         var names = repository.FormerNames.Add(name).Add($"{_rule.Organisation}/{ModelPath.GetFileName(name)}");
+        if (repository.Listed.Reference is { } written)
+            names = names.Add(ModelReference.Parse(written).Name).AddRange(FindListed(repository)?.FormerNames ?? []);
         var excluded = _rule.Exclude.FirstOrDefault(pattern => names.Exists(one => FollowRule.Matches(pattern, one)));
         return excluded is null ? null : new(FollowCode.Excluded, $"matches --exclude {excluded}");
     }

@@ -117,6 +117,24 @@ public sealed class DependencyTests
         Assert.Equal(FollowCode.Likes, Plan(follower)["me/base"]);
     }
 
+    [Theory]
+    [InlineData(FollowCode.Withdrawn)]
+    [InlineData(FollowCode.NewOwner)]
+    [InlineData(FollowCode.Excluded)]
+    public void Follow_RestrictsAPinnedRevisionLikeItsRepository(FollowCode code)
+    {
+        var restricted = CreateReady("me/base", 1) with
+        {
+            WasWithdrawn = code == FollowCode.Withdrawn,
+            NewOwner = code == FollowCode.NewOwner ? new OwnerChange(1) : null,
+            FormerNames = [code == FollowCode.Excluded ? "me/unwanted" : "me/former"],
+        };
+        var follower = Follow(CreateReady("me/lora", 1, "me/base@v1"), restricted);
+        follower.Update(state => state with { Rule = state.Rule with { Exclude = ["me/unwanted"] } });
+
+        Assert.Equal(code, Plan(follower)["me/base@v1"]);
+    }
+
     private static Follower Follow(params FollowedRepository[] repositories) => new(new FollowState(
         FollowRule.Create("me", "http://127.0.0.1", isOnce: false) with { BudgetBytes = 1000 }, "",
         repositories.ToImmutableDictionary(one => one.Key)));
