@@ -23,6 +23,10 @@ public sealed class DependencyCatalogue(IReadOnlyList<ModelView> models)
     /// <summary>Whether the catalogue answers for a name and revision.</summary>
     public bool Has(string reference) => Resolve(reference).Commit is not null;
 
+    /// <summary>Whether it answers with more than a selection, which may lack the files that are needed.</summary>
+    internal bool HasAllFiles(string reference) =>
+        Resolve(reference).Commit is { Completeness: not ModelFileSetCompleteness.Selection };
+
     /// <summary>Whether any commit of an entry has a dependency, which is cheaper than finding main.</summary>
     internal static bool MayNeedOthers(CatalogueEntry entry) =>
         entry.WeightMetadata is { Related.Required.IsEmpty: false }

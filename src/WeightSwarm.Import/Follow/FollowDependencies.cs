@@ -92,7 +92,7 @@ internal static class FollowDependencies
         // A round of `add` publishes only what its pattern names.
         if (state.Rule.IsOnce) return null;
         var known = state.Repositories.GetValueOrDefault(DependencyWalk.GetKey(reference));
-        if (context.Catalogue.Has(reference)) return known is { WasCharged: true } ? known : null;
+        if (context.Catalogue.HasAllFiles(reference)) return known is { WasCharged: true } ? known : null;
         var unread = new ListedRepository(ModelReference.Parse(reference).Name, "", "", false, 0, 0, 0);
         return known ?? new(unread with { Reference = reference }, context.NowMs, IsNew: false);
     }

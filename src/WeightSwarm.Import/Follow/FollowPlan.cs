@@ -194,7 +194,7 @@ public sealed class FollowPlan
 
         var isLost = _context.Lost.Contains(listed.Key);
         var isCatalogued = listed.Reference is { } reference
-            ? _context.Catalogue.Has(reference) : HasHead(repository, revisions);
+            ? _context.Catalogue.HasAllFiles(reference) : HasHead(repository, revisions);
         if (!isLost && isCatalogued)
             return repository.IsGone ? Keep(FollowCode.Gone, "no longer listed") : Keep(null, "");
         var isWithdrawn = repository.WasWithdrawn || FindListed(repository) is { WasWithdrawn: true }
@@ -209,7 +209,8 @@ public sealed class FollowPlan
             return Keep(FollowCode.Gone, "no longer listed");
         if (repository is { IsDependency: true, Need: null })
             return Skip(new(FollowCode.Excluded, "no model of this rule needs it any more"));
-        if (repository.IsDependency && verdict?.Code == FollowCode.Unchanged)
+        var lacksName = repository.IsDependency && !_context.Catalogue.Has(repository.Name);
+        if (lacksName && verdict?.Code == FollowCode.Unchanged)
             return Skip(new(FollowCode.Scope, "its files are catalogued, but this node could not record that name"));
         if (verdict?.Code == FollowCode.Unchanged) return Keep(verdict.Code, verdict.Reason);
         if (FindObstacle(repository) is { } obstacle) return Skip(obstacle);

@@ -135,6 +135,15 @@ public sealed class DependencyTests
         Assert.Equal(code, Plan(follower)["me/base@v1"]);
     }
 
+    [Fact]
+    public void Follow_CompletesASelectionOfADependency()
+    {
+        var revision = CommitSubsetRevisionName.GetRevision(new string('a', 40), ["config.json"]);
+        var selection = NamedEntry.Create("a/base", revision, 1);
+
+        Assert.Equal(FollowCode.Unchecked, Plan(Follow(CreateReady("me/lora", 1, "a/base")), selection)["a/base"]);
+    }
+
     private static Follower Follow(params FollowedRepository[] repositories) => new(new FollowState(
         FollowRule.Create("me", "http://127.0.0.1", isOnce: false) with { BudgetBytes = 1000 }, "",
         repositories.ToImmutableDictionary(one => one.Key)));
