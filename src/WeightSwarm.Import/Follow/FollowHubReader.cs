@@ -51,8 +51,10 @@ public sealed class FollowHubReader(
         using var client = clients.Create(target, access, CreateWait(follower), AddTrigger.Backfill);
         var commit = new HubCommitReader(client, target, repository.Listed, contents);
         var requires = await commit.ListRequiredAsync(clock, cancellation);
-        var note = await branches.DescribeAsync(
-            await commit.ReadBranchesAsync(cancellation), access, AddTrigger.Backfill, cancellation);
+        var model = await commit.ReadBranchesAsync(cancellation);
+        // A list without even main means that the request failed.
+        var note = model.Branches.IsEmpty ? repository.BranchNote
+            : await branches.DescribeAsync(model, access, AddTrigger.Backfill, cancellation);
         follower.Update(repository, now => now with { Requires = requires, BranchNote = note });
     }
 
