@@ -117,6 +117,10 @@ public sealed class AddHandler(
             found.Problems.AddRange(walk.Unvisited.Where(one => states.IsMissing(one.Reference)).Select(one =>
                 $"{one.NeededBy} needs {one.Reference}, which is beyond the limit of {DependencyWalk.MaxModels} " +
                 "dependencies: add it separately"));
+            var pinnedBases = model.Needed.Where(one => one.Revision.Length > 0 && one.Parts.Contains("base-model"));
+            found.Problems.AddRange(pinnedBases.Where(one => states.IsMissing(one.Model)).Select(one =>
+                $"peft loads {one.GetReference()}, but transformers ignores that revision and asks for main: " +
+                $"to keep both working, also add {one.Model}"));
         }
         return found;
     }
