@@ -51,6 +51,31 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
     }
 
     [Fact]
+    public async Task Add_IncludesOnlyTheTickedDependencies()
+    {
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var swarm = await StartAsync(hub);
+        ModelFolder.Write(swarm.At("model"), "model.bin", 20_000, seed: 1);
+        ModelFolder.Write(swarm.At("tower"), "model.bin", 20_000, seed: 2);
+        ModelFolder.Write(swarm.At("code"), "modeling.py", 100, seed: 3);
+        await File.WriteAllTextAsync(swarm.At("model", "config.json"), """
+            {"auto_map": {"AutoModel": "org/code--modeling.Encoder"}, "vision_tower": "org/tower"}
+            """);
+        foreach (var name in new[] { "model", "tower", "code" })
+            hub.Add(new HubRepository($"org/{name}", swarm.At(name)));
+        await using var tab = await SignInAsync(swarm[0]);
+
+        await LookUpAsync(tab, "org/model");
+        await tab.Page.GetByLabel("Also add org/tower").UncheckAsync();
+        await tab.PressAsync("Add this model");
+
+        await swarm.UntilAsync(async () => (await ListAsync(swarm[0], "ls", "models")).Count >= 2, "both models");
+        await swarm[0].AskAsync("show", "org/code");
+        Assert.DoesNotContain(
+            await ListAsync(swarm[0], "jobs", "jobs"), job => job.GetProperty("model").GetString() == "org/tower");
+    }
+
+    [Fact]
     public async Task Add_RefusesOtherServers_AndAModelThatChangedAfterThePreview()
     {
         await using var hub = await HubUnderTest.StartAsync();

@@ -94,6 +94,13 @@ public sealed class MissingModelDependenciesTests
         var preview = await swarm[0].AskAsync("add", Base, "--dry-run", "--hub", hub.Url);
 
         Assert.Contains("other weights are left out: 4.0bpw; add one", preview.GetRawText(), StringComparison.Ordinal);
+
+        // An EXL2 repository has no weights on main.
+        ModelFolder.Write(swarm.At("exl2"), "measurement.json", 100, seed: 5);
+        hub.Add(new HubRepository("quants/exl2", swarm.At("exl2")));
+        var rule = (await swarm[0].AskAsync("follow", "quants", "--dry-run", "--hub", hub.Url)).GetRawText();
+        Assert.Contains("its weights are not on main; branches with other weights", rule, StringComparison.Ordinal);
+        Assert.DoesNotContain("no weights yet", rule, StringComparison.Ordinal);
     }
 
     private static (string?, string?, string?) GetDependency(JsonElement reply)

@@ -46,6 +46,33 @@ public sealed class EntryWeightMetadataTests : IDisposable
     }
 
     [Fact]
+    public void Revisions_AndTheDependenciesOfACommit_RoundTrip()
+    {
+        var pinned = new RelatedModels([new("org/base", ["base-model"]) { Revision = "v1" }], []);
+        var record = CreateRecord(RecordBodyCodec.MapEntry(CreateEntry(_facts with { Related = pinned })));
+        Assert.Equal("org/base@v1", RecordBodyCodec.MapEntry(record).WeightMetadata!.Related.Required[0].Reference);
+
+        // An empty list overrides that of the entry, and null does not.
+        RelatedModels?[] lists = [pinned, RelatedModels.None, null];
+        foreach (var related in lists)
+        {
+            var commit = new CommitAttachment("org/model", new string('b', 40), Hash256.Compute([5]), 1, 1, 1)
+            {
+                Related = related,
+                IsHistory = true,
+                Aliases = ModelAliases.Create([new GitRef("v1", true, 1) { IsIncidental = true }], []),
+            };
+            var bytes = CommitCodec.Map(commit, commit.Model).ToByteArray();
+
+            var read = CommitCodec.Map(V1.Attachment.Parser.ParseFrom(bytes), commit.Model)!;
+
+            Assert.Equal(related?.FormatRequired(), read.Related?.FormatRequired());
+            Assert.True(read.IsHistory);
+            Assert.True(Assert.Single(read.Aliases.Refs).IsIncidental);
+        }
+    }
+
+    [Fact]
     public void MissingFiles_FromAnotherImplementation_AreSanitised()
     {
         var body = RecordBodyCodec.MapEntry(CreateEntry(_facts));
