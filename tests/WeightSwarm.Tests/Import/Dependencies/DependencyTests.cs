@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using System.Text;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Diagnostics;
