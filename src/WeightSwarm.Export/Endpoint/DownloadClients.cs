@@ -12,10 +12,14 @@ internal static class DownloadClients
     /// <summary>Returns how long a request may wait for its first byte before the client is told to retry.</summary>
     public static long GetFirstByteTimeoutMs(HttpRequest request, bool isFetching)
     {
-        if (HasAgent(request, "python", "hf_hub")) return ShortWaitMs;
+        if (IsPython(request)) return ShortWaitMs;
         var ignoresRetryAfter = HasAgent(request, "llama", "Mozilla");
         return isFetching || ignoresRetryAfter ? LongWaitMs : ShortWaitMs;
     }
+
+    /// <summary>Whether a request can be held for minutes. Python clients and reverse proxies would time out.</summary>
+    public static bool CanBeHeld(HttpRequest request) =>
+        !IsPython(request) && !request.Headers.ContainsKey("X-Forwarded-For");
 
     /// <summary>
     /// Returns the range that libtorrent asks of a web seed; null for any other request. libtorrent names itself only
@@ -29,6 +33,8 @@ internal static class DownloadClients
         var ranges = request.GetTypedHeaders().Range?.Ranges.ToList();
         return ranges is [{ From: { } first, To: { } last and < long.MaxValue }] ? new ByteRange(first, last) : null;
     }
+
+    private static bool IsPython(HttpRequest request) => HasAgent(request, "python", "hf_hub");
 
     private static bool HasAgent(HttpRequest request, params string[] names) =>
         names.Any(name => request.Headers.UserAgent.ToString().Contains(name, StringComparison.OrdinalIgnoreCase));

@@ -141,14 +141,16 @@ public sealed class VerifiedFileStreamer(
     private async Task<ReadOnlyMemory<byte>> ReadAsync(
         ServedModelFile file, IVerifiedFileReader reader, long offset, HttpContext context)
     {
-        var started = clock.Now;
+        var (started, keepsWaiting) = (clock.Now, false);
         var bytes = await reader.ReadAsync(offset, context.RequestAborted);
         while (bytes.IsEmpty)
         {
             var delay = await reader.WaitAsync(offset, context.RequestAborted);
             context.RequestAborted.ThrowIfCancellationRequested();
             bytes = await reader.ReadAsync(offset, context.RequestAborted);
-            var timeoutMs = context.Response.HasStarted
+            // Many clients never retry, so a refusal would fail a download whose data is arriving.
+            keepsWaiting = keepsWaiting || (DownloadClients.CanBeHeld(context.Request) && reader.EstimateWaitMs() > 0);
+            var timeoutMs = context.Response.HasStarted || keepsWaiting
                 ? StallTimeoutMs : DownloadClients.GetFirstByteTimeoutMs(context.Request, delay.IsFetching);
             if (bytes.IsEmpty && clock.Now.Since(started) >= timeoutMs)
                 throw ModelEndpointException.Temporary(

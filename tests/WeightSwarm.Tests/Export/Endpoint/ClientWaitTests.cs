@@ -34,6 +34,19 @@ public sealed class ClientWaitTests
         Assert.Equal(expectedMs, DownloadClients.GetFirstByteTimeoutMs(request, isFetching));
     }
 
+    [Theory]
+    [InlineData("curl/8.5.0", false, true)]
+    [InlineData("curl/8.5.0", true, false)]
+    [InlineData("hf_hub/1.32.0", false, false)]
+    public void Request_CanBeHeld_UnlessItWouldTimeOut(string agent, bool isProxied, bool expected)
+    {
+        var request = new DefaultHttpContext().Request;
+        request.Headers.UserAgent = agent;
+        if (isProxied) request.Headers["X-Forwarded-For"] = "192.0.2.1";
+
+        Assert.Equal(expected, DownloadClients.CanBeHeld(request));
+    }
+
     [Fact]
     public async Task Bytes_Trickle_WhileWaitingForARateLimitOrForData()
     {
