@@ -9,6 +9,9 @@ internal sealed record CachedSnapshotFile(string Path, long Bytes, string Target
 
     public bool IsGguf => Extension == ".gguf";
 
+    public bool IsVocabulary => Path is "tokenizer.json" or "vocab.json" or "vocab.txt"
+        || Extension is ".model" or ".tiktoken";
+
     /// <summary>The name by which llama.cpp selects a GGUF file. Shards have the same one.</summary>
     public string Quantisation => GgufQuantisationSelector.IsProjector(Path) ? "projector"
         : GgufQuantisationSelector.ListTags([Path]) is [var tag] ? tag.ToUpperInvariant() : Path;
@@ -49,6 +52,9 @@ internal sealed record CachedSnapshot(string Commit, List<CachedSnapshotFile> Fi
         if (exported.Weights.Count == 0) return Weights.Count > 0 || (Files.Count > 0 && !missing.Exists(IsEssential));
         if (Weights.Count == 0 || IsPlaceholderFor(exported)) return false;
         if (!exported.Weights.Exists(IsLoadedByDefault)) return true;
+        // An unfinished download of the same files, or a commit that only deleted some, has nothing to protect.
+        var isSubset = Files.Except(exported.Files).All(file => file.Extension == ".md");
+        if (isSubset && missing.Exists(IsCodeOrOnlyVocabulary)) return false;
         return Weights.Exists(IsLoadedByDefault)
             && !missing.Exists(file => file.Path is "config.json" or "adapter_config.json");
     }
@@ -60,8 +66,11 @@ internal sealed record CachedSnapshot(string Commit, List<CachedSnapshotFile> Fi
         return Weights.FindAll(file => file.IsGguf && !present.Contains(file.Quantisation));
     }
 
-    // In a repository without weights, that is code, or a kind of file of which none is left.
-    private bool IsEssential(CachedSnapshotFile missing) => missing.Extension == ".py"
+    private bool IsCodeOrOnlyVocabulary(CachedSnapshotFile missing) =>
+        missing.Extension == ".py" || (missing.IsVocabulary && !Files.Exists(file => file.IsVocabulary));
+
+    // In a repository without weights, that includes any kind of file of which none is left.
+    private bool IsEssential(CachedSnapshotFile missing) => IsCodeOrOnlyVocabulary(missing)
         || (missing.Extension is not ("" or ".md" or ".gitattributes")
             && !Files.Exists(file => file.Extension == missing.Extension));
 

@@ -40,6 +40,20 @@ public sealed class ExportToHubCacheTests : IDisposable
         Assert.False(File.Exists(marker));
     }
 
+    [Theory]
+    [InlineData("config.json", Weights)]
+    [InlineData("config.json", "tokenizer.json")]
+    [InlineData(Weights, "tokenizer.json")]
+    [InlineData(Weights, "modeling.py")]
+    public async Task CachedMain_IsReplaced_IfItOnlyLostAnEssentialFile(string kept, string lost)
+    {
+        await ExportAsync(Create(Name, _other, kept, "NOTICE.md"));
+
+        await ExportAsync(Create(Name, _commit, kept, lost));
+
+        Assert.Equal(_commit, Read("refs/main"));
+    }
+
     [Fact]
     public async Task TypedName_SharesTheCopy_AndOutlivesTheOtherName()
     {
