@@ -13,7 +13,8 @@ internal sealed class HubCacheWriter(ExportFolder cache, ToolCacheWriter writer)
         var results = layout.Repositories.Select(name => WriteRepository(name, layout, cancellation)).ToList();
         // Only the first name that lacked files took any space, and the last is the one that was typed.
         var counted = results.Find(result => result.Kept < layout.Files.Length) ?? results[0];
-        return counted with { Revision = results[^1].Revision, Notes = [.. results.SelectMany(one => one.Notes)] };
+        var notes = results.SelectMany(one => one.Notes).Distinct();
+        return counted with { Revision = results[^1].Revision, Notes = [.. notes] };
     }
 
     private ExportResult WriteRepository(string name, ToolCacheLayout layout, CancellationToken cancellation)
@@ -33,7 +34,8 @@ internal sealed class HubCacheWriter(ExportFolder cache, ToolCacheWriter writer)
 
         var refs = new HubRefWriter(repository, download, [.. layout.Files.Select(file => file.Source.Path)]);
         var isMain = refs.Write();
-        return result with { Notes = refs.Notes, Revision = isMain ? "" : download.Snapshots[^1].Commit };
+        List<string> notes = [.. refs.Notes, .. HubFileListWriter.Write(repository, download)];
+        return result with { Notes = notes, Revision = isMain ? "" : download.Snapshots[^1].Commit };
     }
 
     /// <summary>Links every file of a snapshot that the cache has, such as a quantisation exported earlier.</summary>
@@ -47,10 +49,6 @@ internal sealed class HubCacheWriter(ExportFolder cache, ToolCacheWriter writer)
             RemoveDebris(repository, link);
             repository.Link(link, target ?? repository.Resolve(blob));
         }
-        // Clients keep a list for ever, so a partial one would hide the other files from later downloads.
-        var list = $"trees/{snapshot.Commit}.json";
-        if (snapshot.Complete && !repository.Exists(list))
-            repository.WriteText(list, HubCacheLayoutBuilder.BuildFileList(snapshot));
     }
 
     /// <summary>Removes a dangling snapshot link, and a client's markers that the file does not exist.</summary>

@@ -71,12 +71,27 @@ public sealed class ExportToHubCacheTests : IDisposable
     public async Task FileList_IsWholeOrAbsent()
     {
         var model = Create(Name, _commit, Q4, Q8);
-        await ExportAsync(model, "--files", Q4);
+        Assert.Contains("local_files_only", (await ExportAsync(model, "--files", Q4)).Out, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_folder.Path($"{Cache}/trees")));
 
         model.Download.Snapshots[0].Complete = true;
         await ExportAsync(model, "--files", Q4);
         Assert.Equal(2, JsonNode.Parse(Read($"trees/{_commit}.json"))!["files"]!.AsObject().Count);
+    }
+
+    [Theory]
+    [InlineData("{", false)]
+    [InlineData("""{"files": {"model.safetensors": {}, ".DS_Store": {}}}""", false)]
+    [InlineData("""{"files": {"model.safetensors": {}}}""", true)]
+    public async Task CachedFileList_IsKept_OnlyIfItCanBeSatisfied(string list, bool isKept)
+    {
+        var model = Create(Name, _commit, Weights);
+        model.Download.Snapshots[0].Complete = true;
+        _folder.Write($"{Cache}/trees/{_commit}.json", Encoding.UTF8.GetBytes(list));
+
+        await ExportAsync(model);
+
+        Assert.Equal(isKept, Read($"trees/{_commit}.json") == list);
     }
 
     [Theory]
