@@ -52,12 +52,14 @@ internal sealed record CachedSnapshot(string Commit, List<CachedSnapshotFile> Fi
         if (exported.Weights.Count == 0) return Weights.Count > 0 || (Files.Count > 0 && !missing.Exists(IsEssential));
         if (Weights.Count == 0 || IsPlaceholderFor(exported)) return false;
         if (!exported.Weights.Exists(IsLoadedByDefault)) return true;
-        // An unfinished download of the same files, or a commit that only deleted some, has nothing to protect.
-        var isSubset = Files.Except(exported.Files).All(file => file.Extension == ".md");
-        if (isSubset && missing.Exists(IsCodeOrOnlyVocabulary)) return false;
         return Weights.Exists(IsLoadedByDefault)
             && !missing.Exists(file => file.Path is "config.json" or "adapter_config.json");
     }
+
+    /// <summary>Whether it lacks the exported code or tokenizer, and has nothing of its own but notices.</summary>
+    public bool IsFragmentOf(CachedSnapshot exported) =>
+        Files.Except(exported.Files).All(file => file.Extension == ".md")
+        && exported.Files.Except(Files).Any(IsCodeOrOnlyVocabulary);
 
     /// <summary>Lists the GGUF files of the quantisations that another snapshot lacks.</summary>
     public List<CachedSnapshotFile> ListQuantisationsMissingFrom(CachedSnapshot other)

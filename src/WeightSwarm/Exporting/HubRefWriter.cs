@@ -54,7 +54,7 @@ internal sealed class HubRefWriter(ExportFolder repository, V1.HubDownloadInfo d
     private string? FindReasonToReplace(CachedSnapshot old, CachedSnapshot exported, bool isMain)
     {
         if (old.Weights.Count == 0 && exported.Weights.Count > 0) return "has no weights";
-        if (!old.WorksLike(exported)) return "lacks the exported files";
+        if (!old.WorksLike(exported) || old.IsFragmentOf(exported)) return "lacks the exported files";
         var isSuperseded = isMain && download.Superseded
             .Any(commit => commit == old.Commit || SubstituteCommitId.StandsFor(old.Commit, commit));
         // An export of a few files must not displace a whole model.
