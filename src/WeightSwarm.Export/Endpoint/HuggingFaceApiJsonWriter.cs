@@ -62,7 +62,7 @@ internal static class HuggingFaceApiJsonWriter
 
     /// <summary>
     /// Writes a model's recorded branches, tags and pull requests. Each revision other than <c>main</c> is also listed
-    /// under its <see cref="ModelRevision.Branch"/>.
+    /// under its <see cref="ModelRevision.Branch"/>, unless it is history.
     /// </summary>
     public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<ModelRevision> revisions)
     {
@@ -70,6 +70,7 @@ internal static class HuggingFaceApiJsonWriter
             .Select(one => one.Name.StartsWith("refs/", StringComparison.Ordinal) ? one.Name
                 : $"refs/{(one.IsTag ? "tags" : "heads")}/{one.Name}")
             .Prepend($"refs/heads/{(i == 0 && !revision.IsOffMain ? "main" : revision.Branch)}")
+            .Skip(revision.IsHistory ? 1 : 0)
             .Select(name => (Name: name, revision.Commit))).ToList();
         json.WriteStartObject();
         foreach (var (kind, prefix) in _refKinds)
@@ -88,7 +89,7 @@ internal static class HuggingFaceApiJsonWriter
         json.WriteEndObject();
     }
 
-    /// <summary>Writes a revision's JSON commit list. It has one commit, because no history is kept.</summary>
+    /// <summary>Writes a revision's JSON commit list. It has one commit, because parents are not recorded.</summary>
     public static void WriteCommits(Utf8JsonWriter json, ModelRevision revision)
     {
         json.WriteStartArray();

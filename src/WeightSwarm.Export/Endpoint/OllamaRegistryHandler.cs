@@ -94,7 +94,7 @@ public sealed class OllamaRegistryHandler(
         ModelEndpointException? unavailable = null;
         var isValid = Hash256.TryParseHex(digest.Replace("sha256:", "", StringComparison.Ordinal), out var hash);
         var awaited = new HashSet<Hash256>();
-        foreach (var named in isValid ? revisions : [])
+        foreach (var named in isValid ? revisions.Where(one => !one.IsHistory) : [])
             try
             {
                 // A model's commits share their sources, so the client must not wait once for each of them.

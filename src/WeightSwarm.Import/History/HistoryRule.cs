@@ -70,9 +70,7 @@ internal static class HistoryRule
     public static string? FindSecret(string path, byte[] content)
     {
         if (ModelFileFilter.IsSecret(path, content.Length)) return $"'{path}' may be a secret";
-        if (content.Length <= SecretScanner.MaxSearchedBytes && SecretScanner.Find(content) is { } secret)
-            return $"'{path}' {secret}";
-        return null;
+        return SecretScanner.Find(content) is { } secret ? $"'{path}' {secret}" : null;
     }
 
     // A tag called main would move the branch.

@@ -148,7 +148,8 @@ internal sealed record RevisionMatch(
         ImmutableArray<ModelRevision> all, string revision, NameScope scope)
     {
         var branch = GitRef.Shorten(revision);
-        if (revision.Length == 0) return FirstNonEmpty(all.Where(one => one.Entries.Any(one.Owns)), all);
+        if (revision.Length == 0)
+            return FirstNonEmpty(all.Where(one => !one.IsHistory && one.Entries.Any(one.Owns)), all);
         if (branch == GitRef.Main)
             return [.. all.GroupBy(one => one.Name).SelectMany(model => MainHistory.SelectMain([.. model]))];
         // Tables truncate long revisions.

@@ -31,6 +31,29 @@ public sealed class HistoryRuleTests
         Assert.Equal("v1", Assert.Single(order[0].Tags).Name);
     }
 
+    [Fact]
+    public void BareName_OfAnEntryWithoutBranches_IsNotMadeAmbiguousByHistory()
+    {
+        var earlier = new CommitAttachment("lab/m", new('b', 40), default, Bytes: 1, Files: 1, AddedMs: 5)
+        {
+            Aliases = ModelAliases.None.WithoutMain(),
+            IsHistory = true,
+        };
+
+        var name = ModelReferenceResolver.Resolve("lab/m", new([.. _entry.Attach([earlier]).ListCommits()]));
+
+        Assert.Empty(name.Rivals);
+        Assert.Equal(_entry.Revision, name.Commit!.Revision);
+    }
+
+    [Fact]
+    public void Secret_IsFoundInALargeLogToo()
+    {
+        var log = $"{new string(' ', 5 << 20)}hf_{new string('a', 34)}";
+
+        Assert.NotNull(HistoryRule.FindSecret("train.log", System.Text.Encoding.ASCII.GetBytes(log)));
+    }
+
     [Theory]
     [InlineData("", false, false)]
     [InlineData("main v1", false, false)]
