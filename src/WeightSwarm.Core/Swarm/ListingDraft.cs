@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// The records that one key signs to change a model's listing. Every commit gets a record of its own, so that replacing
-/// the entry loses none. The entry repeats the key's newest commits, for daemons before 0.6.
+/// the entry loses none. The entry repeats the key's newest commits except history, for daemons before 0.6.
 /// </summary>
 /// <param name="Model">The model's id.</param>
 /// <param name="Copied">The commits that so far are only in the key's entry.</param>
@@ -84,8 +84,8 @@ public sealed record ListingDraft(
         signed = signed.Add(author, added, core.Now.UnixMs);
         var decided = signed.Decide();
         // Older daemons know no withdrawal, so a curator stops repeating a commit that the founder has withdrawn.
-        var repeated = CommitList.Create(
-            signed.ListBy(author).All.Where(one => one.IsWithdrawn || !decided.Find(one)!.IsWithdrawn));
+        var repeated = CommitList.Create(signed.ListBy(author).All.Where(one => !one.IsHistory)
+            .Where(one => one.IsWithdrawn || !decided.Find(one)!.IsWithdrawn));
         var current = core.FindRecord(RecordKey.Create(author, RecordKind.Entry, model.ToArray()));
         if (body is not null) return new(model, copied, added, CatalogueEntryCodec.FitCommits(body, repeated), current);
         var counts = core.GetEntries(model)

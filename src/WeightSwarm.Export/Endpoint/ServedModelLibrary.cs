@@ -38,8 +38,11 @@ public sealed class ServedModelLibrary(
         await swarm.GetSnapshotAsync(cancellation) is { View: not null } snapshot ? SelectModels(snapshot) : [];
 
     /// <summary>Resolves a request's repository and revision, without reading file lists.</summary>
-    public static ResolvedName Resolve(ImmutableArray<ModelView> models, string model, string revision = GitRef.Main) =>
-        ModelReferenceResolver.Resolve($"{model}@{Uri.EscapeDataString(revision)}", CreateScope(models));
+    public static ResolvedName Resolve(ImmutableArray<ModelView> models, string model, string revision = GitRef.Main)
+    {
+        var text = $"{model}@{Uri.EscapeDataString(revision)}";
+        return ModelReferenceResolver.Resolve(text, CreateScope(models, text));
+    }
 
     /// <summary>Returns a model's revisions, <c>main</c> first and then newest first; never empty.</summary>
     /// <exception cref="ModelEndpointException">There is no such model.</exception>
@@ -75,7 +78,7 @@ public sealed class ServedModelLibrary(
             + string.Concat(own.Entries.Concat(name.Earlier).Select(one => (one.Id, GetCacheKey(one))));
         if (!_combined.TryGetValue(key, out var combined) || combined.ExpiresMs <= clock.Now.MonotonicMs)
         {
-            var read = await contents.ResolveAsync(name.Text, CreateScope(models), cancellation);
+            var read = await contents.ResolveAsync(name.Text, CreateScope(models, name.Text), cancellation);
             if (_combined.Count >= MaxCombined) _combined.Clear();
             _combined[key] = combined =
                 (read.Revision!, read.Unread.Length == 0 ? long.MaxValue : clock.Now.MonotonicMs + FileListRetryMs);
@@ -106,11 +109,10 @@ public sealed class ServedModelLibrary(
         return earlier.Revision?.BaseCommit == available.Id ? earlier : Resolve(models, model, available.Id);
     }
 
-    private static NameScope CreateScope(ImmutableArray<ModelView> models) =>
-        new(models.Select(model => model.Entry).ListCommits())
+    private static NameScope CreateScope(ImmutableArray<ModelView> models, string text) =>
+        ModelReferenceResolver.CreateRequestScope(text, models.Select(model => model.Entry)) with
         {
             GetAddedMs = entry => models.First(model => ReferenceEquals(model.Entry, entry)).AddedMs,
-            IsRequest = true,
         };
 
     /// <summary>

@@ -79,7 +79,7 @@ public sealed class CommitAttacher(
         string model, IReadOnlyList<CommitFile> files, ModelAliases seen, CancellationToken cancellation)
     {
         if (seen.IsOffMain && seen.FindRef(GitRef.Main) is null) return (seen, "");
-        var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommits().RemoveAll(one => one.Model != model);
+        var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommitsOf(model);
         foreach (var main in MainHistory.FindMain(commits).Take(MaxCompared))
             if ((await contents.GetAsync(main, cancellation)).Content is { } content
                 && AttachmentRule.LosesWeights(files, content.CommitManifest.Files))
@@ -119,7 +119,8 @@ public sealed class CommitAttacher(
         CatalogueEntry entry, CommitAttachment attachment, AddTrigger trigger, CancellationToken cancellation)
     {
         var commit = await SignOrProposeAsync(entry, attachment, trigger, cancellation);
-        await reporter.ReportAsync(cancellation);
+        // A report covers the whole catalogue, so history is left to the periodic one.
+        if (!attachment.IsHistory) await reporter.ReportAsync(cancellation);
         return commit;
     }
 

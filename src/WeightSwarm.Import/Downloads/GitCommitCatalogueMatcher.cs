@@ -157,7 +157,7 @@ public sealed class GitCommitCatalogueMatcher(
         MainHistory.GetNextSeenMs(ListCommits(snapshot, plan), snapshot.Now.UnixMs);
 
     private static IEnumerable<ModelCommit> ListCommits(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
-        (snapshot.View?.Models ?? []).SelectMany(model => model.Entry.ListCommits())
+        (snapshot.View?.Models ?? []).Select(model => model.Entry).ListCommitsOf($"{plan.Name}")
             .Where(commit => commit.Repository == plan.Model.Name);
 
     private async Task<CatalogueEntry> RecordAsync(

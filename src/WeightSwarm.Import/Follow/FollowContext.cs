@@ -29,7 +29,8 @@ public sealed class FollowContext(
         StringComparer.OrdinalIgnoreCase);
 
     private readonly ILookup<string, long> _addedMs = models
-        .SelectMany(model => model.Entry.Attachments.Select(commit => (Key: commit.Revision, commit.AddedMs))
+        .SelectMany(model => model.Entry.Attachments.Where(commit => !commit.IsHistory)
+            .Select(commit => (Key: commit.Revision, commit.AddedMs))
             .Concat([(Key: model.Entry.Revision, model.AddedMs), (Key: $"{model.Entry.ModelId}", model.AddedMs)]))
         .ToLookup(one => one.Key, one => one.AddedMs);
 

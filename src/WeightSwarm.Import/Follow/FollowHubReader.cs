@@ -146,7 +146,7 @@ public sealed class FollowHubReader(
     {
         var entries = await swarm.ListEntriesAsync(cancellation);
         if (entries.FirstOrDefault(one => $"{one.ModelId}" == modelId) is not { } entry) return;
-        var named = entries.ListCommits().Where(one => one.Model == entry.Model);
+        var named = entries.ListCommitsOf(entry.Model);
         var seenMs = MainHistory.GetNextSeenMs(named, clock.Now.UnixMs);
         await matcher.RecordHeadAsync(entry.FirstCommit, listed.GetAliases(entry, seenMs), cancellation);
     }

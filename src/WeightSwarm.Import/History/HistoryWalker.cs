@@ -70,9 +70,7 @@ internal sealed partial class HistoryWalker(
         CancellationToken cancellation)
     {
         var head = history.Head;
-        var entries = (await swarm.ListEntriesAsync(cancellation))
-            .Where(entry => entry.Model == head.Model || entry.ModelId == head.ModelId).ToList();
-        var commits = entries.ListCommits().RemoveAll(commit => commit.Model != head.Model);
+        var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommitsOf(head.Model);
         var seenMs = MainHistory.GetNextSeenMs(commits, clock.Now.UnixMs);
         var tags = ModelAliases.Create(candidate.Tags, []).WithTimes(_ => seenMs);
         if (await TryTagAsync(candidate.Id)) return null;
@@ -81,8 +79,8 @@ internal sealed partial class HistoryWalker(
         var model = await history.ReadAsync(candidate.Revision, cancellation);
         if (await TryTagAsync(model.Commit)) return null;
         if (model.Commit == hubMain) return "it is a new release";
-        if (entries.SelectMany(entry => entry.ListWithdrawnCommits()).Any(commit => commit.Id == model.Commit))
-            return "it was withdrawn";
+        var withdrawn = commits.ListEntries().SelectMany(entry => entry.ListWithdrawnCommits());
+        if (withdrawn.Any(commit => commit.Id == model.Commit)) return "it was withdrawn";
         model = model with { Aliases = tags.WithoutMain() };
         return await attacher.TryAttachAsync(history, model, selection, cancellation);
 

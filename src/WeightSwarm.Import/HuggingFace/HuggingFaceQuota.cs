@@ -44,18 +44,18 @@ internal sealed class HuggingFaceQuota(Clock clock)
     /// Counts a request and returns zero, or returns how long to wait before asking again. A backfill leaves 30 % of
     /// the quota for checks and new releases, and those leave 5 % for the owner. History leaves half.
     /// </summary>
-    public TimeSpan Take(bool isBackfill) => Take(isBackfill ? 30 : 5, countsFiles: isBackfill);
+    public TimeSpan Take(bool isBackfill) =>
+        Take(isBackfill ? 30 : 5, filesPerRequest: isBackfill ? FilesPerRequest : null);
 
     /// <inheritdoc cref="Take(bool)"/>
-    public TimeSpan TakeForHistory() => Take(reservedPercent: 50, countsFiles: true);
+    public TimeSpan TakeForHistory() => Take(reservedPercent: 50, filesPerRequest: FilesPerRequest / 2);
 
-    private TimeSpan Take(int reservedPercent, bool countsFiles)
+    private TimeSpan Take(int reservedPercent, int? filesPerRequest)
     {
         lock (_lock)
         {
             var waitMs = _resetMs - clock.Now.MonotonicMs;
-            var isSpent = _remaining * 100 <= _limit * reservedPercent
-                || (countsFiles && _files > _limit * FilesPerRequest);
+            var isSpent = _remaining * 100 <= _limit * reservedPercent || _files > _limit * filesPerRequest;
             if (isSpent && waitMs > 0) return TimeSpan.FromMilliseconds(waitMs);
             _remaining--;
             return TimeSpan.Zero;

@@ -27,6 +27,9 @@ public sealed class CommitList
     /// <summary>The withdrawn commits, and rival file lists of the listed ones.</summary>
     internal IEnumerable<CommitAttachment> Unlisted => All.Length == Listed.Length ? [] : All.Except(Listed);
 
+    /// <summary>One listed commit for each name. Only a rename makes them several.</summary>
+    internal IReadOnlyList<CommitAttachment> OnePerName => field ??= [.. Listed.DistinctBy(one => one.Model)];
+
     private ILookup<string, CommitAttachment> ByRevision => field ??= All.ToLookup(one => one.Revision);
 
     /// <summary>Merges statements about commits, in any order and with any repetition.</summary>

@@ -24,6 +24,11 @@ public static class EntryCommits
     public static ImmutableArray<ModelCommit> ListCommits(this IEnumerable<CatalogueEntry> entries) =>
         [.. entries.SelectMany(ListCommits)];
 
+    /// <summary>Lists the commits with exactly this name, without reading those of other models.</summary>
+    public static ImmutableArray<ModelCommit> ListCommitsOf(this IEnumerable<CatalogueEntry> entries, string model) =>
+        entries.Where(entry => entry.Model == model || entry.Commits.OnePerName.Any(one => one.Model == model))
+            .ListCommits().RemoveAll(commit => commit.Model != model);
+
     /// <summary>Returns the entries that the commits belong to, each once.</summary>
     public static ImmutableArray<CatalogueEntry> ListEntries(this IEnumerable<ModelCommit> commits) =>
         [.. commits.Select(commit => commit.Entry).Distinct<CatalogueEntry>(ReferenceEqualityComparer.Instance)];

@@ -41,6 +41,25 @@ public static class ModelReferenceResolver
     public static ImmutableArray<CatalogueEntry> Find(string text, IEnumerable<CatalogueEntry> entries) =>
         Resolve(text, new(entries.ListCommits())).Matches.ListEntries();
 
+    /// <summary>
+    /// Returns the scope for an HTTP request, with only the entries that have its name. The cost does not depend on how
+    /// many commits the other entries have.
+    /// </summary>
+    public static NameScope CreateRequestScope(string text, IEnumerable<CatalogueEntry> entries)
+    {
+        var names = ImmutableArray.CreateBuilder<ModelCommit>();
+        foreach (var entry in entries)
+        {
+            names.Add(entry.FirstCommit);
+            foreach (var commit in entry.Commits.OnePerName)
+                if (commit.Model != entry.Model)
+                    names.Add(new(entry, commit));
+        }
+        var named = RevisionMatch.Find(text, new(names.ToImmutable()) { IsRequest = true }).All
+            .SelectMany(revision => revision.Entries, (_, commit) => commit.ModelId).ToImmutableSortedSet();
+        return new(names.Where(one => named.Contains(one.ModelId)).ListEntries().ListCommits()) { IsRequest = true };
+    }
+
     private static ResolvedName ChooseWhole(
         ResolvedName name, RevisionMatch match, ImmutableArray<ModelCommit> candidates, NameScope scope)
     {

@@ -26,8 +26,14 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
         using var key = keys.RequireForModel(entry.Model);
         if (!await TakesEffectAsync(key, entry, commit, cancellation))
             throw CreateWithdrawnCommitError(new ModelCommit(entry, commit));
-        if (!await catalogue.IsAuthorAsync(key, entry, cancellation))
-            await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+        var isAuthor = await catalogue.IsAuthorAsync(key, entry, cancellation);
+        if (isAuthor && commit.IsHistory)
+        {
+            // The entry does not repeat history, so it need not be gossiped again for each commit.
+            await catalogue.WriteCommitsAsync(key, entry.ModelId, _ => [commit], cancellation);
+            return new ModelCommit(entry, commit);
+        }
+        if (!isAuthor) await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
         // Older versions see no attachments, so after a revert the entry itself must take main back for them.
         var named = (await swarm.ListEntriesAsync(cancellation)).Where(one => one.Model == entry.Model)
             .ListFirstCommits();

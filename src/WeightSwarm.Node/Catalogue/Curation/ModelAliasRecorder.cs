@@ -86,7 +86,7 @@ public sealed class ModelAliasRecorder(
         var current = commit.IsAttached ? stored.FindCommit(commit.Model, commit.Revision) : stored.FirstCommit;
         // A commit that is only proposed carries its own aliases.
         if (current is null) return (false, null);
-        var named = view.Models.Select(model => model.Entry).ListCommits().RemoveAll(one => one.Model != current.Model);
+        var named = view.Models.Select(model => model.Entry).ListCommitsOf(current.Model);
         var refs = seen.Refs.RemoveAll(one => MainHistory.FindByRef(named, one.Name).Contains(current));
         var name = seen.Names.Where(other => !current.Aliases.HasName(other))
             .Concat(seen.Commits.Except(current.Aliases.Commits).Select(one => $"{one.Model}@{one.Commit}"))

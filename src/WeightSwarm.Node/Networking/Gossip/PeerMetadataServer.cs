@@ -74,17 +74,18 @@ public sealed class PeerMetadataServer(
     {
         var local = store.Entries.Snapshot.Values;
         var offered = await swarm.QueryAsync(
-            core => ListOffered(core, local, entry => RefersToHash(entry) || !entry.Attachments.IsEmpty),
+            core => ListOffered(core, local, entry => !entry.Attachments.IsEmpty || IsTorrentMetadata(entry, hash)),
             CancellationToken.None);
-        if (offered.Find(RefersToHash) is { } owner) return owner;
-        // The search reads the disk, and a peer asks for one model's chunks in a row.
+        if (offered.Find(entry => IsTorrentMetadata(entry, hash)) is { } owner) return owner;
+        // The search covers every commit and reads the disk, and a peer asks for one model's chunks in a row.
         var last = _lastAttached?.ModelId;
-        if (offered.OrderBy(entry => entry.ModelId != last).FirstOrDefault(HasAttached) is { } found)
-            return _lastAttached = found;
+        var found = offered.Find(entry => entry.ModelId == last && HasAttached(entry))
+            ?? offered.Find(RefersToHash) ?? offered.Find(HasAttached);
+        if (found is not null) return _lastAttached = found;
         return (await swarm.QueryAsync(ListProposedCommits, CancellationToken.None)).Find(HasAttached);
 
-        bool RefersToHash(CatalogueEntry entry) => IsTorrentMetadata(entry, hash)
-            || entry.Attachments.Any(commit => commit.ManifestHash == hash || commit.ProofHash == hash);
+        bool RefersToHash(CatalogueEntry entry) =>
+            entry.Attachments.Any(commit => commit.ManifestHash == hash || commit.ProofHash == hash);
 
         bool HasAttached(CatalogueEntry entry) => entry.Attachments
             .SelectMany(commit => store.Content.Attachments.List(entry, commit)).Any(content => content.Hash == hash);
