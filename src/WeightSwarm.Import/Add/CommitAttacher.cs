@@ -30,6 +30,9 @@ internal sealed record NewCommit(string Model, string Revision, string Licence, 
     /// <inheritdoc cref="CatalogueEntry.WasPublic"/>
     public bool WasPublic { get; init; }
 
+    /// <inheritdoc cref="CommitAttachment.IsHistory"/>
+    public bool IsHistory { get; init; }
+
     public ModelAliases Aliases { get; init; } = ModelAliases.None;
 }
 
@@ -105,6 +108,7 @@ public sealed class CommitAttacher(
             WasPublic = commit.WasPublic,
             LicenceTag = commit.LicenceTag == torrent.Entry.LicenceTag ? null : commit.LicenceTag,
             Aliases = commit.Aliases,
+            IsHistory = commit.IsHistory,
             Hazards = [.. hazards],
             Related = dependencies.Read(torrent, commit.Model, manifest),
         };

@@ -48,7 +48,8 @@ public sealed partial class MirroredCommits(
         List<CommitAttachment> accepted = [];
         // Other stored content is fetched again, or a site could have this node publish a file whose hash it knows.
         var known = store.Attachments.ListStored(torrent.Entry).ToHashSet();
-        foreach (var commit in listed.ListUncatalogued(torrent.Entry))
+        // History comes last, so that it cannot use up the room of a release.
+        foreach (var commit in listed.ListUncatalogued(torrent.Entry).OrderBy(one => (one.IsHistory, one.AddedMs)))
         {
             if (!curator.CanAttach(torrent.Entry, commit.Model)) continue;
             try
@@ -59,6 +60,7 @@ public sealed partial class MirroredCommits(
                 var named = new NewCommit(commit.Model, commit.Revision, listed.Licence, [])
                 {
                     Aliases = seen,
+                    IsHistory = commit.IsHistory,
                     WasPublic = commit.WasPublic,
                 };
                 accepted.Add(

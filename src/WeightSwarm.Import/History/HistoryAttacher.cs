@@ -5,6 +5,7 @@ using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.History;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Import.History;
 /// </summary>
 internal sealed class HistoryAttacher(
     CommitAttacher attacher, HubCommitAttacher files, LicenceInheritance licences, CatalogueService catalogue,
-    ContentAddressedStore store)
+    ContentAddressedStore store, SwarmHandle swarm)
 {
     /// <summary>
     /// Attaches a commit, and returns null or the reason why it is left out. <paramref name="selection"/> has the paths
@@ -36,7 +37,7 @@ internal sealed class HistoryAttacher(
         var plan = HuggingFaceAddPlan.Create(request, history.Target, model with { Licence = licence });
         if (plan.Licence.Length == 0) return "it has no licence";
         // The hub may have renamed the repository since.
-        var commit = plan.Commit with { Model = head.Model };
+        var commit = plan.Commit with { Model = head.Model, IsHistory = true };
         if (await attacher.FindEntryAsync(commit, cancellation) is not { } torrent)
             return ModelLicence.AreSame(plan.Licence, head.Entry.Licence)
                 ? "it has other weights" : $"its licence is {plan.Licence}";
@@ -58,9 +59,10 @@ internal sealed class HistoryAttacher(
             return secret ?? "its files are too large";
         if (attacher.Describe(torrent, commit, manifest, proof: null) is not { } attachment)
             return "it has other weights";
-        // The label would pass to the model, and donors who decline it would give up the weights.
-        if (attachment.Hazards.Except(entry.WeightMetadata?.Hazards ?? []).FirstOrDefault() is { } hazard)
-            return $"it would give the model the safety label {hazard}";
+        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+        var declines = (snapshot.View?.Nodes.Values ?? []).Select(node => node.Declines).Append(snapshot.Declines);
+        if (HistoryRule.HasHarmfulLabel(entry, attachment, declines))
+            return $"it would label the model as {string.Join(", ", attachment.Hazards)}";
         if (await history.FetchProofAsync(plan.Model.Commit, manifest, cancellation) is { } proof)
         {
             if (SecretScanner.Find(proof.Commit.Span) is { } found) return $"its message {found}";
@@ -68,7 +70,7 @@ internal sealed class HistoryAttacher(
             if (HubCommitAttacher.FindMismatch(bytes, plan, manifest) is { } mismatch) return mismatch;
             attachment = attachment with { ProofHash = store.PutAttached(bytes) };
         }
-        await attacher.PublishAsync(entry, attachment with { IsHistory = true }, AddTrigger.History, cancellation);
+        await attacher.PublishAsync(entry, attachment, AddTrigger.History, cancellation);
         return null;
 
         bool MayStore(string path, byte[] content)

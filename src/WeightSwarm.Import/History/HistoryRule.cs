@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 
 namespace WeightSwarm.Import.History;
@@ -71,6 +72,20 @@ internal static class HistoryRule
     {
         if (ModelFileFilter.IsSecret(path, content.Length)) return $"'{path}' may be a secret";
         return SecretScanner.Find(content) is { } secret ? $"'{path}' {secret}" : null;
+    }
+
+    /// <summary>
+    /// Whether a commit's safety labels, which pass to its model, would make a donor give up the weights or mark them
+    /// as dangerous.
+    /// </summary>
+    public static bool HasHarmfulLabel(
+        CatalogueEntry entry, CommitAttachment commit, IEnumerable<ModelDeclineRuleSet> declines)
+    {
+        var added = commit.Hazards.Except(entry.WeightMetadata?.Hazards ?? []).ToList();
+        if (added.Count == 0) return false;
+        var labelled = entry.Attach([commit]);
+        return added.Contains(ModelSafetyLabels.DangerousPickle) || declines.Any(
+            rules => rules.FindMatchingRule(entry) is null && rules.FindMatchingRule(labelled) is not null);
     }
 
     // A tag called main would move the branch.

@@ -17,6 +17,9 @@ public sealed record CommitGroup(
     /// <summary>The commit that stands for the group in messages.</summary>
     public CommitAttachment Newest => Commits[^1];
 
+    /// <summary>Whether they are all history, whose loss is shown but raises no alert.</summary>
+    internal bool IsHistory => Newest.IsHistory;
+
     internal bool MayBeOn(NodeId node) => Confirmed.Contains(node) || Unknown.Contains(node);
 }
 

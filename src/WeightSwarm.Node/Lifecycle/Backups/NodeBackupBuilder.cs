@@ -110,16 +110,26 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
         // Attached commits come last, because the weights are useless without the hashes above.
         foreach (var entry in entries.Where(entry => !entry.Attachments.IsEmpty))
         {
-            var attached = entry.Attachments.Reverse().SelectMany(one => store.Content.Attachments.List(entry, one));
-            foreach (var hash in attached.Select(content => content.Hash).Prepend(entry.ManifestHash).Distinct())
-                if (Copy(hash, Math.Max(0, MaxMetadataBytes - totalBytes)) is { } bytes)
-                    store.Content.Put(bytes);
-            if (store.Content.Attachments.CountMissing(entry) > 0)
+            if (!CopyCommits(entry, isHistory: false))
                 warn($"the backup lacks the small files of some later commits of {entry.Model}");
         }
+        if (entries.Count(entry => !CopyCommits(entry, isHistory: true)) is > 0 and var count)
+            warn($"the backup lacks the small files of some earlier commits of {Plural.Format(count, "model")}");
         if (omitted.Count > 0)
             warn($"the backup has no room for the hashes of {Plural.Format(omitted.Count, "model")}, such as " +
                 $"{omitted[0]}. After a restore, they come from other nodes, or you must add those models again");
+
+        // Returns whether the backup has them all.
+        bool CopyCommits(Core.Content.Models.CatalogueEntry entry, bool isHistory)
+        {
+            var commits = entry.Attachments.RemoveAll(one => one.IsHistory != isHistory);
+            if (commits.IsEmpty) return true;
+            var attached = commits.Reverse().SelectMany(one => store.Content.Attachments.List(entry, one));
+            foreach (var hash in attached.Select(content => content.Hash).Prepend(entry.ManifestHash).Distinct())
+                if (Copy(hash, Math.Max(0, MaxMetadataBytes - totalBytes)) is { } bytes)
+                    store.Content.Put(bytes);
+            return store.Content.Attachments.CountMissing(entry with { Attachments = commits }) == 0;
+        }
 
         byte[]? Copy(Hash256 hash, long maxBytes)
         {

@@ -28,6 +28,8 @@ public sealed class EarlierCommitTests
         lab.Hub.Add(head);
         lab.Hub.Misbehave = request => RefuseIf(request, request.Path == "lost.txt", StatusCodes.Status404NotFound);
 
+        await lab.Swarm[0].AskAsync("decline", "--hazard", "contains-code");
+
         var preview = (await lab.AddAsync(options: "--dry-run")).Succeeded();
         Assert.Contains("earlier commits", preview.Output, StringComparison.Ordinal);
         Assert.Equal(0, lab.Hub.CountRequests("commits"));
@@ -80,8 +82,8 @@ public sealed class EarlierCommitTests
     public async Task FollowedHistory_ContinuesAfterARestart_ButNotWhileTheRepositoryIsPrivate()
     {
         await using var lab = await LabUnderTest.StartAsync();
-        var first = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"));
-        var head = Commit(lab, first, (Card, "second"));
+        var first = Commit(lab, null, (Weights, new('a', 50_000)), ("modeling.py", "class Model: pass"));
+        var head = Commit(lab, first, ("modeling.py", null));
         lab.Hub.Add(head);
         lab.Hub.Misbehave = request => RefuseIf(request, request.Area == "commits", StatusCodes.Status403Forbidden);
         await lab.Swarm[0].AskAsync("follow", "lab", "--hub", lab.Hub.Url, "--yes");

@@ -116,6 +116,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
 
         AlertState GetState(CommitHealth commit, int needed)
         {
+            if (commit.Group.IsHistory) return AlertState.None;
             if (commit.Risk == ModelLossRisk.Lost) return Lasting;
             var timings = reach.View.Policy.Timings;
             if (!commit.Group.IsMain || commit.Risk == ModelLossRisk.Checking || commit.Expected >= needed
@@ -131,6 +132,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
     /// <summary>Returns the state of the problem that this node has been unable to fetch some commits.</summary>
     public AlertState CheckMissingCommit(CommitGroup group)
     {
+        if (group.IsHistory) return AlertState.None;
         var sources = (group.Confirmed.IsEmpty ? group.Unknown : group.Confirmed).Remove(reach.View.Self);
         if (sources.Any(reach.IsOnline))
             return group.IsNewerThan(reach.View.Policy.Timings.NightMs, reach.Now) ? AlertState.Deferred : Lasting;
