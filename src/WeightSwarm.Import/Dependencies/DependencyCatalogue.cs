@@ -25,7 +25,8 @@ public sealed class DependencyCatalogue(IReadOnlyList<ModelView> models)
 
     /// <summary>Whether it answers with more than a selection, which may lack the files that are needed.</summary>
     internal bool HasAllFiles(string reference) =>
-        Resolve(reference).Commit is { Completeness: not ModelFileSetCompleteness.Selection };
+        Resolve(reference).Commit is { Completeness: not ModelFileSetCompleteness.Selection } commit
+        && !commit.Revision.Contains('+', StringComparison.Ordinal);
 
     /// <summary>Whether any commit of an entry has a dependency, which is cheaper than finding main.</summary>
     internal static bool MayNeedOthers(CatalogueEntry entry) =>

@@ -29,7 +29,7 @@ public sealed record ModelRevision(string Model, string Commit, long AddedMs, Im
     public bool IsOffMain { get; init; }
 
     /// <summary>Whether it is only history, which answers to its ID and its tags and to nothing else.</summary>
-    public bool IsHistory => Entries.All(commit => commit.IsHistory);
+    public bool IsHistory => IsOffMain && !Entries.IsEmpty && Entries.All(commit => commit.IsHistory);
 
     /// <summary>The weights that it keeps from earlier commits of main; usually none.</summary>
     public ImmutableArray<EarlierFile> Earlier { get; init; } = [];
