@@ -155,14 +155,16 @@ public sealed class FollowPlan
         decision.Code == FollowCode.Incomplete && decision.Repository.Verdict == CommitInspector.NoWeights;
 
     /// <summary>Adds to the reason which model needs the repository, and which branches are left out.</summary>
-    private static FollowDecision Explain(FollowDecision decision)
+    private FollowDecision Explain(FollowDecision decision)
     {
         var (need, branches) = (decision.Repository.Need, decision.Repository.BranchNote ?? "");
-        if (need is null && branches.Length == 0) return decision;
+        var hasWeightsElsewhere = LacksWeights(decision) && (branches.Length > 0
+            || _context.GetRevisions(decision.Repository).Any(model => model.Entry.Aliases.IsOffMain));
+        if (need is null && branches.Length == 0 && !hasWeightsElsewhere) return decision;
         string[] parts =
         [
             need is null ? "" : $"needed by {need.By}",
-            LacksWeights(decision) && branches.Length > 0 ? "its weights are not on main" : decision.Reason,
+            hasWeightsElsewhere ? "its weights are not on main" : decision.Reason,
             branches,
         ];
         return decision with { Reason = string.Join("; ", parts.Where(part => part.Length > 0)) };

@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text output of <c>status</c>: a short summary for the node's owner.</summary>
 internal static class StatusSummaryPrinter
 {
-    private const int MaxFetches = 3, MaxFollowRules = 5;
+    private const int MaxFetches = 3, MaxFollowRules = 5, MaxDependencyNotes = 3;
 
     // Lower rates are just gossip traffic.
     private const ulong MinBytesPerSecond = 10_000;
@@ -71,6 +71,7 @@ internal static class StatusSummaryPrinter
         // A founder who waits for the first member looks here to learn why nobody arrives.
         var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
             || (t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0));
+        inFull.AddRange(notes.Where(t => t.Name == DiagnosticKinds.DependencyMissing.Name).Take(MaxDependencyNotes));
         foreach (var note in inFull) text.Field("Note", $"{note.Text}. {note.Remedy}");
         notes.RemoveAll(inFull.Contains);
         var briefs = string.Join("; ", notes.Select(t => t.Brief).Distinct());

@@ -146,6 +146,16 @@ public sealed class DependencyTests
         Assert.Equal(FollowCode.Unchecked, Plan(Follow(CreateReady("me/lora", 1, "a/base")), selection)["a/base"]);
     }
 
+    [Fact]
+    public void Follow_DoesNotWaitForWeights_ThatAreCataloguedFromABranch()
+    {
+        var follower = Follow(CreateReady("me/exl2", 1) with { Verdict = CommitInspector.NoWeights, Revisions = 1 });
+
+        Plan(follower, Create("me/exl2", 1) with { Aliases = ModelAliases.None.WithoutMain() });
+
+        Assert.Equal("its weights are not on main", Assert.Single(follower.Plan!.Decisions).Reason);
+    }
+
     private static Follower Follow(params FollowedRepository[] repositories) => new(new FollowState(
         FollowRule.Create("me", "http://127.0.0.1", isOnce: false) with { BudgetBytes = 1000 }, "",
         repositories.ToImmutableDictionary(one => one.Key)));
