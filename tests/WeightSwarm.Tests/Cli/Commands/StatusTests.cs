@@ -106,6 +106,16 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public async Task ModelThatCannotLoad_IsNamed_WithItsRemedy()
+    {
+        var reply = CreateHealthyReply();
+        reply.Troubles.Add(DiagnosticMapper.Map(
+            new Diagnostic(DiagnosticKinds.DependencyMissing, "a/base", "a/lora needs a/base", "Add it")));
+
+        Assert.Contains("a/lora needs a/base. Add it\n", await ReadAsync(reply), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task PauseAndNotes_AreShown_EvenWithoutProblems()
     {
         var reply = CreateHealthyReply();
