@@ -75,7 +75,6 @@ internal sealed class HistoryAttacher(
 
         bool MayStore(string path, byte[] content)
         {
-            history.Client.Quota?.CountFiles(1);
             secret = HistoryRule.FindSecret(path, content);
             return secret is null;
         }

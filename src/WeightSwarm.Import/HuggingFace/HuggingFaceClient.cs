@@ -168,7 +168,6 @@ public sealed class HuggingFaceClient(
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
             var (received, isAnonymous) = await GetWithRedirectsAsync(url, range, linked.Token);
             using var response = received;
-            Quota?.Observe(response.Headers);
             if (HuggingFaceErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } error)
                 throw error;
             return response.IsSuccessStatusCode ? (await read(response, linked.Token), null)
@@ -212,6 +211,7 @@ public sealed class HuggingFaceClient(
                 response.Dispose();
                 (response, isAnonymous) = (await http.GetAsync(url, range, token: "", cancellation), true);
             }
+            Quota?.Observe(response.Headers);
             if (HttpRedirectPolicy.GetLocation(response) is not { } location)
             {
                 // Some hubs return 401 for anything that does not exist, so only a success proves the token wrong.

@@ -5,7 +5,7 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.HuggingFace;
 
 /// <summary>
-/// Tracks how many API requests one server still allows, from its RateLimit headers, so that unattended work waits
+/// Tracks how many requests one server still allows, from its RateLimit headers, so that unattended work waits
 /// instead of being rejected. A server that sends none is not limited. Thread-safe.
 /// </summary>
 internal sealed class HuggingFaceQuota(Clock clock)
@@ -14,27 +14,27 @@ internal sealed class HuggingFaceQuota(Clock clock)
     private const int FilesPerRequest = 2, MaxWindowSeconds = 3_600;
 
     private readonly Lock _lock = new();
-    private long _limit, _remaining, _resetMs, _files;
+    private Window _api, _resolvers;
+    private long _files;
+
+    /// <summary>The state of one of the server's limits. <c>ResetMs</c> is monotonic.</summary>
+    private readonly record struct Window(long Limit, long Remaining, long ResetMs)
+    {
+        public bool IsDownTo(int percent) => Remaining * 100 <= Limit * percent;
+    }
 
     public void Observe(HttpResponseHeaders headers)
     {
-        int? Read(string header, string key) => headers.TryGetValues(header, out var values)
-            && values.SelectMany(value => value.Split(','))
-                .FirstOrDefault(quota => quota.Contains("\"api\"", StringComparison.Ordinal)) is { } api
-            ? RetryAfterParser.ReadNumber(api, key) : null;
-
-        if (Read("RateLimit", "r=") is not { } remaining || Read("RateLimit", "t=") is not { } seconds) return;
         lock (_lock)
         {
-            var resetMs = clock.Now.MonotonicMs + Math.Min(seconds + 1L, MaxWindowSeconds) * 1000;
+            var api = Read(headers, "api", _api);
             // Within one window, the reset time varies only by rounding and latency.
-            if (resetMs > _resetMs + 2_000) _files = 0;
-            _limit = Read("RateLimit-Policy", "q=") ?? Math.Max(_limit, remaining + 1L);
-            (_remaining, _resetMs) = (remaining, resetMs);
+            if (api.ResetMs > _api.ResetMs + 2_000) _files = 0;
+            (_api, _resolvers) = (api, Read(headers, "resolvers", _resolvers));
         }
     }
 
-    /// <summary>Counts files that are about to be downloaded, which have a separate limit.</summary>
+    /// <summary>Counts files that a job is about to download, whose responses are not observed.</summary>
     public void CountFiles(int files)
     {
         lock (_lock) _files += files;
@@ -42,23 +42,46 @@ internal sealed class HuggingFaceQuota(Clock clock)
 
     /// <summary>
     /// Counts a request and returns zero, or returns how long to wait before asking again. A backfill leaves 30 % of
-    /// the quota for checks and new releases, and those leave 5 % for the owner. History leaves half.
+    /// the quota for checks and new releases, and those leave 5 % for the owner.
     /// </summary>
-    public TimeSpan Take(bool isBackfill) =>
-        Take(isBackfill ? 30 : 5, filesPerRequest: isBackfill ? FilesPerRequest : null);
+    public TimeSpan Take(bool isBackfill) => isBackfill ? TakeInBulk(30) : TakeApiRequest(5);
 
-    /// <inheritdoc cref="Take(bool)"/>
-    public TimeSpan TakeForHistory() => Take(reservedPercent: 50, filesPerRequest: FilesPerRequest / 2);
+    /// <summary>Like <see cref="Take"/>, but leaves half of the quota.</summary>
+    public TimeSpan TakeForHistory() => TakeInBulk(50);
 
-    private TimeSpan Take(int reservedPercent, int? filesPerRequest)
+    private TimeSpan TakeInBulk(int reservedPercent)
     {
         lock (_lock)
         {
-            var waitMs = _resetMs - clock.Now.MonotonicMs;
-            var isSpent = _remaining * 100 <= _limit * reservedPercent || _files > _limit * filesPerRequest;
-            if (isSpent && waitMs > 0) return TimeSpan.FromMilliseconds(waitMs);
-            _remaining--;
+            if (_resolvers.IsDownTo(reservedPercent) && GetTimeLeft(_resolvers) is { Ticks: > 0 } wait) return wait;
+            if (_files > _api.Limit * FilesPerRequest && GetTimeLeft(_api) is { Ticks: > 0 } rest) return rest;
+            return TakeApiRequest(reservedPercent);
+        }
+    }
+
+    private TimeSpan TakeApiRequest(int reservedPercent)
+    {
+        lock (_lock)
+        {
+            if (_api.IsDownTo(reservedPercent) && GetTimeLeft(_api) is { Ticks: > 0 } wait) return wait;
+            _api = _api with { Remaining = _api.Remaining - 1 };
             return TimeSpan.Zero;
         }
+    }
+
+    private TimeSpan GetTimeLeft(Window window) => TimeSpan.FromMilliseconds(window.ResetMs - clock.Now.MonotonicMs);
+
+    /// <summary>Reads the named limit, or returns its known state if the response is about another.</summary>
+    private Window Read(HttpResponseHeaders headers, string name, Window known)
+    {
+        if (Find("RateLimit", "r=") is not { } remaining || Find("RateLimit", "t=") is not { } seconds) return known;
+        return new(
+            Find("RateLimit-Policy", "q=") ?? Math.Max(known.Limit, remaining + 1L), remaining,
+            clock.Now.MonotonicMs + Math.Min(seconds + 1L, MaxWindowSeconds) * 1000);
+
+        int? Find(string header, string key) => headers.TryGetValues(header, out var values)
+            && values.SelectMany(value => value.Split(','))
+                .FirstOrDefault(quota => quota.Contains($"\"{name}\"", StringComparison.Ordinal)) is { } found
+            ? RetryAfterParser.ReadNumber(found, key) : null;
     }
 }

@@ -183,6 +183,24 @@ public sealed class FollowPlanTests
     }
 
     [Theory]
+    [InlineData("api")]
+    [InlineData("resolvers")]
+    public void History_LeavesHalfOfEachRateLimit_ToModels(string limit)
+    {
+        var time = new FakeTimeProvider();
+        var quota = new HuggingFaceQuota(new Clock(time));
+        using var response = new HttpResponseMessage();
+        response.Headers.Add("RateLimit", $"\"{limit}\";r=50;t=299");
+        response.Headers.Add("RateLimit-Policy", $"\"fixed window\";\"{limit}\";q=100;w=300");
+        quota.Observe(response.Headers);
+
+        Assert.Equal(TimeSpan.FromMinutes(5), quota.TakeForHistory());
+        Assert.Equal(TimeSpan.Zero, quota.Take(isBackfill: true));
+        time.Advance(TimeSpan.FromMinutes(5));
+        Assert.Equal(TimeSpan.Zero, quota.TakeForHistory());
+    }
+
+    [Theory]
     [InlineData("https://example.org", "site")]
     [InlineData("https://example.org/a/b/c/index.html", "site")]
     [InlineData("https://example.org/lab", "either")]
