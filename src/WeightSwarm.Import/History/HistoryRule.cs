@@ -14,8 +14,8 @@ internal sealed record HistoryCandidate(string Id, string Revision, ImmutableArr
 /// <summary>Decides whose history is kept, and how much of it, without I/O.</summary>
 internal static class HistoryRule
 {
-    /// <summary>The most earlier commits that one repository gains, over all its heads.</summary>
-    public const int MaxKept = 400;
+    // Every node keeps the record of every commit in memory.
+    private const int SharedCommits = 50_000, MinKept = 4, MaxKept = 400;
 
     private const int MaxExamined = 100, FilesPerPage = 1000;
 
@@ -41,6 +41,9 @@ internal static class HistoryRule
     /// several requests for each.
     /// </summary>
     public static int GetMaxExamined(ModelCommit head) => Math.Max(1, MaxExamined / (1 + head.Files / FilesPerPage));
+
+    /// <summary>Returns the most earlier commits that one repository gains, in a catalogue of so many models.</summary>
+    public static int GetMaxKept(int models) => Math.Clamp(SharedCommits / Math.Max(1, models), MinKept, MaxKept);
 
     /// <summary>Returns the size of an entry's attachments, in bytes, up to which history is added.</summary>
     public static long GetMaxBytes(CatalogueEntry entry) =>

@@ -70,11 +70,13 @@ internal sealed partial class HistoryWalker(
         CancellationToken cancellation)
     {
         var head = history.Head;
-        var commits = (await swarm.ListEntriesAsync(cancellation)).ListCommitsOf(head.Model);
+        var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
+        var commits = entries.ListCommitsOf(head.Model);
         var seenMs = MainHistory.GetNextSeenMs(commits, clock.Now.UnixMs);
         var tags = ModelAliases.Create(candidate.Tags, []).WithTimes(_ => seenMs);
         if (await TryTagAsync(candidate.Id)) return null;
-        if (commits.Count(commit => commit.IsHistory) >= HistoryRule.MaxKept) return "enough history is kept";
+        if (commits.Count(commit => commit.IsHistory) >= HistoryRule.GetMaxKept(entries.Count))
+            return "enough history is kept";
 
         var model = await history.ReadAsync(candidate.Revision, cancellation);
         if (await TryTagAsync(model.Commit)) return null;

@@ -55,6 +55,13 @@ public sealed class HistoryRuleTests
     }
 
     [Theory]
+    [InlineData(19, 400)]
+    [InlineData(1_000, 50)]
+    [InlineData(100_000, 4)]
+    public void LargerCatalogue_KeepsLessOfEachHistory(int models, int expected) =>
+        Assert.Equal(expected, HistoryRule.GetMaxKept(models));
+
+    [Theory]
     [InlineData("", false, false)]
     [InlineData("main v1", false, false)]
     [InlineData("v1 main", false, true)]
