@@ -66,6 +66,6 @@ internal sealed class MissingDependencyDiagnostics(FollowStore rules, DownloadJo
                 .LastOrDefault(job => job.Model == user.Model)?.Source;
         if (hub is null && OriginLocation.FromCommit(user, view.Policy)?.Hub is { } origin)
             hub = $"{new HuggingFaceServerUrl(origin.Root)}";
-        return hub is null || hub == $"{HuggingFaceServerUrl.Public}" ? "" : $" --hub {ShellQuoting.Quote(hub)}";
+        return hub is null ? "" : HuggingFaceServerUrl.FormatOption(hub);
     }
 }

@@ -28,8 +28,7 @@ public sealed class GitCommitCatalogueMatcher(
         bool IsOther(string repository) => RepositoryIdentity.IsOther(
             models, DatasetName.ToCatalogueName(repository), model, swarm.Timings.ClockSkewMs);
 
-        var hub = plan.Choice.Hub == HuggingFaceServerUrl.Public
-            ? "" : $" --hub {ShellQuoting.Quote($"{plan.Choice.Hub}")}";
+        var hub = HuggingFaceServerUrl.FormatOption($"{plan.Choice.Hub}");
         if (!plan.Choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase) && IsOther(plan.Choice.Model))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.NameTaken,

@@ -86,7 +86,7 @@ internal sealed class HuggingFaceModelInspector(
         foreach (var branch in branches.Take(MaxProbedBranches))
         {
             if (!await HasWeightsAsync(branch, cancellation)) continue;
-            var hub = choice.Hub == HuggingFaceServerUrl.Public ? "" : $" --hub {ShellQuoting.Quote($"{choice.Hub}")}";
+            var hub = HuggingFaceServerUrl.FormatOption($"{choice.Hub}");
             throw CommandException.Usage(
                 ErrorCode.NoWeights,
                 $"{message}: add one, as in `weightswarm add {ShellQuoting.Quote(model.Name + '@' + branch)}{hub}`");

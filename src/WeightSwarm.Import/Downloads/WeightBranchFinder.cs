@@ -66,7 +66,7 @@ public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHa
             parts.Add($"branches with other weights are left out: {SentenceFormatter.JoinFirst(different, MaxProbed)}");
         if (unknown.Count > 0)
             parts.Add($"branches that were not compared are left out: {SentenceFormatter.JoinFirst(unknown)}");
-        var hub = target.Hub == HuggingFaceServerUrl.Public ? "" : $" --hub {ShellQuoting.Quote($"{target.Hub}")}";
+        var hub = HuggingFaceServerUrl.FormatOption($"{target.Hub}");
         parts.Add($"add one as in `weightswarm add {ShellQuoting.Quote($"{target.Model}@{example}")}{hub}`");
         return string.Join("; ", parts);
     }

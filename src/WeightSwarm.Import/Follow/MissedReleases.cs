@@ -51,8 +51,7 @@ internal static class MissedReleases
         + (rule.Copies == 0 ? "" : FormattableString.Invariant($" --copies {rule.Copies}")) + FormatHub(rule);
 
     /// <summary>Returns the option that names a rule's hub, with a leading space; empty for Hugging Face.</summary>
-    public static string FormatHub(FollowRule rule) =>
-        rule.Hub == $"{HuggingFaceServerUrl.Public}" ? "" : $" --hub {ShellQuoting.Quote(rule.Hub)}";
+    public static string FormatHub(FollowRule rule) => HuggingFaceServerUrl.FormatOption(rule.Hub);
 
     private static FollowVerdict? Find(FollowDecision decision, FollowRule rule, FollowPlan plan, FollowContext context)
     {

@@ -1,3 +1,5 @@
+using WeightSwarm.Platform.Linux;
+
 namespace WeightSwarm.Import.HuggingFace;
 
 /// <summary>A server that implements the Hugging Face API. Its root URL (http or https) ends with a slash.</summary>
@@ -31,6 +33,9 @@ public sealed record HuggingFaceServerUrl(Uri Root)
 
     /// <summary>Returns the URL of a repository's page.</summary>
     public string GetPageUrl(string model) => Root.AbsoluteUri + model;
+
+    /// <summary>Returns " --hub URL" for a remedy; empty for Hugging Face itself.</summary>
+    internal static string FormatOption(string hub) => hub == $"{Public}" ? "" : $" --hub {ShellQuoting.Quote(hub)}";
 
     /// <inheritdoc/>
     public override string ToString() => Root.AbsoluteUri.TrimEnd('/');
