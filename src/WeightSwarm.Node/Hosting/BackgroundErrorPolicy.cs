@@ -31,6 +31,8 @@ internal sealed class BackgroundErrorPolicy(NodeStore store) : IBackgroundErrorP
     private bool IsAlreadyReported(Exception exception)
     {
         if (exception is VolumeNotRespondingException or StateUnwritableException) return true;
+        // The owner can leave or switch the network between any two steps of background work.
+        if (exception is CommandException { Code: ErrorCode.NoNetwork or ErrorCode.NoCharter }) return true;
         var mayBeStateDisk = exception is NodeStoreException || Disk.Classify(exception) == DiskError.Full
             || exception is IOException { HResult: Errno.ReadOnly };
         return mayBeStateDisk && store.Writability.IsDiskReported();

@@ -103,6 +103,6 @@ public sealed partial class BackgroundFailureHandler(
     [LoggerMessage(3, LogLevel.Warning, "{Work} " + LogMarker + "; will retry: {Message}")]
     private partial void LogFailed(string work, string message);
 
-    [LoggerMessage(4, LogLevel.Debug, "{Work} is waiting for a disk: {Message}")]
+    [LoggerMessage(4, LogLevel.Debug, "{Work} is waiting: {Message}")]
     private partial void LogWaiting(string work, string message);
 }

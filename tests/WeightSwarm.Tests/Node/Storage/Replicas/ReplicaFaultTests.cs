@@ -43,6 +43,18 @@ public sealed class ReplicaFaultTests
         Assert.Equal(BackgroundErrorKind.AlreadyReported, policy.Classify(loop, new NodeStoreException("full")));
     }
 
+    [Theory]
+    [InlineData(ErrorCode.NoNetwork, BackgroundErrorKind.AlreadyReported)]
+    [InlineData(ErrorCode.NoCharter, BackgroundErrorKind.AlreadyReported)]
+    [InlineData(ErrorCode.HubUnreachable, BackgroundErrorKind.Environment)]
+    public async Task Policy_ReportsNoFailureForWorkThatOutlivesItsNetwork(ErrorCode code, BackgroundErrorKind expected)
+    {
+        await using var rig = new ReplicaRig();
+        var error = new CommandException(CommandExitCode.Refused, code, "refused");
+
+        Assert.Equal(expected, rig.Get<IBackgroundErrorPolicy>().Classify(null, error));
+    }
+
     [Fact]
     public async Task UnwritableDatabase_DelaysEvenAnOrderedErasure_AndReservesNoSpace()
     {
