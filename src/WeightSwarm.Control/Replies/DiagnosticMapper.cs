@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
@@ -18,5 +19,19 @@ public static class DiagnosticMapper
         Command = diagnostic.Command,
         NextStep = diagnostic.IsNextStep,
         SinceMs = (ulong)diagnostic.SinceMs,
+        Choices = { Map(diagnostic.Remedies) },
+    };
+
+    /// <summary>Converts the choices of a remedy to their control API messages.</summary>
+    public static IEnumerable<RemedyChoiceInfo> Map(RemedyList remedies) => remedies.Choices.Select(Map);
+
+    private static RemedyChoiceInfo Map(RemedyChoice choice) => new()
+    {
+        Text = choice.Text,
+        Action = choice.Action?.Kind.ToName() ?? "",
+        Label = choice.Action?.Label ?? "",
+        Note = choice.Note,
+        Subjects = { choice.Action?.Subjects ?? [] },
+        Value = choice.Action?.Value ?? "",
     };
 }

@@ -69,7 +69,7 @@ public sealed class NetworkDiagnostics(
         yield return subnet is null ? spare : spare with
         {
             Text = $"{spare.Text}. If that is intended, run `{CopyCountAcknowledgement.FewCopiesCommand}`",
-            Remedy = subnet.Remedy,
+            Remedies = subnet.Remedies,
         };
     }
 

@@ -28,7 +28,7 @@ internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints, Reachabilit
         var found = isRelayed ? CreateRelayed(outside.Gossip, outside.Torrent)
             : CreatePortsClosed(outside.Gossip, outside.Torrent, local);
         return [ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost
-            ? found with { Remedy = SuggestPublishing(isRelayed, outside, local) } : found];
+            ? found with { Remedies = SuggestPublishing(isRelayed, outside, local) } : found];
     }
 
     internal static string SuggestPublishing(

@@ -19,10 +19,13 @@ public sealed record DiagnosticKind(string Name, Severity Severity, string Brief
 /// <summary>
 /// A current problem, described for the machine's owner. <c>About</c> is the affected folder, model or node (empty for
 /// this node); together with <c>Kind</c> it identifies the problem. <c>Text</c> says what is affected and what was
-/// observed. <c>Remedy</c> says how to fix it, with commands in backticks. Neither ends in a full stop.
+/// observed, without a final full stop. <c>Remedies</c> are the ways to fix it.
 /// </summary>
-public sealed partial record Diagnostic(DiagnosticKind Kind, string About, string Text, string Remedy)
+public sealed partial record Diagnostic(DiagnosticKind Kind, string About, string Text, RemedyList Remedies)
 {
+    /// <summary>The <see cref="Remedies"/> as sentences, with commands in backticks.</summary>
+    public string Remedy => Remedies.Text;
+
     /// <summary>When the problem was first seen, in Unix milliseconds; 0 for just now.</summary>
     public long SinceMs { get; init; }
 

@@ -47,7 +47,7 @@ public sealed class DiagnosticCollectorTests
     public void Command_IsFirstCommandInRemedy()
     {
         Assert.Equal("sudo dmesg", CreateDiagnostic("/a").Command);
-        Assert.Equal("", (CreateDiagnostic("/a") with { Remedy = "Wait" }).Command);
+        Assert.Equal("", (CreateDiagnostic("/a") with { Remedies = "Wait" }).Command);
     }
 
     private static Diagnostic CreateDiagnostic(string folder) =>

@@ -1,0 +1,68 @@
+namespace WeightSwarm.Node.State.Diagnostics;
+
+/// <summary>The remedies that both a command and a button can carry out. Ids are complete and in hex.</summary>
+public enum RemedyActionKind
+{
+    /// <summary>Creates an invite.</summary>
+    Invite,
+
+    /// <summary>Asks for an invite, or for another address of the inviting node.</summary>
+    ChangeNetwork,
+
+    /// <summary>Approves the nodes whose ids are the subjects.</summary>
+    Approve,
+
+    /// <summary>Counts the nodes whose ids are the subjects as another location.</summary>
+    Separate,
+
+    /// <summary>Counts every node as a location.</summary>
+    CountEachNode,
+
+    /// <summary>Sets the target of the subjects (model ids), or else the default, to the value.</summary>
+    SetCopies,
+
+    /// <summary>Accepts a single copy; the value "undo" withdraws that.</summary>
+    AcceptSingleCopy,
+
+    /// <summary>Accepts the copies that the network can hold; the value "undo" withdraws that.</summary>
+    AcceptFewCopies,
+
+    /// <summary>Ends the owner's pause.</summary>
+    Resume,
+
+    /// <summary>Asks for a donation, starting from a folder (the subject) and a size (the value), if given.</summary>
+    Donate,
+
+    /// <summary>Gives up the donated folder that is the subject.</summary>
+    StopDonating,
+
+    /// <summary>Takes over another node's folder (the subject), with the value as its size.</summary>
+    TakeOver,
+
+    /// <summary>Cancels the handover of a folder or model (the subject), or else of the node.</summary>
+    CancelHandover,
+
+    /// <summary>Sets a deadline for the handover of folders or models (the subjects), or else of the node.</summary>
+    ForceHandover,
+
+    /// <summary>Removes the models whose ids are the subjects from this node.</summary>
+    Remove,
+
+    /// <summary>Removes the subject, a model id or NAME@COMMIT, from the catalogue.</summary>
+    Withdraw,
+
+    /// <summary>Adds the subject, a repository or a magnet link; the value is its hub, if not the default.</summary>
+    Add,
+
+    /// <summary>Shows the state of the model whose id is the subject.</summary>
+    ShowModel,
+
+    /// <summary>Lists the models.</summary>
+    ShowModels,
+
+    /// <summary>Lists the members.</summary>
+    ShowMembers,
+
+    /// <summary>Lists the proposals.</summary>
+    ShowProposals,
+}
