@@ -105,7 +105,7 @@ internal static class UnshareCommand
         foreach (var effect in StopSharingMessages.DescribeEffects(reply)) text.Line(effect);
         var knowsCopies = reply is { HasOtherCopies: true } and ({ OtherCopies: 0 } or { LastCommits.Count: 0 });
         if (reply is { Deletes: false, InDonation: true })
-            text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, knowsCopies ? reply.OtherCopies : null));
+            text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, knowsCopies ? reply.OtherCopies : null).Text);
         text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To remove " +
             $"that rule: weightswarm accept {reply.Rule}");
     }

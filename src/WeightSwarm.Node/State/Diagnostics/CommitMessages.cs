@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Diagnostics;
 
@@ -40,18 +39,18 @@ public static class CommitMessages
             : $"{name} has {health.Counted} of {health.Model.GetTarget(view.Policy)} copies confirmed";
     }
 
-    internal static string SuggestRemedy(CommitHealth health, PeerReachability reach)
+    internal static RemedyList SuggestRemedy(CommitHealth health, PeerReachability reach, bool canWithdraw = true)
     {
         var commit = health.Commit;
-        var recovery = $"{SuggestFetch(commit)}. " +
-            RiskyRemedy.WithdrawCommit(ShellQuoting.Quote($"{commit.Model}@{commit.Revision}"));
+        var recovery = SuggestFetch(commit)
+            .Or(RiskyRemedy.WithdrawCommit($"{commit.Model}@{commit.Revision}").WithButtonsIf(canWithdraw));
         if (health.Risk == ModelLossRisk.Lost) return recovery;
 
         var awaited = health.Awaited.Select(reach.View.FindMember).OfType<NodeView>()
             .ToLookup(node => node.IsBeforeVersion06);
         var online = awaited[false].ToLookup(node => reach.IsOnline(node.Id));
         var hasSource = health.Group.Confirmed.Any(reach.IsOnline);
-        List<string> steps = [];
+        List<RemedyList> steps = [];
         if (awaited[true].Any())
             steps.Add($"Upgrade {FormatNodes(awaited[true])}: versions before 0.6 do not confirm commits");
         if (online[false].Any()) steps.Add($"It waits for {FormatNodes(online[false])} to come back online");
@@ -60,18 +59,17 @@ public static class CommitMessages
                 "`weightswarm resume` there; otherwise `weightswarm status` there shows why");
         if (!hasSource || steps.Count == 0)
             steps.Add(health.Group.Confirmed.IsEmpty ? recovery : SuggestFetch(commit));
-        return string.Join(". ", steps);
+        return steps.Aggregate((all, step) => all.Or(step));
     }
 
     /// <summary>Says how to get the files of a commit that no online node supplies.</summary>
-    internal static string SuggestFetch(ModelCommit commit)
+    internal static RemedyList SuggestFetch(ModelCommit commit)
     {
         const string Start = "Bring a node that has the commit online, or";
         // Adding a selection's commit would download all of its files.
-        return ModelName.IsCommit(commit.Revision)
-            ? $"{Start} get it from the hub with " +
-                $"`weightswarm add {ShellQuoting.Quote($"{commit.Repository}@{commit.Revision}")}`"
-            : $"{Start} add the same selection of its files again";
+        if (!ModelName.IsCommit(commit.Revision)) return $"{Start} add the same selection of its files again";
+        return RemedyAction.Add($"{commit.Repository}@{commit.Revision}", "Get the commit from the hub").Suggest(
+            command => $"{Start} get it from the hub with {command}", "Or bring a node that has the commit online");
     }
 
     private static string FormatNodes(IEnumerable<NodeView> nodes) =>

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.State.Diagnostics;
 
-/// <summary>The remedies that both a command and a button can carry out. Ids are complete and in hex.</summary>
+/// <summary>The remedies that both a command and a button can carry out. Ids are complete.</summary>
 public enum RemedyActionKind
 {
     /// <summary>Creates an invite.</summary>
@@ -65,4 +65,46 @@ public enum RemedyActionKind
 
     /// <summary>Lists the proposals.</summary>
     ShowProposals,
+
+    /// <summary>Lists the downloads.</summary>
+    ShowJobs,
+
+    /// <summary>Lists the follow rules, and the models of the subject, if given.</summary>
+    ShowRules,
+
+    /// <summary>Shows the limits, and lets the owner change them.</summary>
+    ShowLimits,
+
+    /// <summary>Verifies every copy on this node.</summary>
+    Verify,
+
+    /// <summary>Sends a test notification to every recipient.</summary>
+    TestNotifications,
+
+    /// <summary>Reads the configuration again.</summary>
+    ReloadSettings,
+
+    /// <summary>Stops updating the published site.</summary>
+    StopPublishing,
+
+    /// <summary>Lists the withdrawn models whose ids are the subjects again.</summary>
+    Relist,
+
+    /// <summary>Cancels the download of the subject, whose job number is the value.</summary>
+    CancelJob,
+
+    /// <summary>Checks every follow rule now.</summary>
+    CheckRules,
+
+    /// <summary>Resumes the follow rule that is the subject.</summary>
+    ResumeRule,
+
+    /// <summary>Sets the budget of the follow rule that is the subject to the value.</summary>
+    SetRuleBudget,
+
+    /// <summary>Excludes the value from the follow rule that is the subject.</summary>
+    ExcludeFromRule,
+
+    /// <summary>Removes the follow rule that is the subject.</summary>
+    Unfollow,
 }

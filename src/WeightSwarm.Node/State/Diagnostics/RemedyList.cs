@@ -17,8 +17,8 @@ public sealed record RemedyList(ImmutableArray<RemedyChoice> Choices)
     public static RemedyList None { get; } = new(ImmutableArray<RemedyChoice>.Empty);
 
     /// <summary>All choices as sentences for a terminal, without a final full stop.</summary>
-    public string Text =>
-        string.Concat(Choices.Select((choice, index) => index == 0 ? choice.Text : choice.Separator + choice.Text));
+    public string Text => string.Concat(Choices.Where(choice => choice.Text.Length > 0)
+        .Select((choice, index) => index == 0 ? choice.Text : choice.Separator + choice.Text));
 
     /// <inheritdoc cref="FromString"/>
     public static implicit operator RemedyList(string text) => FromString(text);
@@ -30,6 +30,10 @@ public sealed record RemedyList(ImmutableArray<RemedyChoice> Choices)
     /// <summary>Appends further choices, which follow <paramref name="separator"/> in a terminal.</summary>
     public RemedyList Or(RemedyList more, string separator = ". ") => more.Choices.IsEmpty ? this
         : new(Choices.AddRange(more.Choices.SetItem(0, more.Choices[0] with { Separator = separator })));
+
+    /// <summary>Keeps the text, and drops the actions unless this node may carry them out.</summary>
+    public RemedyList WithButtonsIf(bool isAllowed) =>
+        isAllowed ? this : new(ImmutableArray.CreateRange(Choices, choice => choice with { Action = null }));
 
     /// <summary>Returns the list with its first letter in upper case.</summary>
     public RemedyList Capitalise() => Choices.IsEmpty ? this

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Diagnostics;
 
@@ -9,11 +10,13 @@ namespace WeightSwarm.Node.State.Diagnostics;
 public static class RiskyRemedy
 {
     private const int IdLength = 12, MaxNamedCommits = 10;
+    private const string FewerCopiesLabel = "Accept fewer copies";
 
     /// <summary>Suggests deleting this node's copy of a model.</summary>
     /// <param name="model">The model's full id in hex, or its quoted name.</param>
     /// <param name="otherCopies">The fewest online copies of any part on other nodes; null if unknown.</param>
-    public static string DeleteNow(string model, uint? otherCopies = null)
+    /// <param name="name">The model's name, for the button, which needs the full id.</param>
+    public static RemedyList DeleteNow(string model, uint? otherCopies = null, string name = "it")
     {
         var loss = otherCopies switch
         {
@@ -21,17 +24,13 @@ public static class RiskyRemedy
             0 => "deletes the only available copy of some data",
             { } copies => $"leaves as few as {Plural.Format(copies, "copy", "copies")}",
         };
-        return $"To free the space without waiting, run `weightswarm unshare {Shorten(model)} --now`. That {loss}, " +
-            "and cannot be undone";
+        return SuggestDeletion([model], name, loss);
     }
 
     /// <summary>Suggests deleting this node's copies of models that no other node is known to keep in full.</summary>
-    internal static string DeleteLastCopies(IReadOnlyList<CatalogueEntry> models)
-    {
-        var ids = string.Join(' ', models.Select(model => Shorten($"{model.ModelId}")));
-        return $"To free the space without waiting, run `weightswarm unshare {ids} --now`. That may delete the last " +
-            $"copy of {FormatModels(models)}, and cannot be undone";
-    }
+    internal static RemedyList DeleteLastCopies(IReadOnlyList<CatalogueEntry> models) => SuggestDeletion(
+        [.. models.Select(model => $"{model.ModelId}")], JoinNames(models),
+        $"may delete the last copy of {FormatModels(models)}");
 
     /// <summary>Lists all the models that would be lost, each with the start of its revision.</summary>
     internal static string FormatModels(IEnumerable<CatalogueEntry> models) =>
@@ -69,45 +68,115 @@ public static class RiskyRemedy
     }
 
     /// <summary>Suggests lowering the targets of some models, given their quoted names or ids in hex.</summary>
-    public static string LowerTargets(IReadOnlyList<(string Model, int Copies)> targets)
+    /// <remarks>The buttons need the <paramref name="models"/>, in the order of the targets.</remarks>
+    public static RemedyList LowerTargets(
+        IReadOnlyList<(string Model, int Copies)> targets, IReadOnlyList<CatalogueEntry>? models = null)
     {
-        var commands = string.Join(" and ", targets.Select(
-            target => $"`weightswarm network set --model {Shorten(target.Model)} --copies {target.Copies}`"));
-        var subject = targets.Count == 1 ? "that model" : "those models";
-        return $"To accept fewer copies, the founder can run {commands}. " +
-            DescribeTarget(subject, targets.Min(target => target.Copies));
+        var commands = string.Join(" and ", targets.Select(target => $"`weightswarm {FormatArguments(target)}`"));
+        var text = $"To accept fewer copies, the founder can run {commands}. " +
+            DescribeTarget(targets.Count == 1 ? "that model" : "those models", targets.Min(target => target.Copies));
+        if (models is null) return text;
+
+        var remedies = RemedyList.None;
+        foreach (var group in targets.Zip(models).GroupBy(pair => pair.First.Copies))
+        {
+            var action = new RemedyAction(
+                RemedyActionKind.SetCopies, FormatArguments(group.First().First), FewerCopiesLabel)
+            {
+                Subjects = [.. group.Select(pair => $"{pair.Second.ModelId}")],
+                Value = $"{group.Key}",
+            };
+            var cost = DescribeTarget(JoinNames(group.Select(pair => pair.Second)), group.Key);
+            remedies = remedies.Or(remedies.Choices.IsEmpty ? action.Suggest(_ => text, cost) : action.AsButton(cost));
+        }
+        return remedies;
+
+        static string FormatArguments((string Model, int Copies) target) =>
+            $"network set --model {Shorten(target.Model)} --copies {target.Copies}";
     }
 
     /// <summary>Suggests lowering the network's default target.</summary>
-    public static string LowerDefaultTarget(int copies) =>
-        $"To accept fewer copies of all models, the founder can run `weightswarm network set --copies {copies}`. " +
-        DescribeTarget("every model without its own target, including those added later", copies);
+    public static RemedyList LowerDefaultTarget(int copies)
+    {
+        var cost = DescribeTarget("every model without its own target, including those added later", copies);
+        var action = new RemedyAction(RemedyActionKind.SetCopies, $"network set --copies {copies}", FewerCopiesLabel)
+        {
+            Value = $"{copies}",
+        };
+        return action.Suggest(
+            command => $"To accept fewer copies of all models, the founder can run {command}. {cost}", cost);
+    }
 
     /// <summary>Suggests removing a model from the catalogue, given its id in hex.</summary>
-    public static string Withdraw(string modelId) =>
-        "If the model is no longer wanted, the founder or whoever added it can remove it from the catalogue with " +
-        $"`weightswarm withdraw {Shorten(modelId)}`. Its loss is then not reported, and what is left is not repaired";
+    /// <remarks>A node that may not withdraw the model gets no button.</remarks>
+    public static RemedyList Withdraw(string modelId, string name = "the model", bool canWithdraw = true)
+    {
+        const string Cost = "Its loss is then not reported, and what is left is not repaired";
+        var action = new RemedyAction(RemedyActionKind.Withdraw, $"withdraw {Shorten(modelId)}", $"Withdraw {name}")
+        {
+            Subjects = [modelId],
+        };
+        return action.Suggest(
+            command => "If the model is no longer wanted, the founder or whoever added it can remove it from the " +
+                $"catalogue with {command}. {Cost}",
+            $"If it is no longer wanted, remove it from the catalogue. {Cost}").WithButtonsIf(canWithdraw);
+    }
 
-    /// <summary>Suggests removing one attached commit from the catalogue, given its quoted NAME@COMMIT.</summary>
-    internal static string WithdrawCommit(string commit) =>
-        $"If it is no longer wanted, the founder or whoever added it can run `weightswarm withdraw {commit}`. " +
-        "The model keeps its other commits, and this one is then neither reported nor repaired";
+    /// <summary>Suggests removing one attached commit from the catalogue, given its unquoted NAME@COMMIT.</summary>
+    internal static RemedyList WithdrawCommit(string commit)
+    {
+        const string Cost = "The model keeps its other commits, and this one is then neither reported nor repaired";
+        var action = new RemedyAction(
+            RemedyActionKind.Withdraw, $"withdraw {ShellQuoting.Quote(commit)}", "Withdraw the commit")
+        {
+            Subjects = [commit],
+        };
+        return action.Suggest(
+            command => $"If it is no longer wanted, the founder or whoever added it can run {command}. {Cost}", Cost);
+    }
 
     /// <summary>Suggests counting each node as a location. Only the founder gets a command to paste.</summary>
-    public static string CountEachNode(bool isFounder)
+    public static RemedyList CountEachNode(bool isFounder)
     {
-        const string Command = "weightswarm network set --domains node";
-        var action = isFounder ? $"count them separately: `{Command}`"
-            : $"ask the network's founder to run \"{Command}\"";
-        return $"If all the machines are in different places, {action}. Copies in one home would then count as " +
-            "several, although they can be lost together";
+        const string Condition = "all the machines are in different places";
+        const string Cost = "Copies in one home would then count as several, although they can be lost together";
+        var action = new RemedyAction(
+            RemedyActionKind.CountEachNode, "network set --domains node", "Count each machine as a location");
+        if (!isFounder) return $"If {Condition}, ask the network's founder to run \"{action.Command}\". {Cost}";
+        return action.Suggest(
+            command => $"If {Condition}, count them separately: {command}. {Cost}", $"Only if {Condition}. {Cost}");
     }
 
     /// <summary>Suggests counting former housemates as another location.</summary>
-    internal static string Separate(IEnumerable<NodeId> nodes) =>
-        "If a machine has moved permanently or was only visiting, run `weightswarm network separate " +
-        $"{string.Join(' ', nodes.Select(node => node.ShortId))}`. If they still share a home, its copies would " +
-        "then count as several, although they can be lost together";
+    internal static RemedyList Separate(IEnumerable<NodeId> nodes, string names = "it")
+    {
+        const string Condition = "a machine has moved permanently or was only visiting";
+        const string Cost =
+            "If they still share a home, its copies would then count as several, although they can be lost together";
+        var ids = nodes.ToList();
+        var action = new RemedyAction(
+            RemedyActionKind.Separate, $"network separate {string.Join(' ', ids.Select(node => node.ShortId))}",
+            $"Count {names} as a separate location")
+        {
+            Subjects = [.. ids.Select(node => $"{node}")],
+        };
+        return action.Suggest(command => $"If {Condition}, run {command}. {Cost}", $"Only if {Condition}. {Cost}");
+    }
+
+    private static RemedyList SuggestDeletion(IReadOnlyList<string> models, string names, string loss)
+    {
+        var cost = $"That {loss}, and cannot be undone";
+        var action = new RemedyAction(
+            RemedyActionKind.Remove, $"unshare {string.Join(' ', models.Select(Shorten))} --now",
+            $"Delete {names} from this node")
+        {
+            Subjects = models,
+        };
+        return action.Suggest(command => $"To free the space without waiting, run {command}. {cost}", cost);
+    }
+
+    private static string JoinNames(IEnumerable<CatalogueEntry> models) =>
+        SentenceFormatter.JoinFirst([.. models.Select(model => model.Model).Distinct()]);
 
     private static string FormatModel(CatalogueEntry model)
     {
