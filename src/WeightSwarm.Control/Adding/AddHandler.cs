@@ -148,7 +148,8 @@ public sealed class AddHandler(
             [.. previews.Select(preview => (AddModelPreviewMapper.Map(preview), preview.Related))], cancellation);
     }
 
-    private async Task<PreviewReply> PreviewDownloadAsync(AddRequest request, CancellationToken cancellation)
+    /// <summary>Previews <see cref="DownloadAsync"/>.</summary>
+    public async Task<PreviewReply> PreviewDownloadAsync(AddRequest request, CancellationToken cancellation)
     {
         (PreviewInfo, RelatedModels?) preview;
         if (request.FromAnywhere is not null)

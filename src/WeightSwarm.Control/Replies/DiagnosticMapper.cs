@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Control.Settings;
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
     LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, SupersededLimitRemover superseded,
-    DonationConfigApplier donations, IEnumerable<ISettingsListener> listeners) : IControlHandler
+    DonationConfigApplier donations, IEnumerable<ISettingsListener> listeners) : IControlHandler, ISettingsReloader
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");

@@ -32,8 +32,7 @@ internal sealed class MissingDependencyDiagnostics(FollowStore rules, DownloadJo
                 DiagnosticKinds.DependencyMissing, reference,
                 $"{SentenceFormatter.JoinFirst([.. users.Select(user => user.Model)])} cannot load without " +
                 $"{reference}, which is not in the network",
-                $"Add it with `weightswarm add {ShellQuoting.Quote(reference)} --with-needed" +
-                $"{FormatHub(users[0], view)}`");
+                SuggestAdd(reference, FindHub(users[0], view)));
         if (missing.Count > MaxDescribed)
             yield return new(
                 DiagnosticKinds.DependencyMissing, "",
@@ -58,14 +57,27 @@ internal sealed class MissingDependencyDiagnostics(FollowStore rules, DownloadJo
         return [.. missing];
     }
 
+    private static RemedyList SuggestAdd(string reference, string? hub)
+    {
+        var option = hub is null ? "" : HuggingFaceServerUrl.FormatOption(hub);
+        var action = new RemedyAction(
+            RemedyActionKind.Add, $"add {ShellQuoting.Quote(reference)} --with-needed{option}",
+            $"Add {ModelReference.Parse(reference).Name}")
+        {
+            Subjects = [reference],
+            Value = option.Length == 0 ? "" : hub!,
+        };
+        return action.Suggest(command => $"Add it with {command}", "You see its size and licence first");
+    }
+
     // A dependency is on the hub that the model came from.
-    private string FormatHub(ModelCommit user, SwarmView view)
+    private string? FindHub(ModelCommit user, SwarmView view)
     {
         var hub = rules.All.FirstOrDefault(one => one.State.Repositories.ContainsKey(user.Model))?.Rule.Hub
             ?? jobs.List().Select(job => job.Stored).OfType<HubDownloadJob>()
                 .LastOrDefault(job => job.Model == user.Model)?.Source;
         if (hub is null && OriginLocation.FromCommit(user, view.Policy)?.Hub is { } origin)
             hub = $"{new HuggingFaceServerUrl(origin.Root)}";
-        return hub is null ? "" : HuggingFaceServerUrl.FormatOption(hub);
+        return hub;
     }
 }

@@ -111,10 +111,22 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
         else if (!IsFinished && Stall is null && EarlierProblem.Length > 0)
             problem = $"is being retried after a failure: {EarlierProblem}";
         else return Stall;
-        return new Diagnostic(
-            DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}",
-            "`weightswarm jobs` lists the job; to remove it and delete any files that it has downloaded: " +
-            FormattableString.Invariant($"`weightswarm jobs cancel {Number}`"));
+        return new Diagnostic(DiagnosticKinds.ModelNotAdded, Stored.Model, $"{Stored.Model} {problem}", SuggestEnd());
+    }
+
+    private RemedyList SuggestEnd()
+    {
+        var list = new RemedyAction(RemedyActionKind.ShowJobs, "jobs", "Show the downloads");
+        var cancel = new RemedyAction(RemedyActionKind.CancelJob, $"jobs cancel {Number}", "Discard the download")
+        {
+            Subjects = [Stored.Model],
+            Value = $"{Number}",
+        };
+        return list.Suggest(command => $"{command} lists the job").Or(
+            cancel.Suggest(
+                command => $"to remove it and delete any files that it has downloaded: {command}",
+                "This deletes what has been downloaded so far"),
+            "; ");
     }
 
     /// <summary>Starts a new attempt, optionally with another server, token or proxy. Not thread-safe.</summary>

@@ -180,8 +180,8 @@ public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger
         var timeout = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
         var bytes = ByteSize.Format(layout.Files.Sum(file => file.MissingBytes));
         var reason = $"this node cannot yet spare {bytes} of free space{detail}";
-        var remedy = string.Join(
-            ". ", (obstacle?.Remedies ?? []).Prepend("Donate more with `weightswarm donate SIZE PATH`"));
+        var remedy = RemedyAction.DonateMore.Suggest(command => $"Donate more with {command}");
+        foreach (var other in obstacle?.Remedies ?? []) remedy = remedy.Or(other);
         job.IsWaitingForSpace = true;
         job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
         job.Stall = waited < timeout || (isBusy && !isBlocked) ? null : new Diagnostic(

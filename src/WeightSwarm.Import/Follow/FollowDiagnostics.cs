@@ -40,37 +40,48 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
     }
 
     /// <summary>Says how to raise the limit that a code names, so that the repositories fit.</summary>
-    internal static string SuggestLimit(
+    internal static RemedyList SuggestLimit(
         FollowCode code, IReadOnlyList<FollowedRepository> skipped, FollowRule rule, FollowPlan plan, string self)
     {
         var queued = plan[FollowCode.Ready].Concat(plan[FollowCode.NoSeeder]).Select(one => one.Repository);
         return code switch
         {
-            FollowCode.Budget => $"Raise the budget with `{rule.Command} --budget " +
-                $"{RoundUp(plan.Budget.GetBudgetFor(skipped.Concat(queued).Sum(one => one.NewBytes)))}`",
+            FollowCode.Budget => FollowActions
+                .SetBudget(rule, RoundUp(plan.Budget.GetBudgetFor(skipped.Concat(queued).Sum(one => one.NewBytes))))
+                .Suggest(command => $"Raise the budget with {command}"),
             FollowCode.CuratorBudget =>
                 $"Ask the founder to raise the budget of {self} by " +
                 $"{RoundUp(rule.AddReserve(skipped.Sum(one => one.Bytes)))}; see `weightswarm network curator list`",
-            _ => $"Donate {RoundUp(rule.AddReserve(skipped.Max(one => one.Bytes)))} more with " +
-                "`weightswarm donate SIZE PATH`, where SIZE is the folder's new total",
+            _ => SuggestDonation(RoundUp(rule.AddReserve(skipped.Max(one => one.Bytes)))),
         };
+
+        static RemedyList SuggestDonation(string size) => RemedyAction.DonateMore.Suggest(
+            command => $"Donate {size} more with {command}, where SIZE is the folder's new total",
+            $"The rule needs {size} more");
     }
 
     private static Diagnostic? CheckFailures(Follower follower, FollowPlan plan, Instant now, long maxUselessMs)
     {
         var (rule, state) = (follower.Rule, follower.State);
-        Diagnostic Create(string text, string remedy) => new(
+        Diagnostic Create(string text, RemedyList remedy) => new(
             DiagnosticKinds.FollowFailing, rule.Source, $"Following {rule.Source} {text}",
-            $"{remedy}, or remove the rule with `weightswarm unfollow {ShellQuoting.Quote(rule.Source)}`");
+            remedy.Or(
+                FollowActions.Unfollow(rule).Suggest(
+                    command => $"or remove the rule with {command}",
+                    "This cancels its downloads. Its models stay in the catalogue"),
+                ", "));
 
         if (plan.IsSuspended)
             return Create(
                 $"is suspended: {plan.Suspension}",
-                rule.IsOnce
-                    ? "Add the models again" : $"Once this node is a curator here, resume it with `{rule.Command}`");
-        const string RetryAll = "`weightswarm follow --now` (which also restarts any download that you cancelled)";
-        const string Retry = $"Fix the cause, then wait for the next attempt or run {RetryAll}";
-        if (follower.Failures >= MissedReleases.MinFailures) return Create($"keeps failing: {follower.Error}", Retry);
+                rule.IsOnce ? "Add the models again" : FollowActions.Resume(rule).Suggest(
+                    command => $"Once this node is a curator here, resume it with {command}",
+                    "Once this node is a curator here"));
+        static RemedyList SuggestCheck(string start) => FollowActions.CheckNow.Suggest(
+            command => $"{start} {command} (which also restarts any download that you cancelled)",
+            "This also restarts any download that you cancelled");
+        var retry = SuggestCheck("Fix the cause, then wait for the next attempt or run");
+        if (follower.Failures >= MissedReleases.MinFailures) return Create($"keeps failing: {follower.Error}", retry);
         if (now.MonotonicMs - follower.DueSinceMs > maxUselessMs)
             return Create(
                 $"has had no answer from {rule.Hub} lately" + (follower.WaitReason is [_, ..] wait ? $": {wait}" : ""),
@@ -87,10 +98,10 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
         if (plan[FollowCode.Missing].ToList() is [_, ..] missing)
             return Create(
                 $"has lost the catalogue entries of {FormatNames(missing)}",
-                $"If they do not return from other nodes, add them again with {RetryAll}");
+                SuggestCheck("If they do not return from other nodes, add them again with"));
         var failed = plan[FollowCode.Failed]
             .Where(one => one.Repository.Failures >= MissedReleases.MinFailures && !IsRelease(one, rule)).ToList();
-        return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", Retry) : null;
+        return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", retry) : null;
     }
 
     private static Diagnostic? CheckLimits(FollowRule rule, FollowPlan plan, string self)
@@ -110,8 +121,9 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             DiagnosticKinds.FollowLimited, rule.Source,
             $"Following {rule.Source} {cause}, and skips {FormatNames(skipped)} " +
             $"({ByteSize.Format(skipped.Sum(one => one.Bytes))})",
-            $"{SuggestLimit(code, [.. skipped.Select(one => one.Repository)], rule, plan, self)}. To do without " +
-            $"them, narrow the rule with --max-size{(rule.IsMirror ? "" : ", --min-likes")} or --exclude")
+            SuggestLimit(code, [.. skipped.Select(one => one.Repository)], rule, plan, self).Or(
+                "To do without them, narrow the rule with " +
+                $"--max-size{(rule.IsMirror ? "" : ", --min-likes")} or --exclude"))
         {
             Items = [.. skipped.Select(one => one.Repository.Name)],
         };

@@ -1,7 +1,6 @@
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -38,7 +37,7 @@ internal static class MissedReleases
             yield return new(
                 DiagnosticKinds.FollowMissed, state.Rule.Source,
                 $"Following {state.Rule.Source} has also missed {missed.Count - MaxDescribed} earlier releases",
-                "`weightswarm follow --wide` gives the reasons")
+                FollowActions.Show(state.Rule).Suggest(command => $"{command} gives the reasons"))
             {
                 Items = [.. missed.Skip(MaxDescribed).Select(one => one.Name)],
             };
@@ -46,9 +45,7 @@ internal static class MissedReleases
 
     /// <summary>Returns the command that adds a repository's head as the rule would.</summary>
     public static string FormatAdd(FollowRule rule, string name, string licence = "") =>
-        $"weightswarm add {ShellQuoting.Quote(name)}"
-        + (licence.Length == 0 ? "" : $" --licence {ShellQuoting.Quote(licence)}")
-        + (rule.Copies == 0 ? "" : FormattableString.Invariant($" --copies {rule.Copies}")) + FormatHub(rule);
+        FollowActions.Add(rule, name, licence).Command;
 
     /// <summary>Returns the option that names a rule's hub, with a leading space; empty for Hugging Face.</summary>
     public static string FormatHub(FollowRule rule) => HuggingFaceServerUrl.FormatOption(rule.Hub);
@@ -87,22 +84,28 @@ internal static class MissedReleases
     {
         var (name, code, reason) = (repository.Name, repository.Missed!.Code, repository.Missed.Reason);
         var add = FormatAdd(rule, name);
-        var remedy = code switch
+        RemedyList SuggestAdd(string start, string note, string licence = "") => FollowActions.Add(rule, name, licence)
+            .Suggest(command => $"{start} {command}", note).WithButtonsIf(!rule.IsMirror);
+        RemedyList remedy = code switch
         {
-            FollowCode.Licence => "Read its licence, and if that allows redistribution, run " +
-                $"`{FormatAdd(rule, name, repository.Licence.Length > 0 ? repository.Licence : ModelLicence.Other)}`",
+            FollowCode.Licence => SuggestAdd(
+                "Read its licence, and if that allows redistribution, run",
+                "Only if its licence allows redistribution",
+                repository.Licence.Length > 0 ? repository.Licence : ModelLicence.Other),
             FollowCode.Gated => $"If its terms allow redistribution, accept them, set HF_TOKEN and run `{add}`",
             FollowCode.NewOwner => $"Only if you trust its new owner, make it the model of that name with `{add}`",
-            FollowCode.Scope => $"Propose it to the other curators with `{add}`",
+            FollowCode.Scope => SuggestAdd("Propose it to the other curators with", "The other curators then decide"),
             FollowCode.Budget or FollowCode.CuratorBudget or FollowCode.NoRoom =>
                 FollowDiagnostics.SuggestLimit(code.Value, [repository], rule, plan, self),
             FollowCode.Gone => "If somebody has a copy, add its folder with `weightswarm add PATH`",
-            _ => $"To add it as it is now, or to see why that fails, run `{add}`",
+            _ => SuggestAdd(
+                "To add it as it is now, or to see why that fails, run",
+                "This adds it as it is now, or shows why that fails"),
         };
         var isLimit = code is FollowCode.Budget or FollowCode.CuratorBudget or FollowCode.NoRoom;
         return new(
             isLimit ? DiagnosticKinds.FollowLimited : DiagnosticKinds.FollowMissed, name,
             $"The latest release of {name} is not preserved: {(code == FollowCode.Gated ? "it is gated" : reason)}",
-            $"{remedy}. To do without it, run `{rule.Command} --exclude {ShellQuoting.Quote(name)}`");
+            remedy.Or(FollowActions.Exclude(rule, name).Suggest(command => $"To do without it, run {command}")));
     }
 }

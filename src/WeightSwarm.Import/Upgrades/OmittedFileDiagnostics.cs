@@ -26,7 +26,8 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
     private readonly ConcurrentDictionary<Hash256, Omission?> _examined = new();
 
     /// <summary>The omitted paths, and the arguments of the <c>add</c> that completes the model.</summary>
-    private sealed record Omission(IReadOnlyList<string> Paths, string Arguments, bool IsOnlyJunk);
+    /// <remarks><c>Commit</c> is NAME@COMMIT if the files come from a hub, and null for a folder.</remarks>
+    private sealed record Omission(IReadOnlyList<string> Paths, string Arguments, bool IsOnlyJunk, string? Commit);
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
@@ -53,7 +54,15 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
         return new Diagnostic(
             DiagnosticKinds.FilesOmitted, entry.ShortName,
             $"{entry.Model} was catalogued without {paths}{(omission.IsOnlyJunk ? ", which it does not need" : "")}",
-            $"The founder or a curator completes it with `weightswarm add {omission.Arguments}`");
+            SuggestAdd(entry, omission));
+    }
+
+    private static RemedyList SuggestAdd(CatalogueEntry entry, Omission omission)
+    {
+        var text = $"The founder or a curator completes it with `weightswarm add {omission.Arguments}`";
+        if (omission.Commit is null) return text;
+        return RemedyAction.Add(omission.Commit, $"Complete {entry.Model}")
+            .Suggest(_ => text, "Unless you are the founder or a curator, this only proposes it");
     }
 
     private static bool Completes(CatalogueEntry other, CatalogueEntry entry) =>
@@ -84,7 +93,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
                 // A selection concerns only the subfolders that it has files from.
                 others.Where(path => isWhole
                     || (ModelFileFilter.WasSkippedByName(path) && (entry.Revision == chain.Id || path.Contains('/')))),
-                ShellQuoting.Quote($"{entry.Model}@{chain.Id}"));
+                ShellQuoting.Quote($"{entry.Model}@{chain.Id}"), $"{entry.Model}@{chain.Id}");
         }
         // A single file may have been added from a folder of unrelated ones.
         if (folder is null || !FolderLister.ListTree(folder).Except(paths).All(ModelFileFilter.WasSkippedByName))
@@ -104,7 +113,8 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
         }
     }
 
-    private static Omission? Create(IEnumerable<string> paths, string arguments) =>
+    private static Omission? Create(IEnumerable<string> paths, string arguments, string? commit = null) =>
         paths.Where(path => ModelPath.Validate(path) is null).ToList() is not [_, ..] valid ? null : new Omission(
-            valid, arguments, valid.All(path => ModelFileFilter.Default.GetSkipReason(path) == FileSkipReason.Junk));
+            valid, arguments, valid.All(path => ModelFileFilter.Default.GetSkipReason(path) == FileSkipReason.Junk),
+            commit);
 }

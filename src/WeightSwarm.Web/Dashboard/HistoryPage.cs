@@ -103,7 +103,8 @@ internal sealed class HistoryPage(HistoryHandler history, HistoryRecorder record
             <table><thead><tr><th scope="col">When</th><th scope="col">Event</th><th scope="col">Details</th></tr>
             </thead><tbody>{Html.Each(reply.Events.Reverse(), item => Html.Of($"""
                 <tr><td>{FormatTime((long)item.AtMs, zone)}</td><td>{item.Kind}</td>
-                <td><b><bdi>{HistoryFormatter.FormatSubject(item)}</bdi></b> {HistoryFormatter.FormatDetails(item)}</td>
+                <td><b><bdi>{HistoryFormatter.FormatSubject(item)}</bdi></b> {(
+                    ShellCommandMarkup.Plain(HistoryFormatter.FormatDetails(item)))}</td>
                 </tr>
                 """))}</tbody></table>
             """))}

@@ -7,7 +7,9 @@ namespace WeightSwarm.Web.Publishing;
 internal static class PublishCommandText
 {
     /// <summary>Returns the command that publishes a site again with the same options.</summary>
-    public static string Format(PublishRequest site) => $"weightswarm publish {ShellQuoting.Quote(site.Folder)}"
+    public static string Format(PublishRequest site) => $"weightswarm {FormatArguments(site)}";
+
+    public static string FormatArguments(PublishRequest site) => $"publish {ShellQuoting.Quote(site.Folder)}"
         + (site.Url.Length > 0 ? $" --url {ShellQuoting.Quote(site.Url)}" : "")
         + (site.Invite ? " --invite" : "")
         + string.Concat(site.Seeders.Select(seeder => $" --seeder {ShellQuoting.Quote(seeder)}"))

@@ -43,12 +43,30 @@ internal sealed class SitePublisher(
         if (_last is not { Problem.Length: > 0 } last) yield break;
         yield return new(
             DiagnosticKinds.PublishFailing, site.Folder,
-            $"The site in '{site.Folder}' is not being updated: {last.Problem}",
-            last.KeptCurrent
-                ? $"Fix the cause and retry with `{PublishCommandText.Format(site)}`, " +
-                    "or run `weightswarm publish --stop`"
-                : "Take the site offline if it should no longer be public, and run `weightswarm publish --stop`. " +
-                    $"In a successor network, `{PublishCommandText.Format(site)}` continues it with the same links");
+            $"The site in '{site.Folder}' is not being updated: {last.Problem}", SuggestRemedy(site, last.KeptCurrent));
+    }
+
+    /// <summary>Makes the next update due at once.</summary>
+    public void Retry() => _dueMs = long.MinValue;
+
+    /// <summary>Stops keeping the site current, and returns its folder, if any.</summary>
+    public async Task<string> StopPublishingAsync(CancellationToken cancellation)
+    {
+        using var turn = await _lock.EnterAsync(cancellation);
+        return Keep(null, null);
+    }
+
+    private static RemedyList SuggestRemedy(PublishRequest site, bool willRetry)
+    {
+        const string TakeOffline = "Take the site offline if it should no longer be public";
+        var retry = new RemedyAction(
+            RemedyActionKind.RetryPublishing, PublishCommandText.FormatArguments(site), "Update the site now");
+        var stop = new RemedyAction(RemedyActionKind.StopPublishing, "publish --stop", "Stop updating the site");
+        if (willRetry)
+            return retry.Suggest(command => $"Fix the cause and retry with {command}", "Once the cause is fixed")
+                .Or(stop.Suggest(command => $"or run {command}", "Its files stay as they are"), ", ");
+        return stop.Suggest(command => $"{TakeOffline}, and run {command}", $"Its files stay. {TakeOffline}")
+            .Or($"In a successor network, `{retry.Command}` continues it with the same links");
     }
 
     protected override Task WaitAsync(CancellationToken stopping) =>
@@ -93,9 +111,7 @@ internal sealed class SitePublisher(
     private async Task<PublishReply> PublishAsync(PublishRequest request, ServerCallContext call)
     {
         var cancellation = call.CancellationToken;
-        if (request.Stop)
-            using (await _lock.EnterAsync(cancellation))
-                return new PublishReply { Stopped = Keep(null, null) };
+        if (request.Stop) return new PublishReply { Stopped = await StopPublishingAsync(cancellation) };
         if (request.Folder.Length == 0) return GetState();
 
         var network = $"{swarm.Network ?? throw SwarmHandle.NoNetwork()}";

@@ -16,7 +16,9 @@ public sealed class AuditDiagnostics : IDiagnosticSource
             DiagnosticKinds.AuditsFailed, "",
             $"Copies on other nodes that failed a check and do not count towards the target: {failed.Count}" +
             NetworkDiagnostics.FormatMembers("Held by", reach.View, failed.Select(copy => copy.Holder)),
-            "The network replaces failed copies automatically; `weightswarm why MODEL` shows which nodes hold them")];
+            new RemedyAction(RemedyActionKind.ShowModels, "why MODEL", "Show the models").Suggest(
+                command => $"The network replaces failed copies automatically; {command} shows which nodes hold them",
+                "The network replaces failed copies automatically. Each model's page shows which nodes hold it"))];
     }
 
     /// <summary>Returns the replicas that failed this node's audits but are still advertised.</summary>

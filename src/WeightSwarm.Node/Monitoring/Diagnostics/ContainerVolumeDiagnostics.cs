@@ -27,9 +27,19 @@ internal sealed class ContainerVolumeDiagnostics(StateFolder state, DonationLedg
         foreach (var status in ledger.GetRecentStatus().Where(status => status.State != DonationState.Away))
             if (status.Donation.Path is var path && ContainerEnvironment.ExplainNotPersistent(path) is { } reason)
                 yield return new Diagnostic(
-                    DiagnosticKinds.NotOnVolume, path, $"The donated folder {reason}",
-                    "Move its copies to another donated folder or to other nodes with `weightswarm donate 0 " +
-                    $"{ShellQuoting.Quote(path)}`. Keep this container until `weightswarm donate` no longer " +
-                    "lists the folder");
+                    DiagnosticKinds.NotOnVolume, path, $"The donated folder {reason}", SuggestMove(path));
+    }
+
+    private static RemedyList SuggestMove(string path)
+    {
+        var action = new RemedyAction(
+            RemedyActionKind.StopDonating, $"donate 0 {ShellQuoting.Quote(path)}", "Stop donating this folder")
+        {
+            Subjects = [path],
+        };
+        return action.Suggest(
+            command => $"Move its copies to another donated folder or to other nodes with {command}. Keep this " +
+                "container until `weightswarm donate` no longer lists the folder",
+            "Its copies move to another donated folder or to other nodes. Keep this container until they have");
     }
 }

@@ -15,6 +15,13 @@ internal sealed class DiskSpeedDiagnostics(DiskReadSpeedTracker speed) : IDiagno
             .Select(s => new Diagnostic(
                 DiagnosticKinds.DiskSlow, s.Folder,
                 $"The disk of {s.Folder} is slow: it reads {ByteSize.Format(s.BytesPerSecond)} per second",
-                $"Check its health (`sudo smartctl -a DEVICE`{ContainerEnvironment.OnHost}), cable and port; " +
-                "`weightswarm verify` measures the speed again"));
+                SuggestRemedy()));
+
+    private static RemedyList SuggestRemedy()
+    {
+        RemedyList check = $"Check its health (`sudo smartctl -a DEVICE`{ContainerEnvironment.OnHost}), cable and port";
+        var measure = RemedyAction.Verify.Suggest(
+            command => $"{command} measures the speed again", "This measures the speed again");
+        return check.Or(measure, "; ");
+    }
 }

@@ -26,8 +26,11 @@ internal sealed class FounderDiagnostics(NetworkMembershipService network, NodeS
             yield return new Diagnostic(
                 DiagnosticKinds.KeyWaiting, "",
                 "This node does not use the imported founder's key until it has caught up with another node",
-                "That takes a few minutes after one connects. If no other node is left, add one with " +
-                $"`weightswarm invite`, or {Successor}");
+                RemedyAction.Invite.Suggest(
+                    command => "That takes a few minutes after one connects. If no other node is left, add one " +
+                        $"with {command}",
+                    "Only if no other node is left. Catching up takes a few minutes after one connects")
+                    .Or($"or {Successor}", ", "));
         if (snapshot?.Reach is not { } reach || network.IsFounder || !IsFounderAbsent(snapshot, reach)) yield break;
         var waiting = string.Join(" or ", ListWaiting(snapshot, reach));
         var sudo = state.FolderPath == StateFolder.SystemPath ? ContainerEnvironment.Sudo : "";

@@ -19,8 +19,9 @@ internal sealed class ProposedModelDiagnostics(NetworkMembershipService network)
                 DiagnosticKinds.ProposalsWait, "",
                 $"{Plural.Format(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 SentenceFormatter.JoinFirst(waiting),
-                $"`weightswarm proposals` lists them; `weightswarm proposals show {ShellQuoting.Quote(waiting[0])}` " +
-                $"shows the first, and `weightswarm proposals accept {ShellQuoting.Quote(waiting[0])}` accepts it")
+                new RemedyAction(RemedyActionKind.ShowProposals, "proposals", "Review proposals").Suggest(command =>
+                    $"{command} lists them; `weightswarm proposals show {ShellQuoting.Quote(waiting[0])}` shows " +
+                    $"the first, and `weightswarm proposals accept {ShellQuoting.Quote(waiting[0])}` accepts it"))
             {
                 Items = waiting,
             };

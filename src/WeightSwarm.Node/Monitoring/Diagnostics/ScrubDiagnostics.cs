@@ -49,11 +49,12 @@ internal sealed class ScrubDiagnostics(
             .Where(read => read.LastMs < latest).ToList();
         if (late.Count == 0) return [];
         var (key, lastMs) = late.MinBy(read => read.LastMs);
+        const string Causes = "A pause or a constantly busy disk delays verification";
         return [new Diagnostic(
             DiagnosticKinds.NotChecked, "",
             $"{Plural.Format(late.Count, "part")} on this disk {(late.Count == 1 ? "is" : "are")} overdue for " +
             $"verification: {getName(key)} was last read {Plural.Format((nowMs - lastMs) / DayMs, "day")} ago",
-            "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
+            RemedyAction.Verify.Suggest(command => $"Verify everything now with {command}. {Causes}", Causes))];
     }
 
     /// <summary>Returns a cut-off in Unix milliseconds: a slice last scrubbed before it is overdue.</summary>

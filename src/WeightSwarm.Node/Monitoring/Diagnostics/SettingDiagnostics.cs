@@ -22,7 +22,11 @@ public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSourc
 
     IEnumerable<Diagnostic> IDiagnosticSource.Check(DiagnosticSnapshot? snapshot) =>
         FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings")
-            .Select(found => found with { Remedies = $"{found.Remedy}. Then run `weightswarm config reload`" })
+            .Select(found => found with
+            {
+                Remedies = found.Remedies.Or(RemedyAction.ReloadSettings.Suggest(
+                    command => $"Then run {command}", "Once the errors are corrected")),
+            })
             .Concat(settings.Latest.Values.Where(value => value.Place.Source == SettingSource.File && value.IsSecret)
                 .DistinctBy(secret => secret.Place.Name).SelectMany(CheckSecret));
 

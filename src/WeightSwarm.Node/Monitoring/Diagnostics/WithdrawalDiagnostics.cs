@@ -14,8 +14,7 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
     private const long AttentionMs = 7 * 86_400_000;
 
     /// <summary>Returns the founder's command that lists a withdrawn model again.</summary>
-    public static string FormatUndo(CatalogueEntry entry) =>
-        $"weightswarm network offer {entry.ModelId.ToString()[..12]}";
+    public static string FormatUndo(CatalogueEntry entry) => CreateUndo(entry).Command;
 
     /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
@@ -53,15 +52,26 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
             && one.WithdrawnMs <= (store.Values.WithdrawnHere(one.Entry.ModelId).Get() ?? recordedMs);
     }
 
-    private static string SuggestRemedy(List<ModelWithdrawal> held, bool isFounder)
+    private static RemedyAction CreateUndo(CatalogueEntry entry) =>
+        new(RemedyActionKind.Relist, $"network offer {entry.ModelId.ToString()[..12]}", $"List {entry.Model} again")
+        {
+            Subjects = [$"{entry.ModelId}"],
+        };
+
+    private static RemedyList SuggestRemedy(List<ModelWithdrawal> held, bool isFounder)
     {
-        var undo = FormatUndo(held[0].Entry);
-        var remedy = isFounder ? $"If that was a mistake, run `{undo}`"
-            : $"See `weightswarm ls`. If that was a mistake, ask the founder to run \"{undo}\"";
-        if (held.Count > 1) remedy += " for the first, or use --withdrawn-since DURATION for all";
+        var first = held[0].Entry;
+        var undo = CreateUndo(first);
+        var others = held.Count > 1 ? " for the first, or use --withdrawn-since DURATION for all" : "";
+        var remedies = isFounder
+            ? undo.Suggest(command => $"If that was a mistake, run {command}{others}", "If that was a mistake")
+            : new RemedyAction(RemedyActionKind.ShowModels, "ls", "Show the models").Suggest(
+                command => $"See {command}. If that was a mistake, ask the founder to run \"{undo.Command}\"{others}",
+                $"If that was a mistake, ask the founder to list {first.Model} again");
         if (held.Exists(one => one.ByFounder))
-            remedy += ". If the founder's key was stolen, do that in a successor, which every node must join: " +
-                "`weightswarm network create NAME --from-current`";
-        return $"{remedy}. {RiskyRemedy.DeleteNow($"{held[0].Entry.ModelId}")}";
+            remedies = remedies.Or(
+                "If the founder's key was stolen, do that in a successor, which every node must join: " +
+                "`weightswarm network create NAME --from-current`");
+        return remedies.Or(RiskyRemedy.DeleteNow($"{first.ModelId}", name: first.Model));
     }
 }

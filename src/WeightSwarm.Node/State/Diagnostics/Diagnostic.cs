@@ -14,6 +14,12 @@ public sealed record DiagnosticKind(string Name, Severity Severity, string Brief
     /// that list, so it contains only failures on this machine.
     /// </summary>
     public bool IsWarning { get; init; }
+
+    /// <summary>The brief for one of the problem's items; null if that is <see cref="Brief"/>.</summary>
+    public string? ItemBrief { get; init; }
+
+    /// <summary>The title of a worse stage of the problem, which is notified again; null for other stages.</summary>
+    public string? EscalationTitle { get; init; }
 }
 
 /// <summary>

@@ -3,6 +3,9 @@ namespace WeightSwarm.Node.State.Diagnostics;
 /// <summary>Words the remedy for a lost model, for every report that shows one.</summary>
 public static class LostModelRemedy
 {
+    /// <summary>The part of a model's magnet link before its id.</summary>
+    public const string MagnetPrefix = "magnet:?xt=urn:btmh:1220";
+
     /// <summary>Returns the choices, given the model's id in hex.</summary>
     /// <remarks><paramref name="awaitsHolders"/> is whether the model recently came from another network.</remarks>
     public static RemedyList Format(
@@ -20,7 +23,7 @@ public static class LostModelRemedy
         RiskyRemedy.Withdraw(modelId, name).Or(FormatRecovery(modelId, name));
 
     private static RemedyList FormatRecovery(string modelId, string name) =>
-        RemedyAction.Add($"magnet:?xt=urn:btmh:1220{modelId}", $"Bring {name} back").Suggest(
+        RemedyAction.Add(MagnetPrefix + modelId, $"Bring {name} back").Suggest(
             command => $"If another network or a torrent client seeds it, bring it back with {command}; anyone who " +
                 "has its files can also add them again",
             "This works if another network or a torrent client still shares it. Anyone who has its files can also " +

@@ -32,6 +32,12 @@ public sealed record RemedyAction(RemedyActionKind Kind, string Arguments, strin
     /// <summary>A size, number or other parameter; empty if there is none.</summary>
     public string Value { get; init; } = "";
 
+    /// <summary>The licence to add a repository with; empty for the one that it states.</summary>
+    public string Licence { get; init; } = "";
+
+    /// <summary>The target to add a repository with; 0 for the network's default.</summary>
+    public uint Copies { get; init; }
+
     /// <summary>The command, ready to paste.</summary>
     public string Command => $"weightswarm {Arguments}";
 

@@ -69,7 +69,7 @@ public enum RemedyActionKind
     /// <summary>Lists the downloads.</summary>
     ShowJobs,
 
-    /// <summary>Lists the follow rules, and the models of the subject, if given.</summary>
+    /// <summary>Lists the follow rules, and the models of the one that is the subject.</summary>
     ShowRules,
 
     /// <summary>Shows the limits, and lets the owner change them.</summary>
@@ -84,10 +84,13 @@ public enum RemedyActionKind
     /// <summary>Reads the configuration again.</summary>
     ReloadSettings,
 
+    /// <summary>Updates the published site without waiting for the next attempt.</summary>
+    RetryPublishing,
+
     /// <summary>Stops updating the published site.</summary>
     StopPublishing,
 
-    /// <summary>Lists the withdrawn models whose ids are the subjects again.</summary>
+    /// <summary>Returns the withdrawn model whose id is the subject to the catalogue.</summary>
     Relist,
 
     /// <summary>Cancels the download of the subject, whose job number is the value.</summary>

@@ -9,6 +9,9 @@ namespace WeightSwarm.Node.State.Diagnostics;
 /// </summary>
 public static class RiskyRemedy
 {
+    /// <summary>The label of the buttons that end a handover without waiting.</summary>
+    public const string ForceLabel = "Force it to finish now";
+
     private const int IdLength = 12, MaxNamedCommits = 10;
     private const string FewerCopiesLabel = "Accept fewer copies";
 
@@ -58,13 +61,23 @@ public static class RiskyRemedy
 
     /// <summary>Suggests ending handovers by a deadline.</summary>
     /// <param name="handovers">The commands that started them, such as <c>drain</c>; at least one.</param>
+    /// <param name="folders">Their donated folders; none for a drain.</param>
     /// <param name="otherCopies">The fewest online copies of any part on other nodes.</param>
-    public static string SetDeadline(IEnumerable<string> handovers, int otherCopies)
+    /// <param name="canImprove">Whether other nodes can still make more copies.</param>
+    public static RemedyList SetDeadline(
+        IReadOnlyList<string> handovers, IReadOnlyList<string> folders, int otherCopies, bool canImprove)
     {
-        var commands = string.Join(" and ", handovers.Select(handover => $"`weightswarm {handover} --deadline 1h`"));
-        return $"To finish without waiting, run {commands}. " + (otherCopies == 0
-            ? "That can delete the only available copy of some data"
-            : $"That can leave some data with {Plural.Format(otherCopies, "copy", "copies")}");
+        // The commands do not ask, so the hour is the owner's time to read what would be lost.
+        var option = otherCopies == 0 || canImprove ? "--deadline 1h" : "--deadline 1s";
+        var commands = string.Join(" and ", handovers.Select(handover => $"`weightswarm {handover} {option}`"));
+        var cost = otherCopies == 0 ? "That can delete the only available copy of some data"
+            : $"That can leave some data with {Plural.Format(otherCopies, "copy", "copies")}";
+        if (canImprove) cost += ", so first let the other nodes finish copying";
+        var action = new RemedyAction(RemedyActionKind.ForceHandover, $"{handovers[0]} {option}", ForceLabel)
+        {
+            Subjects = folders,
+        };
+        return action.Suggest(_ => $"To finish without waiting, run {commands}. {cost}", cost);
     }
 
     /// <summary>Suggests lowering the targets of some models, given their quoted names or ids in hex.</summary>

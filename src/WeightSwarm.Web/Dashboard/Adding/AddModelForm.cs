@@ -8,7 +8,7 @@ namespace WeightSwarm.Web.Dashboard.Adding;
 /// <summary>Renders and parses the "Add a model" form.</summary>
 internal static class AddModelForm
 {
-    private static readonly string[] _fields = ["model", "files", "licence"];
+    private static readonly string[] _fields = ["model", "files", "licence", "copies"];
     private static readonly string[] _publicPages =
         ["https://huggingface.co/", "https://www.huggingface.co/", "https://hf.co/", "hf://"];
 
@@ -47,6 +47,7 @@ internal static class AddModelForm
         return new AddRequest
         {
             Licence = form["licence"],
+            Copies = uint.TryParse(form["copies"], CultureInfo.InvariantCulture, out var copies) ? copies : 0,
             FromHub = new HubSource { Model = model, Hub = hub.AbsoluteUri, Files = { files } },
         };
     }

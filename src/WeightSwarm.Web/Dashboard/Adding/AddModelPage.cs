@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Control.Replies;
@@ -45,7 +44,7 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         { RefreshSeconds = 2 });
     }
 
-    private async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
+    public async Task<DashboardActionResult> LookUpAsync(FormValues form, CancellationToken cancellation) =>
         DashboardActionResult.Show(AddModelPreviewPage.Render(await lookup.LookUpAsync(form, cancellation), form));
 
     /// <summary>Starts the download, unless the model differs from the one that the owner was shown.</summary>
@@ -87,10 +86,11 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
             first.Result is { } existing && needed.Count == 0 ? new CatalogueQuery(existing.Model.Name).ToUrl() : Path);
     }
 
-    private async Task<AddEvent> StartAsync(AddRequest request, CancellationToken cancellation)
+    /// <summary>Starts a download, and returns its first event.</summary>
+    public async Task<AddEvent> StartAsync(AddRequest request, CancellationToken cancellation)
     {
         using var call = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var events = new FirstEventCapturingWriter();
+        var events = new FirstEventWriter<AddEvent>();
         var adding = adder.DownloadAsync(request, events, call.Token);
         await await Task.WhenAny(adding, events.First);
         // The job belongs to the daemon, and continues without the call.
@@ -110,23 +110,5 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         }
         throw new CommandException(
             CommandExitCode.NotFound, ErrorCode.NoSuchJob, $"the download of {form["model"]} has already ended");
-    }
-
-    private sealed class FirstEventCapturingWriter : IServerStreamWriter<AddEvent>
-    {
-        private readonly TaskCompletionSource<AddEvent> _first =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<AddEvent> First => _first.Task;
-
-        public WriteOptions? WriteOptions { get; set; }
-
-        public Task WriteAsync(AddEvent message) => WriteAsync(message, CancellationToken.None);
-
-        public Task WriteAsync(AddEvent message, CancellationToken cancellationToken)
-        {
-            _first.TrySetResult(message);
-            return Task.CompletedTask;
-        }
     }
 }

@@ -36,7 +36,9 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
 
         app.MapPage(Path, (context, controls) =>
             ReadAsync(controls, FormValues.None, $"{context.Request.Query["rule"]}", context.RequestAborted));
-        app.MapAction("follow", FollowAsync, ShowForm);
+        app.MapAction("follow", (form, stop) => FollowAsync(form, isSaved: false, stop), ShowForm);
+        app.MapAction("change-rule", ChangeAsync);
+        app.MapAction("check-rules", CheckAsync);
         app.MapAction("unfollow", async (form, stop) =>
         {
             await handler.UnfollowAsync(new UnfollowRequest { Source = form["source"] }, stop);
@@ -48,7 +50,8 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
     public static Html RenderSummary(StatusReply node, DateTimeOffset now) =>
         node.Following.Count == 0 && node.Network?.Curator != true ? Html.None : Html.Of($"""
         {Html.Each(node.Following.Take(MaxOnOverview), rule => Html.Of($"""
-            <p class="small"><b>{rule.Source}</b>: {FollowFormatter.FormatProgress(rule, now)}</p>
+            <p class="small"><b>{rule.Source}</b>: {(
+                ShellCommandMarkup.Plain(FollowFormatter.FormatProgress(rule, now)))}</p>
             """))}
         <p><a href="{Path}">{(node.Following.Count == 0 ? "Follow a lab" : "All followed labs")}</a></p>
         """);
@@ -77,7 +80,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
 
     private Html RenderRule(FollowRuleInfo rule, bool isSelected, DashboardActionControls controls) => Html.Of($"""
         <section class="card" data-key="{rule.Source}" id="rule-{rule.Source}"><h2>{rule.Source}</h2>
-        <p>{FollowFormatter.FormatProgress(rule, time.GetUtcNow())}</p>
+        <p>{ShellCommandMarkup.Plain(FollowFormatter.FormatProgress(rule, time.GetUtcNow()))}</p>
         <p class="small">{SentenceFormatter.Capitalise(FollowFormatter.FormatOptions(rule))}</p>
         {RenderNotes(rule.Problem.Length > 0 ? [rule.Problem] : [])}
         {(isSelected ? RenderModels(rule) : Html.Of($"""
@@ -90,21 +93,36 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         </section>
         """);
 
+    private async Task<DashboardActionResult> CheckAsync(FormValues form, CancellationToken cancellation)
+    {
+        var reply = await handler.ListAsync(new FollowRulesRequest { Now = true }, cancellation);
+        return DashboardActionResult.FromNotes(form, "Checked", reply.Notes, Path);
+    }
+
+    /// <summary>Changes or resumes a rule, which keeps the hub that the owner gave it.</summary>
+    private async Task<DashboardActionResult> ChangeAsync(FormValues form, CancellationToken cancellation)
+    {
+        var rules = (await handler.ListAsync(new FollowRulesRequest(), cancellation)).Rules;
+        if (rules.Any(rule => !rule.Once && rule.Source == form["source"]))
+            return await FollowAsync(form, isSaved: true, cancellation);
+        throw new CommandException(CommandExitCode.NotFound, ErrorCode.Changed, "that rule has been removed");
+    }
+
     /// <summary>Shows a preview, unless the form confirms one that was made in this network.</summary>
-    private async Task<DashboardActionResult> FollowAsync(FormValues form, CancellationToken cancellation)
+    private async Task<DashboardActionResult> FollowAsync(FormValues form, bool isSaved, CancellationToken cancellation)
     {
         var terms = $"{swarm.Network?.Hash.ToString()[..8]} {swarm.IsPrivate}";
-        var reply = await SendAsync(ToRequest(form, isPreview: form["terms"] != terms), cancellation);
+        var reply = await SendAsync(ToRequest(form, isSaved, isPreview: form["terms"] != terms), cancellation);
         if (reply.Preview is null) return DashboardActionResult.Redirect(Path);
-        var rule = reply.Rules[0];
+        var (rule, route) = (reply.Rules[0], isSaved ? "change-rule" : "follow");
         return DashboardActionResult.Show(new DashboardPage($"Follow {rule.Source}", Html.Of($"""
             <h1 class="title">Follow {rule.Source}?</h1>
             <div class="stack"><section class="card" aria-label="Summary">
             <p class="small">From {rule.Hub}; {FollowFormatter.FormatOptions(rule)}</p>
-            <p>{FollowFormatter.FormatPreview(rule, reply.Preview)}</p>
+            <p>{ShellCommandMarkup.Plain(FollowFormatter.FormatPreview(rule, reply.Preview))}</p>
             {RenderNotes(reply.Notes)}
             <p>{PrePublishNotices.DescribeAudience(reply.Preview.PrivateNetwork)}</p>
-            {DashboardActionControls.Owner.Form("follow", "Follow and publish", "", Html.Of($"""
+            {DashboardActionControls.Owner.Form(route, "Follow and publish", "", Html.Of($"""
                 {Html.Each(_options, one => DashboardActionControls.Hidden(one.Name, form[one.Name]))}
                 {DashboardActionControls.Hidden("source", form["source"])}
                 {DashboardActionControls.Hidden("terms", terms)}
@@ -131,7 +149,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         }
     }
 
-    private FollowRequest ToRequest(FormValues form, bool isPreview)
+    private FollowRequest ToRequest(FormValues form, bool isSaved, bool isPreview)
     {
         ulong ReadSize(string name) => ByteSize.TryParseUnsigned(form[name], out var bytes) ? bytes
             : throw CommandException.Usage(ErrorCode.BadSize, $"'{form[name]}' is not a size: write one such as 500GB");
@@ -145,7 +163,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         if (form["min-likes"].Length > 0) options.MinLikes = ReadCount("min-likes");
         if (form["copies"].Length > 0) options.Copies = ReadCount("copies");
         // The configured hub takes precedence over the server in a pasted URL.
-        var hub = settings.Latest.Get<Uri>(SettingTable.DashboardHub).AbsoluteUri;
+        var hub = isSaved ? "" : settings.Latest.Get<Uri>(SettingTable.DashboardHub).AbsoluteUri;
         return new() { Source = new() { Model = form["source"], Hub = hub }, Options = options, DryRun = isPreview };
     }
 

@@ -27,7 +27,7 @@ internal sealed class RepositoryLookup(
     // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
     private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
 
-    private Uri Hub => settings.Latest.Get<Uri>(SettingTable.DashboardHub);
+    public Uri Hub => settings.Latest.Get<Uri>(SettingTable.DashboardHub);
 
     /// <exception cref="CommandException">The repository cannot be listed, or needs an access token.</exception>
     public async Task<RepositorySelection> LookUpAsync(FormValues form, CancellationToken cancellation)

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
@@ -16,8 +15,10 @@ internal static class RemedyMarkup
     private static Html RenderChoice(RemedyChoiceInfo choice, DashboardActionControls controls)
     {
         if (!controls.IsOwner || EnumNames.Parse<RemedyActionKind>(choice.Action) is not { } kind)
-            return Html.Of($"<li>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(choice.Text))}.</li>");
-        var note = choice.Note.Length == 0 ? Html.None : Html.Of($"""<p class="small">{choice.Note}.</p>""");
+            return choice.Text.Length == 0 ? Html.None
+                : Html.Of($"<li><p>{ShellCommandMarkup.Inline(SentenceFormatter.Capitalise(choice.Text))}.</p></li>");
+        var note = choice.Note.Length == 0 ? Html.None
+            : Html.Of($"""<p class="small">{ShellCommandMarkup.Plain(choice.Note)}.</p>""");
         return Html.Of($"""<li data-action="{choice.Action}">{RenderButton(kind, choice)}{note}</li>""");
     }
 
@@ -47,15 +48,30 @@ internal static class RemedyMarkup
             RemedyActionKind.ShowModels => Link("/models"),
             RemedyActionKind.ShowMembers => Link("/members"),
             RemedyActionKind.ShowProposals => Link("/proposals"),
+            RemedyActionKind.ShowJobs => Link("/add#jobs"),
+            RemedyActionKind.ShowRules => Link($"/follow?rule={Uri.EscapeDataString(choice.Subjects[0])}"),
+            RemedyActionKind.ShowLimits => Link("/limits"),
+            RemedyActionKind.Verify => Post("verify"),
+            RemedyActionKind.TestNotifications => Post("test-webhook"),
+            RemedyActionKind.ReloadSettings => Post("reload-settings"),
+            RemedyActionKind.RetryPublishing => Post("retry-publishing"),
+            RemedyActionKind.StopPublishing => Post("stop-publishing"),
+            RemedyActionKind.Relist => Post("relist"),
+            RemedyActionKind.CancelJob => Post("cancel", subjectField: "model", valueField: "job"),
+            RemedyActionKind.CheckRules => Post("check-rules"),
+            RemedyActionKind.ResumeRule => Post("change-rule", subjectField: "source"),
+            RemedyActionKind.SetRuleBudget => Post("change-rule", subjectField: "source", valueField: "budget"),
+            RemedyActionKind.ExcludeFromRule => Post("change-rule", subjectField: "source", valueField: "exclude"),
+            RemedyActionKind.Unfollow => Post("unfollow", subjectField: "source"),
             _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "the action has no button"),
         };
 
         Html Link(string path) => DashboardActionControls.Owner.Link(path, choice.Label, command: "");
 
-        Html Post(string route, string subjectField = SubjectField) =>
+        Html Post(string route, string subjectField = SubjectField, string valueField = ValueField) =>
             DashboardActionControls.Owner.Form(route, choice.Label, command: "", Html.Of($"""
                 {Html.Each(choice.Subjects, subject => DashboardActionControls.Hidden(subjectField, subject))}
-                {DashboardActionControls.Hidden(ValueField, choice.Value)}
+                {DashboardActionControls.Hidden(valueField, choice.Value)}
                 """));
     }
 }

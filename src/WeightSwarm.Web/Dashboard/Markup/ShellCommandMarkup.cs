@@ -6,18 +6,19 @@ namespace WeightSwarm.Web.Dashboard.Markup;
 internal static class ShellCommandMarkup
 {
     /// <summary>Renders a sentence, turning text in backticks into copyable code.</summary>
-    public static Html Inline(string sentence)
-    {
-        var isCode = true;
-        return Html.Each(sentence.Split('`'), part => (isCode = !isCode)
-            ? RenderCode(part) : Html.Of($"{part}"));
-    }
+    public static Html Inline(string sentence) => Render(sentence, RenderCode);
+
+    /// <summary>Like <see cref="Inline"/> without copy buttons, for a description that may quote others.</summary>
+    public static Html Plain(string sentence) => Render(sentence, code => Html.Of($"<code>{code}</code>"));
 
     /// <summary>Renders a command's notes and warnings, one paragraph each.</summary>
     public static Html Notes(IEnumerable<string> notes) =>
         Html.Each(notes, note => Html.Of($"""<p class="why">{Inline(SentenceFormatter.Capitalise(note))}</p>"""));
 
     public static Html Line(string command) => Html.Of($"""<p class="command">{RenderCode(command)}</p>""");
+
+    private static Html Render(string sentence, Func<string, Html> renderCode) => Html.Each(
+        sentence.Split('`').Index(), part => part.Index % 2 == 1 ? renderCode(part.Item) : Html.Of($"{part.Item}"));
 
     /// <summary>Renders a command with a copy button, which is visible only if the page's JavaScript runs.</summary>
     private static Html RenderCode(string command) => Html.Of($"""

@@ -38,7 +38,8 @@ internal static class ModelProvenanceSection
     private static Html Render(ProofInfo? proof)
     {
         if (proof is null) return Html.Of($"Being checked…");
-        if (proof.Problem.Length > 0) return Html.Of($"{SentenceFormatter.Capitalise(proof.Problem)}.");
+        if (proof.Problem.Length > 0)
+            return ShellCommandMarkup.Plain($"{SentenceFormatter.Capitalise(proof.Problem)}.");
         var date = proof.CommittedMs == 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds((long)proof.CommittedMs)
             .ToString("', dated 'd MMMM yyyy", CultureInfo.InvariantCulture);
         return Html.Of($"""

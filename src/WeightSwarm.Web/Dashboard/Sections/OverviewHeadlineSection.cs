@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -7,13 +6,12 @@ using WeightSwarm.Web.Dashboard.Markup;
 namespace WeightSwarm.Web.Dashboard.Sections;
 
 /// <summary>
-/// Renders the overview's strip of problems: one line each, which opens to show the remedy. Dangers always have a line.
+/// Renders the overview's strip of problems: one line each, which opens to show its choices. Dangers start open.
 /// </summary>
 internal static class OverviewHeadlineSection
 {
     private const int MaxLines = 3;
-    private const string Note = "note", Danger = "danger", Acknowledge = "weightswarm acknowledge single-copy";
-    private const string FewCopies = CopyCountAcknowledgement.FewCopiesCommand;
+    private const string Note = "note", Danger = "danger";
 
     /// <summary>Returns the headline, which gives the number of problems that need attention.</summary>
     public static string GetTitle(StatusReply node) => (node.Network, GetActionItems(node).Count) switch
@@ -68,35 +66,26 @@ internal static class OverviewHeadlineSection
         if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
         if (node.ModelsHeld == 0)
             return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";
-        return $"You keep {Plural.Format(node.ModelsHeld, "model")} alive. {LastReplicaWarningFormatter.Format(node)}"
-            .TrimEnd();
+        return LocalHoldingFormatter.Summarise(node, showsSize: false);
     }
 
     private static Html Render(IReadOnlyList<TroubleInfo> need, DashboardActionControls controls, DateTimeOffset now)
     {
         var first = need[0];
         var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
+        var isDanger = IsDanger(need);
+        var related = Html.Each(need.Skip(1), problem => ShellCommandMarkup.Plain($"{problem.Text}. "));
         return Html.Of($"""
-            <li class="{(IsDanger(need) ? Danger : first.Gravity)}" data-key="{first.Name} {first.About}"><details>
-            <summary>{(IsDanger(need) ? Html.Of($"<b>Danger:</b> ") : Html.None)}{Summarise(need)}</summary>
-            <p class="what">{string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}."))}</p>
-            <p class="remedy">{ShellCommandMarkup.Inline(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
-            {(controls.IsOwner ? RenderButton(first, controls) : Html.None)}
-            {(controls.IsOwner && first.Remedy.Contains($"`{Acknowledge}`", StringComparison.Ordinal)
-                ? controls.Button("single-copy", "Use this machine on its own", Acknowledge) : Html.None)}
-            {(controls.IsOwner && first.Remedy.Contains($"`{FewCopies}`", StringComparison.Ordinal)
-                ? controls.Button("few-copies", "Accept these copies", FewCopies) : Html.None)}
-            <p class="since">{since}</p>
+            <li class="{(isDanger ? Danger : first.Gravity)}" data-key="{first.Name} {first.About}">
+            <details{(isDanger ? Html.Of($" open") : Html.None)}>
+            <summary>{(isDanger ? Html.Of($"<b>Danger:</b> ") : Html.None)}{Summarise(need)}</summary>
+            <p class="what">{ShellCommandMarkup.Plain(first.Text)}.</p>
+            {RemedyMarkup.Render(ListChoices(first), controls)}
+            <p class="since">{related}{since}</p>
             </details></li>
             """);
     }
 
-    /// <summary>Renders a button for problems that one click can fix.</summary>
-    private static Html RenderButton(TroubleInfo diagnostic, DashboardActionControls controls) =>
-        diagnostic.Command == "weightswarm invite" ? controls.Button("invite", "Create an invite", diagnostic.Command)
-        : diagnostic.Name == DiagnosticKinds.ProposalsWait.Name
-            ? controls.Link("/proposals", "Review proposals", diagnostic.Command)
-        : diagnostic.Name == DiagnosticKinds.Paused.Name && diagnostic.About == "owner"
-            ? controls.Button("resume", "Resume now", diagnostic.Command)
-        : Html.None;
+    private static List<RemedyChoiceInfo> ListChoices(TroubleInfo problem) =>
+        problem.Choices.Count > 0 ? [.. problem.Choices] : [new RemedyChoiceInfo { Text = problem.Remedy }];
 }

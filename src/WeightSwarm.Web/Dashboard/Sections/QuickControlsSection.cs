@@ -22,7 +22,8 @@ internal static class QuickControlsSection
                 <p><a href="#disk"><b>{ByteSize.Format(used)}</b> of {ByteSize.Format(quota)} used</a></p>
                 {DonatedSpaceSection.RenderBar(used, quota)}
                 """))}</div>
-            <p class="rates">{(node.Paused is [var paused, ..] ? Html.Of($"<b>Paused</b> {paused.Text}.") : Html.Of($"""
+            <p class="rates">{(node.Paused is [var paused, ..]
+                ? Html.Of($"<b>Paused</b> {ShellCommandMarkup.Plain(paused.Text)}.") : Html.Of($"""
                 <b>{ByteSize.Format(node.Traffic?.Up ?? 0)}/s</b> up,
                 <b>{ByteSize.Format(node.Traffic?.Down ?? 0)}/s</b> down
                 """))}</p>

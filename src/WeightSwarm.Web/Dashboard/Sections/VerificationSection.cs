@@ -11,7 +11,8 @@ internal static class VerificationSection
         DashboardActionControls controls, DateTimeOffset now) => Html.Card("checks", "Checks", "checks", $"""
         <dl>
         <div><dt>Files on your disk</dt><dd>{DescribeVerification(reads, now)}</dd></div>
-        <div><dt>Test restore</dt><dd>{DescribeTestRestore(models, isTestRunning, now)}</dd></div>
+        <div><dt>Test restore</dt><dd>{(
+            ShellCommandMarkup.Plain(DescribeTestRestore(models, isTestRunning, now)))}</dd></div>
         </dl>
         {(isTestRunning ? Html.None
             : controls.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
