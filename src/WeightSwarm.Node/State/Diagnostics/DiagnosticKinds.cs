@@ -75,6 +75,7 @@ public static class DiagnosticKinds
         TaskFailing = new("task-failing", Attention, "a background task is failing") { IsWarning = true },
         NotFindable = new("not-findable", Note, "models here are not findable by name"),
         Paused = new("paused", Note, "copying is paused"),
+        HandoverBlocked = new("handover-blocked", Attention, "no other node can take the copies"),
         Draining = new("draining", Note, "this node is handing its copies over") { IsWarning = true };
 
     /// <summary>Problems with the service, detected by the CLI itself.</summary>

@@ -56,7 +56,7 @@ internal static class RemedyMarkup
             RemedyActionKind.ReloadSettings => Post("reload-settings"),
             RemedyActionKind.RetryPublishing => Post("retry-publishing"),
             RemedyActionKind.StopPublishing => Post("stop-publishing"),
-            RemedyActionKind.Relist => Post("relist"),
+            RemedyActionKind.Relist => Post("offer"),
             RemedyActionKind.CancelJob => Post("cancel", subjectField: "model", valueField: "job"),
             RemedyActionKind.CheckRules => Post("check-rules"),
             RemedyActionKind.ResumeRule => Post("change-rule", subjectField: "source"),

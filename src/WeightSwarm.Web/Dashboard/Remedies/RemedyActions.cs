@@ -1,24 +1,20 @@
 using Microsoft.AspNetCore.Builder;
-using WeightSwarm.Control.Networks;
 using WeightSwarm.Control.Settings;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard.Remedies;
 
 /// <summary>Handles the buttons of remedies that have no page of their own.</summary>
-internal sealed class RemedyActions(
-    OfferedRemedies offered, ISettingsReloader config, OfferHandler offers, VerificationRunner verification)
+internal sealed class RemedyActions(OfferedRemedies offered, ISettingsReloader config, VerificationRunner verification)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
         app.MapAction("verify", VerifyAsync);
         app.MapAction("reload-settings", ReloadAsync);
-        app.MapAction("relist", RelistAsync);
     }
 
     private async Task<DashboardActionResult> VerifyAsync(FormValues form, CancellationToken cancellation)
@@ -34,12 +30,5 @@ internal sealed class RemedyActions(
         if ((await config.ReloadAsync(cancellation)).Faults.Count == 0) return DashboardActionResult.Overview;
         throw new CommandException(
             CommandExitCode.Failure, ErrorCode.Failure, "the configuration still has errors, which the overview shows");
-    }
-
-    private async Task<DashboardActionResult> RelistAsync(FormValues form, CancellationToken cancellation)
-    {
-        var action = await offered.RequireAsync(RemedyActionKind.Relist, form, cancellation);
-        await offers.OfferAsync(new OfferSelection { Models = { action.Subjects } }, cancellation);
-        return DashboardActionResult.Overview;
     }
 }
