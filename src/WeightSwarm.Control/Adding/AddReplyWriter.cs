@@ -10,6 +10,7 @@ using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -117,6 +118,8 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
         if (!isPreserved && snapshot.View is { } view)
             reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, commit.ModelId);
+        if (reply.SpaceNeededBytes > 0 && snapshot.View is { } members)
+            reply.Obstacle = ObstacleFormatter.Describe(members, NetworkDiagnostics.ListObstacles(members, clock.Now));
         return reply;
     }
 

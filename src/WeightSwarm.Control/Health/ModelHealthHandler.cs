@@ -8,7 +8,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
-using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
@@ -89,28 +88,28 @@ public sealed class ModelHealthHandler(
             SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, now),
         };
         var audits = report.Audits.CreateEvaluator();
-        var unwanted = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
         var needed = reports.FindDependencies(report);
         var gettingRoom = ListBeneficiariesOfHostedModels(view);
         var moved = new Lazy<IReadOnlySet<Hash256>>(store.Membership.ListRecentlyMoved);
+        var context = new AdviceContext(network.IsFounder, ports.Text, AdviceContext.Curates(report.Swarm, now));
+        var verdicts = new ModelVerdictEvaluator(reach, context, id => moved.Value.Contains(id));
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         foreach (var (model, health) in requested.Watched.Zip(ModelHealthReport.Enumerate(reach.WithView(requested))))
         {
-            var info = Map(health, view);
+            var verdict = verdicts.Decide(model, health);
+            var info = Map(health, verdict, view, withChoices: only is not null);
             info.CommitNotes.AddRange(CommitMessages.Explain(reach, health));
             info.AwaitsHolders = health.WeightsRisk == ModelLossRisk.Lost && moved.Value.Contains(health.Entry.ModelId);
             info.Verified = (uint)audits.CountMinVerified(model);
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
             info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target
                 && gettingRoom.Contains(health.Entry.ModelId);
-            var failure = unwanted.Find(model);
-            info.WantedByNobody = failure?.Text ?? "";
+            var failure = verdict.Failure;
             if (failure is { LacksPath: true }) info.StalledBy = UnreachableNodeFormatter.NoPath;
             else if (failure is { SharesDomain: true } && sharesSubnet)
                 info.StalledBy = DiagnosticKinds.SharedSubnet.Name;
-            info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
             // One copy may be under way although no node can take the one after it.
             var mayGrow = failure is null || (failure is { LacksPath: false } && !model.Claims.IsEmpty);
             if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
@@ -156,28 +155,32 @@ public sealed class ModelHealthHandler(
             .Select(intent => intent.Beneficiary),
     ];
 
-    private static V1.ModelHealth Map(ModelHealth health, SwarmView view) => new()
-    {
-        Name = health.Entry.Model,
-        Revision = health.Entry.Revision,
-        Source = health.Entry.Source,
-        InfoHashV2 = health.Entry.ModelId.ToString(),
-        Bytes = (ulong)health.Entry.Bytes,
-        Slices = (uint)health.Entry.Slices,
-        TargetCopies = (uint)health.Target,
-        Counted = (uint)health.Counted,
-        Leaving = (uint)health.Leaving,
-        Whole = (uint)health.Whole,
-        Fetching = (uint)health.Fetching,
-        Online = (uint)health.Online,
-        Risk = health.Risk.ToName(),
-        WeightsRisk = health.Risk == health.WeightsRisk ? "" : health.WeightsRisk.ToName(),
-        UnreachableHolders = { health.Unreachable.Holders.Select(each => UnreachableNodeFormatter.Map(each, view)) },
-        SlicesUnreachable = (uint)health.Unreachable.Slices,
-        SlicesBelowTarget = (uint)health.SlicesBelowTarget,
-        Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
-        Extent = ModelReplyMapper.FormatExtent(health.Entry.FirstCommit),
-    };
+    internal static V1.ModelHealth Map(
+        ModelHealth health, ModelVerdict verdict, SwarmView view, bool withChoices) => new()
+        {
+            Verdict = ModelVerdictMapper.Map(verdict, withChoices),
+            WantedByNobody = verdict.Failure?.Text ?? "",
+            HasSpareNode = verdict.HasSpareNode,
+            Name = health.Entry.Model,
+            Revision = health.Entry.Revision,
+            Source = health.Entry.Source,
+            InfoHashV2 = health.Entry.ModelId.ToString(),
+            Bytes = (ulong)health.Entry.Bytes,
+            Slices = (uint)health.Entry.Slices,
+            TargetCopies = (uint)health.Target,
+            Counted = (uint)health.Counted,
+            Leaving = (uint)health.Leaving,
+            Whole = (uint)health.Whole,
+            Fetching = (uint)health.Fetching,
+            Online = (uint)health.Online,
+            Risk = health.Risk.ToName(),
+            WeightsRisk = health.Risk == health.WeightsRisk ? "" : health.WeightsRisk.ToName(),
+            UnreachableHolders = { health.Unreachable.Holders.Select(one => UnreachableNodeFormatter.Map(one, view)) },
+            SlicesUnreachable = (uint)health.Unreachable.Slices,
+            SlicesBelowTarget = (uint)health.SlicesBelowTarget,
+            Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
+            Extent = ModelReplyMapper.FormatExtent(health.Entry.FirstCommit),
+        };
 
     private static LifetimeInfo Map(NodeLifetimeEstimate lifetime) => new()
     {

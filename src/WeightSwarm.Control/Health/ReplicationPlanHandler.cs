@@ -9,6 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Diagnostics;
@@ -22,7 +23,7 @@ namespace WeightSwarm.Control.Health;
 /// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 public sealed class ReplicationPlanHandler(
     SwarmHandle swarm, ModelReportReader reports, Clock clock, OriginRegistry webSeeds, PortForwardingAdvice ports,
-    NodeStore store, ModelLookup lookup) : IControlHandler
+    NodeStore store, ModelLookup lookup, NetworkMembershipService network) : IControlHandler
 {
     private const string NoTaker = "no node will take a copy: ";
 
@@ -69,6 +70,8 @@ public sealed class ReplicationPlanHandler(
         if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         ExplainObstacles(report.Reach, model, reply);
+        var context = new AdviceContext(network.IsFounder, ports.Text, AdviceContext.Curates(report.Swarm, clock.Now));
+        if (report.Untracked is null) reply.Verdict = FindVerdict(report.Reach, model, context, reply.AwaitsHolders);
         foreach (var slice in reply.Slices.Where(HasOwnAction))
         {
             slice.OwnReason = slice.Next;
@@ -76,6 +79,17 @@ public sealed class ReplicationPlanHandler(
             slice.Next = $"here: {slice.OwnAction}: {slice.OwnReason}";
         }
         return reply;
+    }
+
+    /// <summary>Returns the verdict on a model; null if it meets its target or is not tracked.</summary>
+    internal static VerdictInfo? FindVerdict(
+        PeerReachability reach, ModelView model, AdviceContext context, bool hasMoved)
+    {
+        var report = ModelHealthReport.Compute(reach.WithView(reach.View with { Models = [model] }));
+        if (report.Models is not [var health]) return null;
+        var verdict = new ModelVerdictEvaluator(reach, context, _ => hasMoved).Decide(model, health);
+        if (verdict.Condition == ModelCondition.AtTarget) return null;
+        return ModelVerdictMapper.Map(verdict, withChoices: false);
     }
 
     private static V1.PlanLine MapLine(ReleaseInfo release) => new()

@@ -48,6 +48,7 @@ public sealed class SwarmStatusHandler(
         reply.Reach?.Dialled = snapshot.HasBeenDialled;
         if (snapshot.GetReachability(clock.Now) is not { } reach) return;
         AddCounts(reply, reach.View, snapshot.Held);
+        reply.Unusable = LocalHoldingMapper.FindUnusable(reach, snapshot.Held);
         reply.SlicesFetching = (uint)snapshot.Fetching.Values.Sum(slices => slices.Count);
         reply.ModelsOnlyHere = (uint)reach.View.CountLastOnlineCopies(snapshot.Held);
         reply.ModelsLastCopies = (uint)reach.View.CountLastOnlineCopies(snapshot.Held, others: 1);

@@ -69,6 +69,7 @@ internal static class ModelReplyMapper
             State = MapState(listing.State).ToName(),
             Seeded = listing.IsSeeded,
             SlicesHeld = (uint)held.Count,
+            SlicesUnavailable = view is null ? 0 : LocalHoldingMapper.CountUnavailable(view, snapshot!.Self),
             BytesHeld = (ulong)held.Slices.Sum(commit.Entry.GetSliceBytes),
             InPlace = view?.Holders.Any(h => h.Node == snapshot!.View!.Self && h.InPlace) ?? false,
             AddedMs = (ulong)(view?.AddedMs ?? 0),

@@ -20,7 +20,8 @@ internal sealed class RiskMetrics(DiagnosticResultCache diagnostics, WorkPauseGa
             text.Add(MetricDefinitions.Diagnostics, SumByKind(all, problem => Math.Max(1, problem.Items.Count)));
             text.Add(MetricDefinitions.Deferred, SumByKind(all, problem => problem.Deferred.Count));
         }
-        text.Add(MetricDefinitions.LastCopies, (all ?? []).Where(problem => problem.Kind == DiagnosticKinds.ModelAtRisk)
+        text.Add(MetricDefinitions.LastCopies, (all ?? [])
+            .Where(problem => problem.Kind.Name == DiagnosticKinds.ModelAtRisk.Name && !problem.IsNextStep)
             .Sum(problem => problem.Items.Count - problem.Deferred.Count));
         text.Add(MetricDefinitions.Paused, gate.IsPaused ? 1 : 0);
         if (snapshot?.GetReachability(clock.Now) is { } reach) AddNetwork(text, reach);

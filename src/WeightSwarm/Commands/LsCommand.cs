@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.Offline;
 using WeightSwarm.V1;
 
@@ -112,8 +113,9 @@ internal static class LsCommand
     }
 
     /// <summary>Formats the HERE column, such as "3 of 8 parts" or "all, your folder".</summary>
-    private static string FormatLocalShare(TextOutput text, ModelInfo model)
+    internal static string FormatLocalShare(TextOutput text, ModelInfo model)
     {
+        if (LocalHoldingFormatter.DescribeUnavailable(model) is { } unavailable) return unavailable;
         if (model.SlicesHeld == 0) return "-";
         var share = text.FormatShare(model.SlicesHeld, model.Slices);
         return model.InPlace ? $"{share}, your folder" : share;

@@ -50,6 +50,7 @@ internal static class PinCommand
     {
         var name = $"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}";
         return !pin ? $"Unpinned {name}. It stays here until the network no longer needs this copy."
+            : LocalHoldingFormatter.DescribeUnavailable(model) is { } away ? $"Pinned {name}. It is {away}."
             : model.SlicesHeld == model.Slices ? $"Pinned {name}. This node has all of it."
             : $"Pinned {name}. This node is fetching it, and has " +
                 $"{ModelShareFormatter.Format(model.SlicesHeld, model.Slices)} of it so far; " +
@@ -67,7 +68,8 @@ internal static class PinCommand
         foreach (var pinned in reply.Pinned)
             table.Add(
                 $"{pinned.Name}@{DisplayFormatter.Abbreviate(pinned.Revision)}", ByteSize.FormatCompact(pinned.Bytes),
-                text.FormatShare(pinned.SlicesHeld, pinned.Slices));
+                LocalHoldingFormatter.DescribeUnavailable(pinned)
+                    ?? text.FormatShare(pinned.SlicesHeld, pinned.Slices));
         text.Table(table);
     }
 }

@@ -142,9 +142,10 @@ internal static class ShowModelCommand
         }
 
         text.Field("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} is the target");
-        text.Field("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
-            $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}" +
-            (model.Pinned ? ", pinned" : ""));
+        var kept = LocalHoldingFormatter.DescribeUnavailable(model)
+            ?? $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}";
+        text.Field("Kept here", $"{kept}, {ByteSize.FormatCompact(model.BytesHeld)}" +
+            (model.InPlace ? ", in your own folder" : "") + (model.Pinned ? ", pinned" : ""));
         if (reply.Read is { } read) text.Field("Last read", LastReadTimesReport.Format(read, text.Now));
         if (reply.ProofKept)
             text.Field("Proof",

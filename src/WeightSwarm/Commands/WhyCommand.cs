@@ -19,7 +19,7 @@ internal static class WhyCommand
             WriteText);
     }
 
-    private static void WriteText(TextOutput text, WhyReply reply)
+    internal static void WriteText(TextOutput text, WhyReply reply)
     {
         var model = reply.Model;
         text.Line($"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}: the target is "
@@ -44,9 +44,18 @@ internal static class WhyCommand
         }
         if (reply.CommitNotes.Count > 0) text.Line();
         foreach (var note in reply.CommitNotes) text.Line($"{note}.");
-        if (reply.Slices.All(slice => slice.Durable > 0 || slice.Restorable)) return;
-        text.Line();
-        text.Line($"{LostModelRemedy.Format(model.InfoHashV2, reply.AwaitsHolders)}.");
+        WriteVerdict(text, reply);
+    }
+
+    private static void WriteVerdict(TextOutput text, WhyReply reply)
+    {
+        var (obstacle, remedy) = (reply.Verdict?.Obstacle ?? "", reply.Verdict?.Remedy ?? "");
+        // An older daemon sends no verdict.
+        if (reply.Verdict is null && reply.Slices.Any(slice => slice.Durable == 0 && !slice.Restorable))
+            remedy = LostModelRemedy.Format(reply.Model.InfoHashV2, reply.AwaitsHolders).Text;
+        if (obstacle.Length + remedy.Length > 0) text.Line();
+        if (obstacle.Length > 0) text.Line($"Copies are missing: {obstacle}.");
+        if (remedy.Length > 0) text.Line($"{remedy}.");
     }
 
     /// <summary>Returns the first item and last index of each run of model slices with the same status.</summary>

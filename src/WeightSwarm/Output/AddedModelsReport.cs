@@ -40,7 +40,7 @@ internal static class AddedModelsReport
         ModelListSummary.WriteNotes(text, results.SelectMany(one => one.Notes, (one, note) => (one.Model.Name, note)));
         text.Field("Total", $"{ModelListSummary.FormatTotal([.. results.Select(one => one.Model.Bytes)])}; " +
             $"`weightswarm {(results.Any(one => one.Proposed) ? "proposals" : "health")}` shows their state");
-        SpaceShortfallReport.WriteText(text, results.Max(one => one.SpaceNeededBytes));
+        SpaceShortfallReport.WriteText(text, results.Max(one => one.SpaceNeededBytes), results[^1].Obstacle);
     }
 
     private static void Write(TextOutput text, AddResult result)
@@ -58,7 +58,7 @@ internal static class AddedModelsReport
         text.Field("Copies", $"{model.TargetCopies} is the target" + (result.Proposed
             ? ", if the proposal is accepted; `weightswarm proposals` shows its status"
             : $"; `weightswarm health {ShellQuoting.Quote(model.Name)}` shows how many exist"));
-        SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes);
+        SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes, result.Obstacle);
         text.Notes(result.Notes);
     }
 

@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
@@ -201,11 +202,17 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private IEnumerable<string> GetRemarksOnCopies(ModelHealth model, bool showsOnline)
     {
         var isShort = model.Counted < model.TargetCopies + model.Leaving;
-        if (UnreachableNodeFormatter.ExplainUnrestorable(model) is { } unrestorable) yield return unrestorable;
+        var condition = model.GetCondition();
+        var lacksSource = condition is ModelCondition.Offline or ModelCondition.DiskMissing;
+        var unrestorable = condition == ModelCondition.Lost ? null
+            : UnreachableNodeFormatter.ExplainUnrestorable(model);
+        var isExplained = lacksSource && unrestorable is not null;
+        if (unrestorable is not null) yield return unrestorable + (isExplained ? FormatRemedy(model) : "");
         else if (model.Online < model.Counted && (showsOnline || !isShort))
             yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
-                + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "");
-        if (isShort) yield return DescribeShortfall(model);
+                + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "")
+                + (condition == ModelCondition.OneOnline && !isShort ? FormatCause(model) : "");
+        if (isShort && !isExplained) yield return DescribeShortfall(model);
         else if (LossProbabilityFormatter.IsFragile(model)) yield return DescribeFragile(model);
         if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
     }
@@ -231,18 +238,28 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     {
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
-        if (model.GetWeightsRisk() == ModelLossRisk.Checking) return "found on a node's disks, and not verified yet";
-        if (model.GetWeightsRisk() == ModelLossRisk.Lost)
-            return $"some of its data is lost. {LostModelRemedy.Format(model.InfoHashV2, model.AwaitsHolders)}";
-        if (model.Counted == 0 && model.NextCopy is null)
-            return $"a copy exists, but does not count; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows why";
+        var (condition, cause) = (model.GetCondition(), FormatCause(model));
+        var why = $"`weightswarm why {ShellQuoting.Quote(model.Name)}`";
+        if (condition == ModelCondition.Checking) return "found on a node's disks, and not verified yet";
+        if (condition == ModelCondition.Lost) return $"some of its data is lost{cause}";
+        if (condition == ModelCondition.Uncounted && model.NextCopy is null)
+            return "a copy exists, but does not count" + (cause.Length > 0 ? cause : $"; {why} shows why");
         if (model.NextCopy is { } next) copies += $", {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
-        if (model.NextCopy is not null && model.WantedByNobody.Length == 0) return copies;
-        if (model.WantedByNobody.Length > 0)
-            return $"{copies}, and no other node can take one: {model.WantedByNobody}"
-                + (model.StalledBy.Length > 0 ? "" : $". To add a node, {Invite}");
-        if (!model.HasSpareNode) return $"{copies}, and no node can take another: {Invite}";
-        return $"{copies}; `weightswarm why {ShellQuoting.Quote(model.Name)}` shows what happens next";
+        if (model.WantedByNobody.Length > 0) return $"{copies}, and no other node can take one{cause}";
+        if (model.NextCopy is not null) return copies;
+        // An older daemon sends no remedy.
+        if (model is { Verdict: null, HasSpareNode: false }) return $"{copies}, and no node can take another: {Invite}";
+        return copies + (cause.Length > 0 ? cause : $"; {why} shows what happens next");
+    }
+
+    private string FormatCause(ModelHealth model) =>
+        (model.GetObstacle() is { Length: > 0 } obstacle ? $": {obstacle}" : "") + FormatRemedy(model);
+
+    // The problem that stalls a model is printed below, with the same remedy.
+    private string FormatRemedy(ModelHealth model)
+    {
+        var isPrintedBelow = model.StalledBy.Length > 0 && reply.Troubles.Count > 0;
+        return !isPrintedBelow && model.GetRemedy() is { Length: > 0 } remedy ? $". {remedy}" : "";
     }
 
     private string DescribeFragile(ModelHealth model)
@@ -251,6 +268,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (model.HasSpareNode)
             return "another copy would help it to last, and there is room: the founder can run " +
                 $"`weightswarm network set --model {name} --copies {model.Counted + 1}`";
+        if (model.GetObstacle().Length > 0) return $"no node could replace a lost copy{FormatCause(model)}";
         if (model.Counted == 1) return $"one failed disk loses it, so it needs a second node: {Invite}";
         return $"{(model.Counted == 2 ? "a third" : "one more")} node could replace a lost copy: {Invite}";
     }

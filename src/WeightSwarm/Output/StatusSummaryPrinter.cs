@@ -92,9 +92,7 @@ internal static class StatusSummaryPrinter
             return (reply.Unlisted.Count == 0
                 ? "This node stores no models yet." : "This node stores no catalogued models.")
                 + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
-        var kept =
-            $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
-        return $"{kept} {LastReplicaWarningFormatter.Format(reply)}".TrimEnd();
+        return LocalHoldingFormatter.Summarise(reply, showsSize: true);
     }
 
     private static string FormatDisk(StatusReply reply)

@@ -18,6 +18,10 @@ internal sealed class ModelDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     CopyCountAcknowledgement acknowledgement, NodeStore store) : IDiagnosticSource
 {
+    private const string ExtraCopies = "The network makes extra copies of models that change on their site";
+
+    private static RemedyAction ShowModels => new(RemedyActionKind.ShowModels, "health", "Show the models");
+
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (snapshot?.Reach is not { } reach) return [];
@@ -25,7 +29,7 @@ internal sealed class ModelDiagnostics(
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),
             isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self), store.Unshared.List(),
-            model => store.Membership.ListRecentlyMoved().Contains(model));
+            model => store.Membership.ListRecentlyMoved().Contains(model), AdviceContext.Curates(snapshot, reach.Now));
     }
 
     /// <summary>
@@ -35,22 +39,39 @@ internal sealed class ModelDiagnostics(
     /// </summary>
     internal static IEnumerable<Diagnostic> CheckModels(
         PeerReachability reach, bool isFounder = false, string portAdvice = "", AcceptedCopies? accepted = null,
-        bool isNew = false, IReadOnlySet<Hash256>? unshared = null, Func<Hash256, bool>? hasMoved = null)
+        bool isNew = false, IReadOnlySet<Hash256>? unshared = null, Func<Hash256, bool>? hasMoved = null,
+        bool isCurator = false)
     {
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var atRisk = alerts.FindModelsAtRisk();
         if (atRisk.Count > 0 && accepted?.Covers(atRisk) == true)
             atRisk = alerts.FindModelsAtRisk(acceptsSingleCopy: true);
-        if (atRisk.Count > 0)
-            yield return DescribeAtRisk(
-                [.. atRisk.OrderByDescending(m => (m.Health.WeightsRisk == ModelLossRisk.Lost, m.State))],
-                reach, isFounder, portAdvice, isNew, unshared, hasMoved);
-        foreach (var problem in CheckCommits(reach, alerts)) yield return problem;
+        var context = new AdviceContext(isFounder, portAdvice, isCurator);
+        var verdicts = new ModelVerdictEvaluator(reach, context, hasMoved);
+        // Each state is a problem of its own, so that its headline and remedy are true of all its models.
+        var groups = atRisk.OrderByDescending(m => m.State)
+            .Select(m => new RatedModel(
+                m.Health, m.State, verdicts.Decide(view.Find(m.Health.Entry.ModelId)!, m.Health)))
+            .GroupBy(m => m.Verdict.Condition).OrderByDescending(group => group.Key).ToList();
+        var isNextStep = isNew && groups is [{ Key: ModelCondition.LastCopy }];
+        foreach (var (index, group) in groups.Index())
+        {
+            var first = group.First();
+            var (id, isLost) = (first.Health.Entry.ModelId, group.Key == ModelCondition.Lost);
+            var remedies = SuggestRemedy(first, reach, portAdvice);
+            var awaitsHolders = isLost && hasMoved?.Invoke(id) == true;
+            if (!awaitsHolders && unshared?.Contains(id) == true)
+                remedies = AddWithdrawal(remedies, first.Health, context);
+            // Problems of one kind must differ in what they are about.
+            var about = index == groups.Count - 1 ? "" : first.Health.Entry.Model;
+            yield return DescribeAtRisk([.. group], about, remedies, isNextStep);
+        }
+        foreach (var problem in CheckCommits(reach, alerts, context.CanCurate)) yield return problem;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
     }
 
-    private static IEnumerable<Diagnostic> CheckCommits(PeerReachability reach, AlertEvaluator alerts)
+    private static IEnumerable<Diagnostic> CheckCommits(PeerReachability reach, AlertEvaluator alerts, bool canWithdraw)
     {
         var byKind = alerts.FindCommitsAtRisk().OrderByDescending(one => (one.State, one.Health.Group.IsMain)).GroupBy(
             one => one.Health.Risk == ModelLossRisk.Lost ? DiagnosticKinds.CommitLost : DiagnosticKinds.CommitAtRisk);
@@ -61,7 +82,7 @@ internal sealed class ModelDiagnostics(
             var others = commits.Skip(1).Select(one => one.Health.Commit.ShortName);
             if (commits.Count() > 1) text += $". Also affected: {SentenceFormatter.JoinFirst([.. others])}";
             // The items are models, so that each further commit of one does not send another alert.
-            yield return new Diagnostic(commits.Key, "", text, CommitMessages.SuggestRemedy(first, reach))
+            yield return new Diagnostic(commits.Key, "", text, CommitMessages.SuggestRemedy(first, reach, canWithdraw))
                 .WithItems([.. commits.Select(one => (one.Health.Commit.Model, one.State)).Distinct()]);
         }
     }
@@ -81,84 +102,62 @@ internal sealed class ModelDiagnostics(
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
             $"{names[0]} {OriginStatusMessages.Format(changed[0], view.Policy)}{others}",
-            "The network makes extra copies of models that change on their site; `weightswarm health` shows details")
+            ShowModels.Suggest(command => $"{ExtraCopies}; {command} shows details", ExtraCopies))
         {
             Items = names,
         };
     }
 
+    private sealed record RatedModel(ModelHealth Health, AlertState State, ModelVerdict Verdict);
+
     private static Diagnostic DescribeAtRisk(
-        List<ModelAtRisk> models, PeerReachability reach, bool isFounder, string portAdvice, bool isNew,
-        IReadOnlySet<Hash256>? unshared, Func<Hash256, bool>? hasMoved)
+        List<RatedModel> models, string about, RemedyList remedies, bool isNextStep)
     {
-        var (view, isLost) = (reach.View, models[0].Health.WeightsRisk == ModelLossRisk.Lost);
-        var isNextStep = isNew && !isLost && models.TrueForAll(m => m.Health is { Online: 1, Leaving: 0 });
-        var text = DescribeCopies(models, isNextStep);
-        text += NetworkDiagnostics.FormatMembers("Offline", view, models
-            .SelectMany(model => view.Find(model.Health.Entry.ModelId)!.Holders).Select(holder => holder.Node)
-            .Where(node => node != view.Self && !reach.IsOnline(node)));
-        var awaitsHolders = isLost && hasMoved?.Invoke(models[0].Health.Entry.ModelId) == true;
-        var remedy = SuggestRemedy(models[0], reach, isFounder, portAdvice, awaitsHolders);
-        if (!awaitsHolders && unshared?.Contains(models[0].Health.Entry.ModelId) == true)
-            remedy = AddWithdrawal(remedy, models[0].Health, isFounder);
+        var (verdict, names) = (models[0].Verdict, models.ConvertAll(m => m.Health.Entry.Model));
         var kind = isNextStep
             ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Attention, Brief = "get a second copy" }
-            : DiagnosticKinds.ModelAtRisk;
-        return new Diagnostic(kind, "", text, remedy) { IsNextStep = isNextStep }
+            : ModelRiskMessages.GetKind(verdict.Condition, models.Count);
+        var text = isNextStep ? $"The only copy of {SentenceFormatter.JoinFirst(names)} is on this machine so far"
+            : ModelRiskMessages.Describe(verdict.Condition, models.ConvertAll(m => m.Health));
+        if (verdict.Obstacle.Length > 0)
+            text += models.TrueForAll(m => m.Verdict.Obstacle == verdict.Obstacle) ? $", because {verdict.Obstacle}"
+                : $"; for {names[0]}, that is because {verdict.Obstacle}";
+        if (!models.TrueForAll(m => m.Verdict.Remedies == verdict.Remedies))
+            remedies = remedies.Or(ShowModels.Suggest(
+                command => $"That is for {names[0]}; {command} has the remedy for each model",
+                "Each model's page has its own choices"));
+        return new Diagnostic(kind, about, text, remedies) { IsNextStep = isNextStep }
             .WithItems([.. models.Select(m => (m.Health.Entry.Model, m.State))]);
     }
 
-    private static string DescribeCopies(List<ModelAtRisk> models, bool isNextStep)
+    private static RemedyList SuggestRemedy(RatedModel model, PeerReachability reach, string portAdvice)
     {
-        const string NoRepair = "and no node is making another";
-        var first = models[0].Health;
-        var (name, isLost) = (first.Entry.Model, first.WeightsRisk == ModelLossRisk.Lost);
-        var names = SentenceFormatter.JoinFirst([.. models.Select(m => m.Health.Entry.Model)]);
-        if (isNextStep) return $"The only copy of {names} is on this machine so far";
-        if (!isLost && models.TrueForAll(m => m.Health.Leaving > 0))
+        var (entry, verdict) = (model.Health.Entry, model.Verdict);
+        var show = new RemedyAction(
+            RemedyActionKind.ShowModel, $"why {ShellQuoting.Quote(entry.Model)}", $"Show {entry.Model}")
         {
-            var left = models.TrueForAll(m => m.Health.Leaving == m.Health.Counted) ? "none" : "too few";
-            return $"The nodes that store {names} are about to delete their copies, which leaves {left}, {NoRepair}";
-        }
-        if (models.Count > 1)
-        {
-            var online = models.Exists(IsPartlyOffline) ? " online" : "";
-            return $"{models.Count} models have at most one copy{online}, {NoRepair}: {names}";
-        }
-        if (isLost) return $"Some of {name} is lost: no node has a copy that can be relied on";
-        if (first.Counted == 0) return $"{name} has only copies that do not count, {NoRepair}";
-        if (!IsPartlyOffline(models[0])) return $"{name} is down to its last copy, {NoRepair}";
-        return $"{name} has {first.Online} of its {Plural.Format(first.Counted, "copy", "copies")} online, {NoRepair}";
-    }
-
-    private static string SuggestRemedy(
-        ModelAtRisk worst, PeerReachability reach, bool isFounder, string portAdvice, bool awaitsHolders)
-    {
-        var (health, _, why) = worst;
-        var findOutWhy = $"Find out why: `weightswarm why {ShellQuoting.Quote(health.Entry.Model)}`";
-        if (health.WeightsRisk == ModelLossRisk.Lost)
-            return $"{LostModelRemedy.Format($"{health.Entry.ModelId}", awaitsHolders)}. {findOutWhy}";
+            Subjects = [$"{entry.ModelId}"],
+        };
+        var withDetails = verdict.Remedies.Or(show.Suggest(command => $"Find out why: {command}"));
+        if (verdict.Condition is ModelCondition.Lost or ModelCondition.DiskMissing) return withDetails;
         if (new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
-            return NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedy;
-        if (why is { LacksPath: true }) return UnreachableHolderDiagnostics.GetRemedy(reach, portAdvice);
-        if (why is null || health.Counted == 0 || IsPartlyOffline(worst)) return findOutWhy;
-        if (why.SharesDomain && SharedSubnetCheck.Check(reach.View, reach.Now, isFounder) is { } subnet)
-            return subnet.Remedy;
-        if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now)) return findOutWhy;
-        return NetworkDiagnostics.GetInviteRemedy(reach);
+            return NetworkDiagnostics.CreateIsolated(reach, portAdvice).Remedies;
+        // The network's own problem has the same remedy, so that the two are shown as one.
+        if (verdict.Failure is { LacksPath: true }) return verdict.Remedies;
+        var lacksOnlyATaker = verdict is { Failure: not null, Condition: ModelCondition.LastCopy };
+        return lacksOnlyATaker ? NetworkDiagnostics.AddAcknowledgement(verdict.Remedies, reach) : withDetails;
     }
 
     /// <summary>Adapts the remedy for a model that the owner has removed from this node on purpose.</summary>
-    private static string AddWithdrawal(string remedy, ModelHealth health, bool isFounder)
+    private static RemedyList AddWithdrawal(RemedyList remedies, ModelHealth health, AdviceContext context)
     {
-        var id = $"{health.Entry.ModelId}";
+        var (id, name) = ($"{health.Entry.ModelId}", health.Entry.Model);
         if (health.WeightsRisk != ModelLossRisk.Lost)
-            return health.Leaving == health.Counted ? $"{remedy}. {RiskyRemedy.Withdraw(id)}" : remedy;
-        return isFounder ? $"You removed {health.Entry.Model} from this node. {LostModelRemedy.FormatRemoved(id)}"
-            : remedy;
+            return health.Leaving == health.Counted
+                ? remedies.Or(RiskyRemedy.Withdraw(id, name, context.CanCurate)) : remedies;
+        if (!context.IsFounder) return remedies;
+        return RemedyList.FromString($"You removed {name} from this node").Or(LostModelRemedy.FormatRemoved(id, name));
     }
-
-    private static bool IsPartlyOffline(ModelAtRisk model) => model.Health.Online < model.Health.Counted;
 
     /// <summary>
     /// Reports models that are missing files and are served from the user's own folder, since only the user can fix

@@ -1,8 +1,8 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
@@ -15,7 +15,12 @@ public sealed class NetworkDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     CopyCountAcknowledgement acknowledgement, DaemonOptions options) : IDiagnosticSource
 {
-    private const string InviteRemedy = "Invite someone at another location: `weightswarm invite`";
+    internal static RemedyList DonateRemedy { get; } =
+        new RemedyAction(RemedyActionKind.Donate, "donate 100GB", "Donate space") { Value = "100GB" }
+            .Suggest(command => $"Donate some space: {command}");
+
+    private static RemedyAction Rejoin =>
+        new(RemedyActionKind.ChangeNetwork, "network join INVITE", "Enter a new invite or address");
 
     /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
@@ -23,7 +28,8 @@ public sealed class NetworkDiagnostics(
         if (snapshot is null) return [NoNetwork];
         if (snapshot.Reach is not { } reach) return [CreateNotJoined(ports.Text)];
         reach = reach.WithView(WithCurrentDonations(reach.View, ledger));
-        return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text)
+        var isCurator = AdviceContext.Curates(snapshot, reach.Now);
+        return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text, isCurator)
             .Where(found => found.Kind != DiagnosticKinds.NoDonation || options.GatewayPort == 0)
             .Concat(SharedHomeCheck.Check(reach, snapshot.LanPeers));
     }
@@ -33,21 +39,23 @@ public sealed class NetworkDiagnostics(
     /// while the peers are offline, so that it does not seem to be resolved every night.
     /// </summary>
     internal static IEnumerable<Diagnostic> Check(
-        PeerReachability reach, AcceptedCopies? accepted = null, bool isFounder = false, string portAdvice = "")
+        PeerReachability reach, AcceptedCopies? accepted = null, bool isFounder = false, string portAdvice = "",
+        bool isCurator = false)
     {
+        var context = new AdviceContext(isFounder, portAdvice, isCurator);
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         if (alerts.CheckIsolation() is var isolation and not AlertState.None)
             yield return CreateIsolated(reach, portAdvice).WithState(isolation);
         else if (reach.Others.Any() && !reach.Others.Any(node => reach.IsOnline(node.Id)))
             yield return CreateIsolated(reach, portAdvice);
-        if (CheckStandings(reach) is { } standing) yield return standing;
+        if (CheckStandings(reach, context) is { } standing) yield return standing;
         var isIdle = reach.Others.Any() && view.Nodes.GetValueOrDefault(view.Self) is { DonatedBytes: 0 }
             && !view.Models.Any(m => m.Holders.Any(h => h.Node == view.Self && !h.Verified.IsEmpty));
         if (isIdle)
             yield return new Diagnostic(
                 DiagnosticKinds.NoDonation, "",
                 "This node has no donated space and serves none of your folders, so it is not preserving any models",
-                "Donate some space: `weightswarm donate 100GB`");
+                DonateRemedy);
         if (accepted is { IsLapsed: false })
         {
             yield return accepted.CreateNote(portAdvice);
@@ -58,19 +66,17 @@ public sealed class NetworkDiagnostics(
         if (isIdle || HasSpareNode(view, reach.Now)) yield break;
         if (accepted is null && subnet is null && MeetsTarget(view, reach.Now, alerts))
         {
-            yield return CreateSpareNodeNote(view.Policy.Copies);
+            yield return CreateSpareNodeNote(
+                view.Policy.Copies,
+                new ObstacleRemedies(reach, context).Suggest(ListObstacles(view, reach.Now), lacksTaker: true));
             yield break;
         }
         // After a weekend off, a member that is only asleep may seem to be past its grace period.
         var isUnsure = !reach.Connectivity.HasPeers && !reach.Others.All(alerts.IsOverdue);
-        var spare = CreateNoSpareNode(reach, portAdvice).WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);
+        var spare = CreateNoSpareNode(reach, context).WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);
         if (accepted is not null) spare = spare with { Text = $"{spare.Text}. {accepted.Loss}" };
         // Another invite would only add a node to the same subnet. Problems with one remedy are shown as one.
-        yield return subnet is null ? spare : spare with
-        {
-            Text = $"{spare.Text}. If that is intended, run `{CopyCountAcknowledgement.FewCopiesCommand}`",
-            Remedies = subnet.Remedies,
-        };
+        yield return subnet is null ? spare : spare with { Remedies = subnet.Remedies };
     }
 
     /// <summary>Whether the nodes can hold the whole target, and that survives the loss of one of them.</summary>
@@ -78,16 +84,16 @@ public sealed class NetworkDiagnostics(
         view.Policy.Copies > 1 && CountStoring(view, now) == view.Policy.Copies
         && !view.Watched.Any(alerts.HasFailedCopy);
 
-    private static Diagnostic CreateSpareNodeNote(int copies) => new(
+    private static Diagnostic CreateSpareNodeNote(int copies, RemedyList remedies) => new(
         DiagnosticKinds.NoSpareNode with
         {
             Severity = Severity.Note,
             Brief = $"{(copies == 2 ? "a third" : "one more")} node could replace a lost copy",
         },
         "", $"The nodes can hold the {copies} copies of each model, but if one leaves, no other can take over",
-        InviteRemedy);
+        remedies);
 
-    private static Diagnostic? CheckStandings(PeerReachability reach)
+    private static Diagnostic? CheckStandings(PeerReachability reach, AdviceContext context)
     {
         var view = reach.View;
         if (view.Nodes.GetValueOrDefault(view.Self) is { IsCounted: false } self)
@@ -97,16 +103,54 @@ public sealed class NetworkDiagnostics(
         if (view.StandingElsewhere == MemberStanding.OverLimit
             || (view.StandingElsewhere == MemberStanding.Unconfirmed && isSettled))
             return CreateNotCounted(view.Self, view.StandingElsewhere, "other nodes may not count its copies");
+        return CheckWaiting(reach, context);
+    }
+
+    /// <summary>Reports members that do not count yet. That is a problem if they wait for this node's owner.</summary>
+    private static Diagnostic? CheckWaiting(PeerReachability reach, AdviceContext context)
+    {
+        var view = reach.View;
         var waiting = reach.Others.Concat(view.OverLimit.Values)
-            .Where(node => node.Standing
-                is MemberStanding.Unapproved or MemberStanding.Unconfirmed or MemberStanding.OverLimit)
-            .Where(node => node.DonatedBytes > 0).Select(node => node.Id).ToList();
-        return waiting.Count == 0 ? null : new Diagnostic(
+            .Select(node => MemberObstacle.FromMember(view, node, reach.Now)).OfType<MemberObstacle>()
+            .Where(each => each.Kind == ObstacleKind.Unapproved || (each.NeedsApproval && each.Node.DonatedBytes > 0))
+            .ToList();
+        if (waiting.Count == 0) return null;
+        var note = new Diagnostic(
             DiagnosticKinds.MembersWait, "",
-            $"Copies on {Plural.Format(waiting.Count, "node")} do not count, for lack of an approval, a confirmed " +
-            "location or a place in a full one. The founder or a curator can approve nodes that they know" +
-            FormatMembers("Waiting", reach.View, waiting),
-            "List the nodes: `weightswarm network members`");
+            $"Copies on {Plural.Format(waiting.Count, "node")} do not count, because " +
+            ObstacleFormatter.Describe(view, waiting),
+            new ObstacleRemedies(reach, context).Suggest(waiting, lacksTaker: false));
+        var unapproved = waiting.FindAll(each => each.Kind == ObstacleKind.Unapproved);
+        if (!context.CanCurate || unapproved.Count == 0) return note;
+        const string OneWaits = "a node awaits your approval";
+        var brief = unapproved.Count == 1 ? OneWaits : $"{unapproved.Count} nodes await your approval";
+        return note with
+        {
+            Kind = note.Kind with { Severity = Severity.Attention, Brief = brief, ItemBrief = OneWaits },
+            // Ids, because a new name must not send another alert.
+            Items = unapproved.ConvertAll(each => each.Node.Id.ShortId),
+        };
+    }
+
+    /// <summary>Lists the members that add no place for a copy of any model, with what stops each.</summary>
+    public static IReadOnlyList<MemberObstacle> ListObstacles(SwarmView view, Instant now)
+    {
+        var storing = FailureDomains.PickIndependent(view, ListStoringNodes(view, now)).ToList();
+        var others = view.Nodes.Values.Concat(view.OverLimit.Values)
+            .ExceptBy(storing.Select(node => node.Id), node => node.Id);
+        List<MemberObstacle> found = [];
+        foreach (var member in others)
+        {
+            var obstacle = MemberObstacle.FromMember(view, member, now);
+            // A short absence alone would not have excluded it.
+            if (obstacle is null or { Kind: ObstacleKind.Offline })
+                obstacle = MemberObstacle.FromLocation(view, member, storing);
+            // This node's own lack of a donation is a separate problem.
+            if (member.DonatedBytes == 0 && member.Id != view.Self)
+                obstacle ??= new MemberObstacle(member, ObstacleKind.NoDonation);
+            if (obstacle is not null) found.Add(obstacle.Value);
+        }
+        return found;
     }
 
     // Only a command that works on this node goes in backticks.
@@ -133,19 +177,31 @@ public sealed class NetworkDiagnostics(
         "Run `weightswarm setup`, which joins or creates a network and donates disk space. To only join one: " +
         "`weightswarm network join INVITE`");
 
-    /// <summary>Returns the remedy for too few nodes. A copy that has failed cannot be acknowledged.</summary>
-    internal static string GetInviteRemedy(PeerReachability reach) =>
-        !reach.Others.Any()
-            ? $"{InviteRemedy}. Or, to use this machine on its own: `weightswarm acknowledge single-copy`"
-        : reach.View.Watched.Any(new AlertEvaluator(reach).HasFailedCopy) ? InviteRemedy
-        : $"{InviteRemedy}. Or, to accept the copies that the nodes can hold: " +
-            $"`{CopyCountAcknowledgement.FewCopiesCommand}`";
+    /// <summary>Offers to accept too few nodes, unless a copy has failed or a member only awaits approval.</summary>
+    internal static RemedyList AddAcknowledgement(RemedyList remedies, PeerReachability reach)
+    {
+        var single = new RemedyAction(
+            RemedyActionKind.AcceptSingleCopy, "acknowledge single-copy", "Use this machine on its own");
+        if (remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.AcceptFewCopies)) return remedies;
+        if (!reach.Others.Any())
+            return remedies.Or(single.Suggest(
+                command => $"Or, to use this machine on its own: {command}", "A model is then lost if its disk fails"));
+        var awaitsApproval = remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.Approve);
+        var hasFailedCopy = reach.View.Watched.Any(new AlertEvaluator(reach).HasFailedCopy);
+        if (awaitsApproval || hasFailedCopy || HasSpareNode(reach.View, reach.Now)) return remedies;
+        var few = new RemedyAction(RemedyActionKind.AcceptFewCopies, "acknowledge few-copies", "Accept these copies");
+        return remedies.Or(few.Suggest(
+            command => $"Or, to accept the copies that the nodes can hold: {command}",
+            "The loss of a copy is still reported"));
+    }
 
     /// <summary>Creates the problem of a node that has joined, but has not received the network rules yet.</summary>
     public static Diagnostic CreateNotJoined(string portAdvice) => new(
         DiagnosticKinds.NobodyOnline, "", "This node has joined a network but has not reached any of its nodes yet",
-        (portAdvice.Length == 0 ? "The" : $"{portAdvice}. If a node's ports are already open, the") +
-        " addresses in the invite may be out of date: ask for a new one and run `weightswarm network join INVITE`");
+        RemedyList.FromString(portAdvice).Or(Rejoin.Suggest(
+            command => (portAdvice.Length == 0 ? "The" : "If a node's ports are already open, the") +
+                $" addresses in the invite may be out of date: ask for a new one and run {command}",
+            "The addresses in the invite may be out of date")));
 
     /// <summary>Creates the problem of a node that is cut off; only a note if the others are away as usual.</summary>
     public static Diagnostic CreateIsolated(PeerReachability reach, string portAdvice)
@@ -165,9 +221,12 @@ public sealed class NetworkDiagnostics(
             : others.Count == 1 ? "The other node cannot be reached"
             : $"None of the {others.Count} other nodes can be reached")
             + FormatMembers("Offline", reach.View, others.Select(node => node.Id).Where(id => !reach.IsOnline(id))),
-            "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off; or " +
-            "ask someone for a new invite and run `weightswarm network join INVITE`" +
-            (portAdvice.Length == 0 ? "" : $". {portAdvice}"));
+            RemedyList.FromString(
+                    "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off")
+                .Or(Rejoin.Suggest(
+                    command => $"or ask someone for a new invite and run {command}",
+                    "If their addresses changed"), "; ")
+                .Or(portAdvice));
     }
 
     /// <summary>Returns a sentence to append that lists members; empty if none of them has a name.</summary>
@@ -182,18 +241,26 @@ public sealed class NetworkDiagnostics(
     /// Creates the problem of a network in which no node could take another copy; only a note while the catalogue is
     /// empty, because nothing can be lost.
     /// </summary>
-    public static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) => new(
-        reach.View.Models.IsEmpty
+    public static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) =>
+        CreateNoSpareNode(reach, new AdviceContext(PortAdvice: portAdvice));
+
+    private static Diagnostic CreateNoSpareNode(PeerReachability reach, AdviceContext context)
+    {
+        var (view, obstacles) = (reach.View, ListObstacles(reach.View, reach.Now));
+        var kind = view.Models.IsEmpty
             ? DiagnosticKinds.NoSpareNode with { Severity = Severity.Note, Brief = "there are too few nodes so far" }
-            : DiagnosticKinds.NoSpareNode,
-        "",
-        !reach.Others.Any()
-            ? "This node is alone in its network, so its models have no other copy" + (portAdvice.Length == 0 ? ""
-                : $". If someone has already used an invite, their node cannot reach this one. {portAdvice}")
-            : $"Each model should have {Plural.Format(reach.View.Policy.Copies, "copy", "copies")}, and the nodes " +
-                $"can hold only {CountStoring(reach.View, reach.Now)}: if one node leaves, no other can take over" +
-                (reach.View.Policy.Domains == FailureDomainRule.Subnet ? ". Nodes in one home count as one" : ""),
-        GetInviteRemedy(reach));
+            : DiagnosticKinds.NoSpareNode;
+        var closedPorts = context.PortAdvice.Length == 0 ? ""
+            : $". If someone has already used an invite, their node cannot reach this one. {context.PortAdvice}";
+        var detail = obstacles.Count == 0 ? ": if one node leaves, no other can take over"
+            : $", because {ObstacleFormatter.Describe(view, obstacles)}";
+        var text = !reach.Others.Any()
+            ? $"This node is alone in its network, so its models have no other copy{closedPorts}"
+            : $"Each model should have {Plural.Format(view.Policy.Copies, "copy", "copies")}, and the nodes " +
+                $"can hold only {CountStoring(view, reach.Now)}{detail}";
+        var remedies = new ObstacleRemedies(reach, context).Suggest(obstacles, lacksTaker: true);
+        return new Diagnostic(kind, "", text, AddAcknowledgement(remedies, reach));
+    }
 
     /// <summary>Whether the network could still reach its replica target after losing one failure domain.</summary>
     internal static bool HasSpareNode(SwarmView view, Instant now) => CountStoring(view, now) > view.Policy.Copies;

@@ -20,7 +20,7 @@ internal static class SharedHomeCheck
                 DiagnosticKinds.SharedHome, home.Key,
                 $"This node has shared a home with {SentenceFormatter.JoinFirst(names)}, so they count as one " +
                 "location although their addresses now differ. That is right for a machine on a trip or a VPN",
-                RiskyRemedy.Separate(home));
+                RiskyRemedy.Separate(home, ObstacleFormatter.FormatLabel(home.Select(node => view.Nodes[node]))));
         }
     }
 }

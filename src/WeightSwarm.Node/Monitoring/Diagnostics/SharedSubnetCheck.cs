@@ -24,7 +24,8 @@ public static class SharedSubnetCheck
         if (Describe(view, nodes) is not { } text) return null;
         var remedy = RiskyRemedy.CountEachNode(isFounder);
         // Reports quote the first command without its condition, and in one home it would make a false "safe".
-        if (isFounder) remedy = $"Find out where the nodes are: `weightswarm network members`. {remedy}";
+        remedy = ObstacleRemedies.ShowMembers.Suggest(command => $"Find out where the nodes are: {command}").Or(remedy);
+        remedy = NetworkDiagnostics.AddAcknowledgement(remedy, PeerReachability.FromView(view, now));
         return new Diagnostic(DiagnosticKinds.SharedSubnet, "", text, remedy);
     }
 
@@ -32,14 +33,14 @@ public static class SharedSubnetCheck
     {
         if (nodes.FindAll(node => node.IsUnlocated) is [_, ..] unlocated)
             return $"No public address shows where {unlocated.Count} of the {nodes.Count} nodes that store copies " +
-                $"{(unlocated.Count == 1 ? "is" : "are")}, so copies there do not count as another location. This " +
-                "happens on a LAN, behind a proxy, and on a VPN such as WireGuard or Tailscale" +
-                NetworkDiagnostics.FormatMembers("Affected", view, unlocated.Select(node => node.Id));
+                $"{(unlocated.Count == 1 ? "is" : "are")}, as on a LAN, behind a proxy or on a VPN such as " +
+                $"WireGuard or Tailscale, so copies on {ObstacleFormatter.FormatNames(view, unlocated)} do not " +
+                "count as another location";
         // Some nodes with one public subnet are really in one home or data centre, which is not a misconfiguration.
         var shared = nodes[0].Subnets.FirstOrDefault(subnet => nodes.TrueForAll(node => node.Subnets.Contains(subnet)));
         return shared is null ? null
             : $"All {nodes.Count} nodes that can store copies are in the address range " +
                 $"{FailureDomains.WithoutFamily(shared)}, so they count as one location and make no copies for " +
-                "each other";
+                $"each other: {ObstacleFormatter.FormatNames(view, nodes)}";
     }
 }

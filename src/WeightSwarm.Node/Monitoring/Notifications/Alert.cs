@@ -19,7 +19,8 @@ public sealed record Alert(Diagnostic Diagnostic, string About)
     /// The alert's description. If the problem lists affected folders, models or nodes, the text names only the one
     /// that this alert is about.
     /// </summary>
-    internal string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : $"{About}: {Diagnostic.Kind.Brief}";
+    internal string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text
+        : $"{About}: {Diagnostic.Kind.ItemBrief ?? Diagnostic.Kind.Brief}";
 
     /// <summary>
     /// Returns the distinct alerts for diagnostics, in the same order. Skips a diagnostic of the lowest severity unless

@@ -68,7 +68,8 @@ public sealed record Notification(string Title, string Body, AlertChanges Change
     {
         if (changes.Raised.IsEmpty && changes.OtherCount == 0) return "all problems resolved";
         var parts = new List<string>();
-        if (!changes.Raised.IsEmpty) parts.Add(FormatNames(changes.Raised.Select(alert => alert.Diagnostic.Kind.Name)));
+        var kinds = changes.Raised.Select(alert => alert.Diagnostic.Kind);
+        if (!changes.Raised.IsEmpty) parts.Add(FormatNames(kinds.Select(kind => kind.EscalationTitle ?? kind.Name)));
         if (!changes.Resolved.IsEmpty)
             parts.Add($"{FormatNames(changes.Resolved.Select(diagnostic => diagnostic.Name))}: resolved");
         return string.Join("; ", parts);

@@ -50,7 +50,8 @@ public sealed class NotificationFailureTracker : IDiagnosticSource
             .Select(failing => new Diagnostic(
                 DiagnosticKinds.NotificationFailed, failing.Name,
                 $"Cannot deliver notifications to {failing.Name}: {failing.Problem}",
-                "Once that is fixed, `weightswarm notify test` retries immediately")
+                new RemedyAction(RemedyActionKind.TestNotifications, "notify test", "Send a test notification")
+                    .Suggest(command => $"Once that is fixed, {command} retries immediately", "Once that is fixed"))
             {
                 SinceMs = failing.SinceMs,
             });

@@ -58,9 +58,12 @@ internal static class NotificationScheduler
 
     private static bool ShouldRaise(
         Alert alert, ProblemNotification? before, NotificationTimings timings, long nowMs) =>
-        before is null || before.ResolvedMs > 0
+        before is null || before.ResolvedMs > 0 || HasEscalated(alert, before)
             || (alert.Diagnostic.Kind.Severity == Severity.Danger
                 && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs);
+
+    private static bool HasEscalated(Alert alert, ProblemNotification before) =>
+        alert.Diagnostic.Kind.EscalationTitle is not null && before.Text != alert.Text;
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
     private static long GetQuietPeriodMs(int timesSent, NotificationTimings timings) =>

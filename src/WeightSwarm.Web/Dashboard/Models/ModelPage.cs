@@ -20,7 +20,7 @@ namespace WeightSwarm.Web.Dashboard.Models;
 internal sealed class ModelPage(
     ModelCommandHandler models, ReplicationPlanHandler plans, ModelHealthHandler health,
     CommitFileVerificationCache proofs, StopSharingHandler stopSharing, NodeStore store, SwarmHandle swarm,
-    ModelLookup lookup, Clock clock) : IHttpRouteProvider
+    ModelLookup lookup, Clock clock, WithdrawalActions withdrawals) : IHttpRouteProvider
 {
     private const int MaxFiles = 300;
 
@@ -44,9 +44,10 @@ internal sealed class ModelPage(
         var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
+        var withdrawal = controls.IsOwner ? await withdrawals.RenderCardAsync(shown, cancellation) : Html.None;
         return new DashboardPage(name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
-            {ModelStatusHeadline.Render(show, copies, now)}
+            {ModelStatusHeadline.Render(show, copies, controls, now)}
             {Html.Each(ModelWarnings.ListOthers(named), other => Html.Of($"<p>Note: {other}.</p>"))}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
@@ -60,6 +61,7 @@ internal sealed class ModelPage(
             {ModelRequirementsSection.Render(show)}
             {ModelProvenanceSection.Render(
                 show, show.ProofKept ? proofs.GetOrStartCheck(commit) : null, copies?.Origin, now)}
+            {withdrawal}
             </div>
             """));
     }

@@ -1,5 +1,5 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 using WeightSwarm.Web.Dashboard.Sections;
@@ -11,8 +11,10 @@ internal static class ModelStatusHeadline
 {
     /// <param name="show">The result of <c>show</c>.</param>
     /// <param name="health">The result of <c>health</c>; null if only other nodes monitor the model.</param>
+    /// <param name="controls">Renders the remedy's buttons.</param>
     /// <param name="now">The current time.</param>
-    public static Html Render(ShowReply show, ModelHealth? health, DateTimeOffset now)
+    public static Html Render(
+        ShowReply show, ModelHealth? health, DashboardActionControls controls, DateTimeOffset now)
     {
         var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
         return Html.Of($"""
@@ -27,14 +29,16 @@ internal static class ModelStatusHeadline
                 : Html.Of($"<p>Next copy: {CopyProgressFormatter.Format(copy, now)}.</p>"))}
             {(health is not { CommitNotes.Count: > 0 } ? Html.None
                 : Html.Of($"<p>{ShellCommandMarkup.Inline(string.Join(". ", health.CommitNotes))}.</p>"))}
-            {(health?.GetWeightsRisk() != ModelLossRisk.Lost ? Html.None
-                : Html.Of($"<p>{ShellCommandMarkup.Inline(
-                    LostModelRemedy.Format(health.InfoHashV2, health.AwaitsHolders))}.</p>"))}
+            {RenderRemedy(health, controls)}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
                 health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
             </section>
             """);
     }
+
+    private static Html RenderRemedy(ModelHealth? health, DashboardActionControls controls) =>
+        health is { Verdict.Choices.Count: > 0 } && health.GetCondition() != ModelCondition.AtTarget
+            ? RemedyMarkup.Render(health.Verdict.Choices, controls) : Html.None;
 
     private static string GetCssClass(ModelLossRisk? risk) => risk switch
     {
@@ -47,19 +51,20 @@ internal static class ModelStatusHeadline
     private static string DescribeHealth(ModelHealth health)
     {
         var (counted, wanted) = (health.Counted, health.TargetCopies);
-        var state = health.GetRisk() switch
+        var state = health.GetCondition() switch
         {
             _ when health.WeightsRisk.Length > 0 =>
                 $"Its latest commit is not safe. The weights have {counted} of {wanted} copies.",
-            ModelLossRisk.Lost => "Some of this model's data has no usable copy left.",
-            ModelLossRisk.Checking => "It is being checked on a node's disks, and counts once it is verified.",
-            ModelLossRisk.Critical when counted == 0 => "A copy exists, but does not count.",
-            ModelLossRisk.Critical when counted == 1 => "Only one copy is left.",
-            ModelLossRisk.Safe =>
+            ModelCondition.Lost => "This model is lost: some of its data has no usable copy left.",
+            ModelCondition.Checking => "It is being checked on a node's disks, and counts once it is verified.",
+            ModelCondition.DiskMissing => "Some of its data is only on a missing disk.",
+            ModelCondition.Uncounted => "A copy exists, but does not count.",
+            ModelCondition.LastCopy => "Only one copy is left.",
+            ModelCondition.AtTarget =>
                 wanted == 1 ? "The target is one copy, and it exists." : $"The target of {wanted} copies is met.",
             _ => $"{counted} of {wanted} copies exist.",
         };
-        if (counted > 0)
+        if (counted > 0 && health.GetCondition() != ModelCondition.DiskMissing)
             state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
                 : health.Online == 0 ? " None is online."
                 : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
@@ -68,13 +73,12 @@ internal static class ModelStatusHeadline
         var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
         var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
             : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
-            : health.GetRisk() == ModelLossRisk.Checking ? ""
-            : counted >= wanted + health.Leaving || health.WantedByNobody.Length == 0 ? ""
-            : $" No node is making another copy: {health.WantedByNobody}.";
+            : health.DescribeObstacle() is { } obstacle ? $" {obstacle}." : "";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
             + (UnreachableNodeFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
     }
 
     private static string DescribeLocalShare(ModelInfo model) =>
-        $"{ModelShareFormatter.Format(model.SlicesHeld, model.Slices)} of it is on this machine";
+        LocalHoldingFormatter.DescribeUnavailable(model)
+        ?? $"{ModelShareFormatter.Format(model.SlicesHeld, model.Slices)} of it is on this machine";
 }

@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -71,12 +72,14 @@ internal static class ModelList
     private static string Describe(ModelRow row, DateTimeOffset now)
     {
         var (model, slices) = (row.Model, row.Read?.Slices ?? row.Model.SlicesHeld);
+        var unavailable = LocalHoldingFormatter.DescribeUnavailable(model);
         string[] facts =
         [
             ByteSize.Format(model.Bytes), model.Licence,
             model.Revision[..Math.Min(model.Revision.Length, RevisionLength)], model.Pinned ? "pinned" : "",
-            slices == 0 ? "" : $"{ModelShareFormatter.Format(slices, model.Slices)} here",
-            row.Read is null ? "" : $"verified {DashboardTimeFormatter.FormatAge(row.Read.ReadMs, now)}",
+            unavailable ?? (slices == 0 ? "" : $"{ModelShareFormatter.Format(slices, model.Slices)} here"),
+            row.Read is null || unavailable is not null ? ""
+                : $"verified {DashboardTimeFormatter.FormatAge(row.Read.ReadMs, now)}",
             row.Health?.NextCopy is { Running: true } copy
                 ? $"next copy: {CopyProgressFormatter.Format(copy, now)}" : "",
         ];
@@ -87,13 +90,18 @@ internal static class ModelList
     {
         if (model.WeightsRisk.Length > 0)
             return model.GetRisk() == ModelLossRisk.Lost ? "its latest commit is lost" : "fewer of its latest commit";
-        if (model.GetRisk() == ModelLossRisk.Lost) return "no complete copy is left";
-        if (model.GetRisk() == ModelLossRisk.Checking) return "being checked";
-        if (model.Counted == 0) return "no copy counts";
         var online = $"{model.Online} online";
-        if (model.Leaving > 0) return $"{model.Leaving} about to be deleted, {online}";
-        if (model.Counted == 1) return $"the last copy, {online}";
-        return model.Fetching > 0 ? $"{model.Fetching} downloading, {online}" : online;
+        return model.GetCondition() switch
+        {
+            ModelCondition.Lost => "lost: no complete copy is left",
+            ModelCondition.Checking => "being checked",
+            ModelCondition.DiskMissing => "only on a missing disk",
+            ModelCondition.Offline => "no copy online",
+            ModelCondition.Uncounted => "no copy counts",
+            ModelCondition.Leaving => $"{model.Leaving} about to be deleted, {online}",
+            ModelCondition.LastCopy => $"the last copy, {online}",
+            _ => model.Fetching > 0 ? $"{model.Fetching} downloading, {online}" : online,
+        };
     }
 
     private static Html RenderCopies(ModelRow row, DashboardActionControls controls) =>

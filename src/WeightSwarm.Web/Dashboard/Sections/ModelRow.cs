@@ -39,7 +39,9 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
             yield return $"This model {origin.Words}, so the network keeps extra copies";
         if (model.Missing is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
-        if (Risk == ModelLossRisk.Checking || (IsSingleCopyAccepted && model.Counted > 0)) yield break;
-        if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
+        // The warning about a model that cannot be restored has named its holders.
+        var isExplained = model.SlicesUnreachable > 0 && model.WantedByNobody.Length == 0;
+        if (isExplained || (IsSingleCopyAccepted && model.Counted > 0)) yield break;
+        if (model.DescribeObstacle() is { } obstacle) yield return obstacle;
     }
 }

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -26,11 +25,18 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private PlannerNodeTable Nodes => _counter.Nodes;
 
     /// <summary>Finds a model's first slice that no node can store, and returns why; null if there is none.</summary>
-    public PlacementFailure? Find(ModelView model)
+    public PlacementFailure? Find(ModelView model) => FindFirst(model, out _);
+
+    /// <summary>Like <see cref="Find(ModelView)"/>, and also returns that slice.</summary>
+    public PlacementFailure? FindFirst(ModelView model, out int slice)
     {
+        slice = 0;
         foreach (var run in ColocatedSliceRange.Split(model, Nodes.View))
-            if (Find(model, run.First) is { } why)
-                return why;
+        {
+            if (Find(model, run.First) is not { } why) continue;
+            slice = run.First;
+            return why;
+        }
         return null;
     }
 
@@ -47,11 +53,7 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         var awaitsFetch = tally.Counts.Claims > 0 && tally.Counts.Durable < model.GetTarget(Nodes.View.Policy);
         var isPlaced = tally.Need == 0 && !awaitsFetch;
         if (isPlaced || !hasSource) return null;
-        var obstacles = new IneligibleNodeCounts(_connectivity, GetSourcePaths(model, slice));
-        foreach (var claim in model.Claims)
-            if (claim.Slice == slice && Nodes.Find(claim.Node) is >= 0 and var claimant && Nodes.IsHolding(claimant)
-                && !IsProgressing(claim))
-                obstacles.TryRecordNoPath(claim.Node);
+        var obstacles = FindStalledFetches(model, slice);
         if (tally.Need == 0 && !obstacles.LacksPath) return null;
         if (HasCandidate(model.Entry, slice, obstacles)) return null;
         var sharesDomain = obstacles.SharesDomain || tally.Unlocated > 0;
@@ -65,7 +67,51 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         return HasCandidate(model.Entry, slice, new(_connectivity, GetSourcePaths(model, slice)));
     }
 
-    private bool HasCandidate(CatalogueEntry model, int slice, IneligibleNodeCounts obstacles)
+    /// <summary>Lists what keeps each member from taking a copy of a slice; empty if one of them can.</summary>
+    public IReadOnlyList<MemberObstacle> ListTakerObstacles(ModelView model, int slice)
+    {
+        _counter.TallySlice(model, slice);
+        var obstacles = FindStalledFetches(model, slice);
+        if (HasCandidate(model.Entry, slice, obstacles)) return [];
+        var overLimit = Nodes.View.OverLimit.Values.Where(node => node.DonatedBytes > 0);
+        return [.. obstacles.Members, .. overLimit.Select(node => new MemberObstacle(node, ObstacleKind.OverLimit))];
+    }
+
+    /// <summary>
+    /// Lists why the existing copies of a slice do not count. With <paramref name="includesCounted"/>, also lists the
+    /// model's holders that count, but are away or leaving.
+    /// </summary>
+    public IReadOnlyList<MemberObstacle> ListHolderObstacles(ModelView model, int slice, bool includesCounted)
+    {
+        var counter = new ModelReplicaCounter(Nodes, model);
+        counter.Count(slice, withOwnClaim: true);
+        var counted = model.Holders.Where((_, at) => counter.Statuses[at] == ReplicaCountingDecision.Counted)
+            .Select(holder => Nodes.View.FindMember(holder.Node)).OfType<NodeView>().ToList();
+        List<MemberObstacle> found = [];
+        foreach (var holder in model.Holders)
+        {
+            if (holder.Verified.IsEmpty || Nodes.View.FindMember(holder.Node) is not { } node) continue;
+            var isUncounted = holder.Verified.Contains(slice) && !counted.Exists(other => other.Id == node.Id);
+            if (!isUncounted && !includesCounted) continue;
+            var obstacle = MemberObstacle.FromMember(Nodes.View, node, Nodes.Now);
+            if (!holder.Unavailable.IsEmpty) obstacle ??= new MemberObstacle(node, ObstacleKind.DiskMissing);
+            if (isUncounted) obstacle ??= MemberObstacle.FromLocation(Nodes.View, node, counted);
+            if (obstacle is not null) found.Add(obstacle.Value);
+        }
+        return found;
+    }
+
+    private IneligibleNodes FindStalledFetches(ModelView model, int slice)
+    {
+        var obstacles = new IneligibleNodes(_connectivity, GetSourcePaths(model, slice));
+        foreach (var claim in model.Claims)
+            if (claim.Slice == slice && Nodes.Find(claim.Node) is >= 0 and var claimant && Nodes.IsHolding(claimant)
+                && !IsProgressing(claim))
+                obstacles.TryRecordNoPath(Nodes.Nodes[claimant]);
+        return obstacles;
+    }
+
+    private bool HasCandidate(CatalogueEntry model, int slice, IneligibleNodes obstacles)
     {
         var bytes = model.GetSliceBytes(slice);
         for (var node = 0; node < Nodes.Count; node++)
@@ -95,66 +141,68 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private bool IsProgressing(FetchClaim claim) => claim.ProgressAtMs > claim.StartedMs
         && Nodes.Now.MonotonicMs - claim.ProgressAtMs < Nodes.Timings.ProbeMs * Nodes.Timings.ProbeMisses;
 
-    /// <summary>Counts the reasons why nodes cannot store a model slice.</summary>
-    private sealed class IneligibleNodeCounts(NodeConnectivity connectivity, ConnectivityFlags sources)
+    /// <summary>Collects the reasons why nodes cannot store a model slice.</summary>
+    private sealed class IneligibleNodes(NodeConnectivity connectivity, ConnectivityFlags sources)
     {
-        private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
-        private int _total, _uncounted, _offline, _closed, _sameDomain, _unlocated, _noDonation, _full, _noPath;
+        public List<MemberObstacle> Members { get; } = [];
 
-        public bool LacksPath => _noPath > 0;
+        public bool LacksPath => Count(ObstacleKind.NoPath) > 0;
 
-        public bool SharesDomain => _sameDomain + _unlocated > 0;
+        public bool SharesDomain => Count(ObstacleKind.SharedLocation) + Count(ObstacleKind.Unlocated) > 0;
 
-        /// <summary>Counts a node that cannot connect to any node with the slice. Returns false if it can.</summary>
-        public bool TryRecordNoPath(NodeId node)
+        /// <summary>Records a node that cannot connect to any node with the slice. Returns false if it can.</summary>
+        public bool TryRecordNoPath(NodeView node)
         {
-            if (sources == ConnectivityFlags.None || connectivity.CanConnect(node, sources)) return false;
-            _total++;
-            _noPath++;
+            if (sources == ConnectivityFlags.None || connectivity.CanConnect(node.Id, sources)) return false;
+            Members.Add(new(node, ObstacleKind.NoPath));
             return true;
         }
 
         /// <summary>Records why a node cannot store the model slice. Returns false if it can.</summary>
         public bool TryRecord(PlannerNodeTable nodes, int node, CatalogueEntry model, long bytes)
         {
-            if (!nodes.Nodes[node].IsCounted) _uncounted++;
-            else if (nodes.AbsentMs[node] > 0) _offline++;
-            else if (nodes.FreeBytes[node] < 0) _closed++;
-            else if (nodes.Declines.FindRule(node, model) is { } rule) AddDecline(rule.DescribeWithReason());
-            else if (nodes.Nodes[node].IsUnlocated && nodes.FindOccupiedConflict(node, out _) >= 0) _unlocated++;
-            else if (nodes.FindOccupiedConflict(node, out _) >= 0) _sameDomain++;
-            else if (nodes.Nodes[node].DonatedBytes == 0) _noDonation++;
-            else if (nodes.FreeBytes[node] < bytes) _full++;
-            else return TryRecordNoPath(nodes.Ids[node]);
-            _total++;
+            var member = nodes.Nodes[node];
+            if (MemberObstacle.FromMember(nodes.View, member, nodes.Now) is { } general) Members.Add(general);
+            else if (nodes.FreeBytes[node] < 0) Members.Add(new(member, ObstacleKind.Closed));
+            else if (nodes.Declines.FindRule(node, model) is { } rule)
+                Members.Add(new(member, ObstacleKind.Declines, Rule: rule.DescribeWithReason()));
+            else if (nodes.FindOccupiedConflict(node, out var by) >= 0)
+                Members.Add(member.IsUnlocated ? new MemberObstacle(member, ObstacleKind.Unlocated)
+                    : new MemberObstacle(member, ObstacleKind.SharedLocation, nodes.Nodes[by]));
+            else if (member.DonatedBytes == 0) Members.Add(new(member, ObstacleKind.NoDonation));
+            else if (nodes.FreeBytes[node] < bytes) Members.Add(new(member, ObstacleKind.Full));
+            else return TryRecordNoPath(member);
             return true;
         }
 
         public string Describe()
         {
-            if (_total == 0) return "every known node already holds it or is fetching it";
+            if (Members.Count == 0) return "every known node already holds it or is fetching it";
             var parts = new List<string>();
-            Add(parts, _noPath, "cannot reach any copy", "cannot reach any copy");
-            if (_declined.Count > 0) parts.Add(DescribeDeclines());
-            Add(parts, _full, "is full", "are full");
-            Add(parts, _noDonation, "donates no space", "donate no space");
-            Add(parts, _sameDomain, "shares a location with an existing copy",
+            Add(parts, Count(ObstacleKind.NoPath), "cannot reach any copy", "cannot reach any copy");
+            if (Count(ObstacleKind.Declines) > 0) parts.Add(DescribeDeclines());
+            Add(parts, Count(ObstacleKind.Full), "is full", "are full");
+            Add(parts, Count(ObstacleKind.NoDonation), "donates no space", "donate no space");
+            Add(parts, Count(ObstacleKind.SharedLocation), "shares a location with an existing copy",
                 "share a location with an existing copy");
-            Add(parts, _unlocated, "is not known to be in another place", "are not known to be in another place");
-            Add(parts, _closed, "accepts no new parts", "accept no new parts");
-            Add(parts, _uncounted, "is blocked, unapproved or unconfirmed", "are blocked, unapproved or unconfirmed");
-            Add(parts, _offline, "is offline", "are offline");
-            return $"of {Plural.Format(_total, "other node", "other nodes")}, {string.Join(", ", parts)}";
+            Add(parts, Count(ObstacleKind.Unlocated), "is not known to be in another place",
+                "are not known to be in another place");
+            Add(parts, Count(ObstacleKind.Closed) + Count(ObstacleKind.Draining), "accepts no new parts",
+                "accept no new parts");
+            Add(parts, Members.Count(each => !each.Node.IsCounted), "is blocked, unapproved or unconfirmed",
+                "are blocked, unapproved or unconfirmed");
+            Add(parts, Count(ObstacleKind.Offline) + Count(ObstacleKind.Gone), "is offline", "are offline");
+            return $"of {Plural.Format(Members.Count, "other node", "other nodes")}, {string.Join(", ", parts)}";
         }
 
-        private void AddDecline(string description) =>
-            _declined[description] = _declined.GetValueOrDefault(description) + 1;
+        // The members whose copies would not count are summed up separately.
+        private int Count(ObstacleKind kind) => Members.Count(each => each.Kind == kind && each.Node.IsCounted);
 
         private string DescribeDeclines()
         {
-            var all = _declined.Values.Sum();
-            var byFrequency = _declined.OrderByDescending(d => d.Value).ThenBy(d => d.Key, StringComparer.Ordinal)
-                .ToList();
+            var all = Count(ObstacleKind.Declines);
+            var byFrequency = Members.Where(each => each.Kind == ObstacleKind.Declines).CountBy(each => each.Rule)
+                .OrderByDescending(d => d.Value).ThenBy(d => d.Key, StringComparer.Ordinal).ToList();
             var reasons = byFrequency.Take(MaxReasons).Select(d => $"{d.Value} by {d.Key}").ToList();
             var rest = byFrequency.Skip(MaxReasons).Sum(d => d.Value);
             if (rest > 0) reasons.Add($"{rest} by other rules");

@@ -126,7 +126,7 @@ public sealed class ReachabilityDiagnosticsTests
         var view = CreateSubnets(Overlay, Overlay, Overlay).SeenBy(1);
         var (founder, member) = (SharedSubnetCheck.Check(view, Now, true)!, SharedSubnetCheck.Check(view, Now, false)!);
         Assert.Contains("3 of the 3 nodes", founder.Text, StringComparison.Ordinal);
-        Assert.Equal(("weightswarm network members", ""), (founder.Command, member.Command));
+        Assert.Equal(("weightswarm network members", founder.Command), (founder.Command, member.Command));
         Assert.Contains($"`{Command}`. Copies in one home", founder.Remedy, StringComparison.Ordinal);
         Assert.Contains(Command, member.Remedy, StringComparison.Ordinal);
         var atRisk = ModelDiagnostics.CheckModels(PeerReachability.FromView(view, Now), isFounder: true);

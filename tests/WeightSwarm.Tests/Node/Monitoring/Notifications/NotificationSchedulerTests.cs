@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
@@ -97,6 +98,14 @@ public sealed class NotificationSchedulerTests
         Assert.Equal("+model-at-risk", message);
         Assert.Equal(
             "org/b", _history.Diagnostics.Single(diagnostic => diagnostic.NotifiedMs == _history.SentMs).About);
+    }
+
+    [Fact]
+    public void LossOfALastCopy_NotifiesAgain_AndResolvesNothing()
+    {
+        Run(Hour, _ => [AtRisk("org/a")]);
+        var lost = AtRisk("org/a") with { Kind = ModelRiskMessages.GetKind(ModelCondition.Lost, 1) };
+        Assert.Equal(["+model-at-risk"], Run(24 * Hour, _ => [lost]));
     }
 
     [Fact]

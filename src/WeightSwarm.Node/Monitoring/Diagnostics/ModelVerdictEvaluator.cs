@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Node.State.Diagnostics;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Decides each model's <see cref="ModelVerdict"/>. Valid for one snapshot. Not thread-safe.</summary>
+/// <param name="reach">The snapshot.</param>
+/// <param name="context">This node's rights.</param>
+/// <param name="hasMoved">Tells whether a model recently came from another network.</param>
+public sealed class ModelVerdictEvaluator(
+    PeerReachability reach, AdviceContext context, Func<Hash256, bool>? hasMoved = null)
+{
+    private readonly UnplaceableSliceFinder _placement = new(reach.View, reach.Now, reach.Connectivity);
+    private readonly ObstacleRemedies _remedies = new(reach, context);
+
+    /// <summary>Decides the verdict on a model, given its rating in the same snapshot.</summary>
+    public ModelVerdict Decide(ModelView model, ModelHealth health)
+    {
+        var isDiskMissing = health.Unreachable.Slices > 0
+            && health.Unreachable.Holders.All(holder => holder.Reason == UnreachableReason.DiskMissing);
+        var condition = ModelVerdict.Classify(
+            health.WeightsRisk, (health.Counted, health.Online, health.Leaving, health.Target), isDiskMissing);
+        var hasSlices = health.Entry.Slices > 0;
+        var failure = _placement.FindFirst(model, out var failedSlice);
+        var hasSpareNode = hasSlices && _placement.HasCandidate(model, health.WorstSlice);
+        var verdict = new ModelVerdict(condition, "", RemedyList.None, failure, hasSpareNode);
+        if (!hasSlices || condition == ModelCondition.Checking) return verdict;
+
+        var hasSource = condition < ModelCondition.Offline;
+        var lacksTaker = hasSource && (failure is not null || (!hasSpareNode && model.Claims.IsEmpty));
+        var isScarce = health.Expected < health.Needed;
+        if (!lacksTaker && !isScarce) return verdict;
+
+        var slice = failure is null ? health.WorstSlice : failedSlice;
+        List<MemberObstacle> obstacles = [.. _placement.ListHolderObstacles(model, slice, includesCounted: isScarce)];
+        if (lacksTaker) obstacles.AddRange(_placement.ListTakerObstacles(model, slice));
+        obstacles = [.. obstacles.DistinctBy(obstacle => obstacle.Node.Id)];
+        return verdict with
+        {
+            Obstacle = ObstacleFormatter.Describe(reach.View, obstacles),
+            Remedies = condition == ModelCondition.Lost ? SuggestRecovery(model)
+                : _remedies.Suggest(obstacles, lacksTaker),
+        };
+    }
+
+    private RemedyList SuggestRecovery(ModelView model) => LostModelRemedy.Format(
+        $"{model.Entry.ModelId}", hasMoved?.Invoke(model.Entry.ModelId) == true, model.Entry.Model, context.CanCurate);
+}

@@ -1,0 +1,61 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Node.State.Diagnostics;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Names the members that provide no copy, and what stops each.</summary>
+public static class ObstacleFormatter
+{
+    /// <summary>The most members that are named for one reason.</summary>
+    internal const int MaxNamed = 3;
+
+    private const int MaxReasons = 4;
+
+    /// <summary>Returns a clause such as "ben (ID) awaits approval; cat (ID) is offline"; empty for none.</summary>
+    public static string Describe(SwarmView view, IEnumerable<MemberObstacle> obstacles)
+    {
+        var reasons = obstacles.GroupBy(each => (each.Kind, each.Neighbour?.Id, each.Rule))
+            .OrderBy(reason => reason.Key.Kind).ToList();
+        var clauses = reasons.Take(MaxReasons).Select(reason =>
+            $"{FormatNames(view, [.. reason.Select(each => each.Node)])} " +
+            DescribeReason(view, reason.First(), isOne: reason.Count() == 1)).ToList();
+        var rest = reasons.Skip(MaxReasons).Sum(reason => reason.Count());
+        if (rest > 0) clauses.Add($"{rest} more cannot for other reasons");
+        return string.Join("; ", clauses);
+    }
+
+    internal static string FormatNames(SwarmView view, IReadOnlyList<NodeView> nodes) =>
+        SentenceFormatter.JoinFirst([.. nodes.Take(MaxNamed).Select(node => FormatName(view, node))])
+        + (nodes.Count > MaxNamed ? $" and {nodes.Count - MaxNamed} more" : "");
+
+    internal static string FormatName(SwarmView view, NodeView node) => node.Id == view.Self ? "this node"
+        : (node.Name.Length == 0 ? "node " : "") + NodeName.Format(node.Name, $"{node.Id}");
+
+    /// <summary>Names members on a button, where an id is shown only for lack of a name.</summary>
+    internal static string FormatLabel(IEnumerable<NodeView> nodes) =>
+        SentenceFormatter.JoinFirst([.. nodes.Select(node => node.Name.Length > 0 ? node.Name : node.Id.ShortId)]);
+
+    private static string DescribeReason(SwarmView view, MemberObstacle obstacle, bool isOne)
+    {
+        var (be, have, ending) = isOne ? ("is", "has", "s") : ("are", "have", "");
+        return obstacle.Kind switch
+        {
+            ObstacleKind.DiskMissing => $"{have} a missing disk",
+            ObstacleKind.Unapproved => $"await{ending} approval",
+            ObstacleKind.Unconfirmed => $"{have} an unconfirmed location",
+            ObstacleKind.OverLimit => $"{be} over the limit of nodes in one location",
+            ObstacleKind.NoPath => "cannot reach any copy",
+            ObstacleKind.NoDonation => $"donate{ending} no space",
+            ObstacleKind.Full => $"{be} full or paused",
+            ObstacleKind.Closed => $"accept{ending} no new copies",
+            ObstacleKind.Offline => $"{be} offline",
+            ObstacleKind.SharedLocation => $"share{ending} a location with {FormatName(view, obstacle.Neighbour!)}",
+            ObstacleKind.Unlocated => $"{be} not known to be in another location",
+            ObstacleKind.Declines => $"decline{ending} the model (by {obstacle.Rule})",
+            ObstacleKind.Draining => $"{be} draining",
+            ObstacleKind.Blocked => $"{be} blocked",
+            _ => $"{have} been offline for too long",
+        };
+    }
+}
