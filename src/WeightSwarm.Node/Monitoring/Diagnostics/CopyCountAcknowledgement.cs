@@ -30,13 +30,18 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, stri
             DiagnosticKinds.FewCopies, "",
             $"The nodes can hold only {Plural.Format(nodes, "copy", "copies")} of each model, and no node can take " +
             "over if one leaves. You have acknowledged that; the loss of a copy is still reported",
-            $"To report it as a problem again: `{CopyCountAcknowledgement.FewCopiesCommand} --undo`")
+            Undo(RemedyActionKind.AcceptFewCopies, "few-copies")
+                .Suggest(command => $"To report it as a problem again: {command}"))
         : new(
             DiagnosticKinds.SingleCopy, "",
             "This node is alone in its network, so a model is lost if its disk fails. You have acknowledged that; " +
             "damage and loss are still reported" + (portAdvice.Length == 0 ? ""
                 : $". If someone has tried to join with an invite, their node cannot reach this one. {portAdvice}"),
-            "To report single copies as a problem again: `weightswarm acknowledge single-copy --undo`");
+            Undo(RemedyActionKind.AcceptSingleCopy, "single-copy")
+                .Suggest(command => $"To report single copies as a problem again: {command}"));
+
+    private static RemedyAction Undo(RemedyActionKind kind, string name) =>
+        new(kind, $"acknowledge {name} --undo", "Report it as a problem again") { Value = "undo" };
 }
 
 /// <summary>
