@@ -30,6 +30,7 @@ public sealed class SwarmCore
     private readonly PlanningScheduler _plan;
     private readonly AuditCoordinator _audits;
     private readonly TickScheduler _ticks;
+    private readonly StopNoticePublisher _stopNotice;
 
     /// <summary>Creates the protocol state machine, with no records yet.</summary>
     public SwarmCore(SwarmCoreDependencies parts, Instant now)
@@ -40,6 +41,7 @@ public sealed class SwarmCore
         _plan = new PlanningScheduler(_parts);
         _audits = new AuditCoordinator(_parts);
         _ticks = new TickScheduler(_parts, _plan, _audits);
+        _stopNotice = new StopNoticePublisher(_parts);
     }
 
     /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
@@ -77,6 +79,7 @@ public sealed class SwarmCore
             case CoreInput.BootstrapRequested bootstrap: AddBootstrapAddresses(bootstrap, now); break;
             case CoreInput.NetworkInterfaceChanged: gossip.OnInterfaceChanged(); break;
 
+            case CoreInput.ShutdownStarted: _stopNotice.Announce(); break;
             case CoreInput.SavedPeersLoaded remembered: RestoreEarlierRun(remembered.Run, now); break;
             case CoreInput.RecordsRestored restored: _incoming.Restore(restored.Envelopes, now); break;
             case CoreInput.SavedAuditResultsLoaded kept: _audits.Restore(kept); break;
@@ -169,6 +172,7 @@ public sealed class SwarmCore
         if (Charter is null) return;
         _parts.Buckets.Update(now);
         _parts.Node.Update(now);
+        _stopNotice.Update();
         _parts.Locations.Update(now);
         _parts.OwnDiskCheck.Update(now);
         _parts.DiskChecks.Update(now);
@@ -248,6 +252,8 @@ public sealed class SwarmCore
     public PeerReachability? GetReachability(Instant now) => Snapshot.GetReachability(now);
 
     internal long AwakeSinceMs => _parts.Health.AwakeSinceMs;
+
+    internal ImmutableSortedDictionary<NodeId, long> Stopped => _parts.Liveness.Stopped;
 
     /// <summary>This node's id.</summary>
     public NodeId Self => _parts.Self;

@@ -13,6 +13,7 @@ namespace WeightSwarm.Core.Swarm;
 public sealed class SwarmSnapshot(SwarmCore core) : SwarmStatus(core)
 {
     private readonly long _awakeSinceMs = core.AwakeSinceMs;
+    private readonly ImmutableSortedDictionary<NodeId, long> _stopped = core.Stopped;
 
     // Needed only by a node without peers.
     private readonly ImmutableArray<(NodeId Node, long SinceMs)> _unheard = core.Peers.Any() ? []
@@ -46,6 +47,7 @@ public sealed class SwarmSnapshot(SwarmCore core) : SwarmStatus(core)
     public PeerReachability? GetReachability(Instant now)
     {
         if (View is not { } view) return null;
+        view = MarkStoppedNodesAbsent(view);
         var silenceMs = view.Policy.Timings.ProbeMs * view.Policy.Timings.ProbeMisses;
         var awakeMs = now.MonotonicMs - _awakeSinceMs;
         if (Peers.IsEmpty && awakeMs > silenceMs)
@@ -61,5 +63,16 @@ public sealed class SwarmSnapshot(SwarmCore core) : SwarmStatus(core)
             RelayedPeers = Peers.Where(peer => peer.IsRelayed).Select(peer => peer.Peer),
         };
         return new PeerReachability(view, connectivity, now) { AwakeMs = awakeMs };
+    }
+
+    private SwarmView MarkStoppedNodesAbsent(SwarmView view)
+    {
+        foreach (var (id, sinceMs) in _stopped)
+        {
+            var isRunning = id == Self || Peers.Any(peer => peer.Peer == id);
+            if (!isRunning && view.Nodes.GetValueOrDefault(id) is { AbsentSinceMs: null } node)
+                view = view with { Nodes = view.Nodes.SetItem(id, node with { AbsentSinceMs = sinceMs }) };
+        }
+        return view;
     }
 }

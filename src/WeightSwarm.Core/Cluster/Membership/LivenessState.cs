@@ -32,6 +32,17 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     /// <summary>Nodes that seem silent to this node or to one of their monitors. All others are online.</summary>
     public IReadOnlyCollection<NodeId> Suspects => _suspects;
 
+    /// <summary>
+    /// The nodes that have announced their own shutdown, and when each notice arrived. Only reports use it: a notice is
+    /// no vote, so that a restart does not start repairs.
+    /// </summary>
+    public ImmutableSortedDictionary<NodeId, long> Stopped { get; private set; } =
+        ImmutableSortedDictionary<NodeId, long>.Empty;
+
+    /// <summary>Records a node's stop notice, or its end if <paramref name="sinceMs"/> is null.</summary>
+    public void SetStopped(NodeId node, long? sinceMs) =>
+        Stopped = sinceMs is { } atMs ? Stopped.SetItem(node, atMs) : Stopped.Remove(node);
+
     /// <summary>Records that a node was alive at a monotonic time, as shown by a frame or a signed record.</summary>
     public void MarkAlive(NodeId node, long atMs) => MarkAlive(GetNode(node), atMs);
 

@@ -53,6 +53,9 @@ public sealed record TimingProfile
     public required long NightMs { get; init; }
     /// <summary>A replica counts as online if its node was seen within this window.</summary>
     public required long OnlineMs { get; init; }
+    /// <summary>Lifetime of a node's notice that it has stopped. It covers failure detection and clock skew.</summary>
+    public required long StopNoticeMs { get; init; }
+
     /// <summary>Interval between liveness probes of a monitored node.</summary>
     public required long ProbeMs { get; init; }
     /// <summary>Number of consecutive failed liveness checks before a node is reported down.</summary>
@@ -238,6 +241,7 @@ public sealed record TimingProfile
         RecentMs = Day,
         NightMs = 16 * Hour,
         OnlineMs = 15 * Minute,
+        StopNoticeMs = 30 * Minute,
         ProbeMs = Minute,
         ProbeMisses = 3,
         LagMs = Second,
@@ -311,6 +315,7 @@ public sealed record TimingProfile
         RecentMs = 8 * Second,
         NightMs = 6 * Second,
         OnlineMs = 3 * Second,
+        StopNoticeMs = 30 * Second,
         ProbeMs = Second,
         ProbeMisses = 3,
         LagMs = Second,

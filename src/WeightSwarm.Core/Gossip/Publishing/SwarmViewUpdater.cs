@@ -15,6 +15,11 @@ internal sealed class SwarmViewUpdater(
     public void OnAccepted(Record record, Instant now)
     {
         views.OnAccepted(record, now);
+        if (IsSelfObservation(record))
+        {
+            var hasStopped = RecordBodyCodec.ReadObservation(record).Stopped;
+            liveness.SetStopped(record.Author, hasStopped ? now.MonotonicMs : null);
+        }
         if (record.Kind == RecordKind.Charter) OnRemoved(records.DropUnauthorised(), now);
         OnRemoved(records.DropOldProposals(record), now);
     }
@@ -32,10 +37,14 @@ internal sealed class SwarmViewUpdater(
     public void OnRemoved(Record record, Instant now)
     {
         views.OnExpired(record, now);
+        if (IsSelfObservation(record)) liveness.SetStopped(record.Author, null);
         if (record.Kind == RecordKind.Observation)
             liveness.RemoveObservation(record.Author, new NodeId(RecordBodyCodec.GetModel(record)));
         outbox.Add(new CoreOutput.DeleteRecordRequest(record));
     }
+
+    private static bool IsSelfObservation(Record record) =>
+        record.Kind == RecordKind.Observation && RecordBodyCodec.GetModel(record) == record.Author.Hash;
 
     private void OnRemoved(IEnumerable<Record> removed, Instant now)
     {

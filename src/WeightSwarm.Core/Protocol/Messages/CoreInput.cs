@@ -73,6 +73,9 @@ public abstract record CoreInput
     /// <summary>The interface that carries all traffic has gone down, come up or changed its addresses.</summary>
     public sealed record NetworkInterfaceChanged : CoreInput;
 
+    /// <summary>The daemon is shutting down, and is about to close its streams.</summary>
+    public sealed record ShutdownStarted : CoreInput;
+
     /// <summary>
     /// Untrusted peer addresses from the DHT. Of those that have never responded, at most 32 are kept, and each is
     /// dialled at most twice.

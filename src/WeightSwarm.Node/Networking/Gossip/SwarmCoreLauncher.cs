@@ -15,8 +15,11 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 public sealed class SwarmCoreLauncher(
     NodeKey key, NodeStore store, SwarmHandle swarm, NodeDescriptionPublisher description, NodeRandomness random,
-    DaemonOptions options, Clock clock) : IHostedService
+    GossipStreamTable streams, DaemonOptions options, Clock clock) : IHostedService
 {
+    // Neither an unresponsive peer nor a failed event loop may hold up the shutdown.
+    private static readonly TimeSpan _stopNoticeTimeout = TimeSpan.FromSeconds(1);
+
     internal NodeId Self => key.Id;
 
     /// <inheritdoc/>
@@ -26,8 +29,20 @@ public sealed class SwarmCoreLauncher(
         return ResumeAsync();
     }
 
-    /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Tells the peers that this node is stopping. The event loop and the streams stop later.</summary>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        if (swarm.Current is not { Charter: not null, Peers.IsEmpty: false }) return;
+        await AnnounceStopAsync(cancellationToken).WaitAsync(_stopNoticeTimeout, clock.Time, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task AnnounceStopAsync(CancellationToken cancellation)
+    {
+        swarm.Post(new CoreInput.ShutdownStarted());
+        await swarm.FlushAsync(cancellation);
+        await streams.CloseAllAsync("the daemon is stopping", clock.Time);
+    }
 
     /// <summary>Announces this node's departure from its network, and stops the core.</summary>
     internal Task LeaveAsync() => swarm.StopCoreAsync(core => UnsignedRecord.SignAll(

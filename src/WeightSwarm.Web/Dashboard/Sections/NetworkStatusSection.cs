@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
@@ -16,7 +17,10 @@ internal static class NetworkStatusSection
     private const int MaxShown = 6;
 
     /// <summary>Returns this node and the first few others, starting with those whose copies count.</summary>
-    public static List<MemberSummary> ListMembers(SwarmSnapshot? snapshot) => snapshot?.View is not { } view ? [] :
+    public static List<MemberSummary> ListMembers(SwarmSnapshot? snapshot) =>
+        snapshot?.GetReachability(snapshot.Now)?.View is { } view ? ListMembers(snapshot, view) : [];
+
+    private static List<MemberSummary> ListMembers(SwarmSnapshot snapshot, SwarmView view) =>
     [
         .. view.Nodes.Values.OrderBy(node => (node.Id != view.Self, node.Standing != MemberStanding.Counted))
             .Take(MaxShown).Select(node => new MemberSummary(
