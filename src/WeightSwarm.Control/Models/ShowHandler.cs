@@ -15,7 +15,7 @@ namespace WeightSwarm.Control.Models;
 /// <summary>Handles <c>show</c> and <c>proposals show</c>. Unlike the dashboard, they also find proposals.</summary>
 public sealed class ShowHandler(
     ModelCommandHandler models, ModelProposalService service, ProposalHandler proposals, ProposalReviews reviews,
-    RestoreMetadataSource metadata, SwarmHandle swarm, OutsiderReachDiagnostics outsiders, ModelFileLookup files)
+    RestoreMetadataSource metadata, SwarmHandle swarm, PortDiagnostics ports, ModelFileLookup files)
     : IControlHandler
 {
     /// <inheritdoc/>
@@ -39,7 +39,7 @@ public sealed class ShowHandler(
     private async Task<ShowReply> ShowModelAsync(ShowRequest request, CancellationToken cancellation)
     {
         var reply = await models.ShowAsync(request, cancellation);
-        reply.LinkNote = outsiders.Find(swarm.Current)?.ToString() ?? "";
+        reply.LinkNote = ports.FindOutsiderNote(swarm.Current)?.ToString() ?? "";
         var name = reply.Model.Name;
         if (reply.Model.GetState() != ModelState.Proposed && await reviews.MayResolveAsync(name, cancellation))
             reply.Notes.Add("warning: this is not the open proposal of the same name; " +

@@ -38,7 +38,7 @@ internal static class ExampleOverview
             NodesKnown = 3,
             NodesOnline = 3,
             ModelsHeld = (uint)held.Count,
-            Reach = new(),
+            Inbound = new() { Summary = "Other nodes can connect to you." },
             Traffic = new() { Up = 4_200_000, Down = 18_000 },
         };
         node.Donations.Add(

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -16,7 +17,8 @@ public sealed record InviteWithNotes(NetworkInvite Invite, HostAndPort? At, stri
 
 /// <summary>Creates invites with addresses of this node and of other members.</summary>
 public sealed class InviteBuilder(
-    DaemonOptions options, SwarmHandle swarm, AdvertisedEndpoints endpoints, HostNameResolver names, Clock clock)
+    DaemonOptions options, SwarmHandle swarm, AdvertisedEndpoints endpoints, HostNameResolver names, Clock clock,
+    PortDiagnostics ports)
 {
     private const int MaxAddresses = 4;
 
@@ -28,7 +30,7 @@ public sealed class InviteBuilder(
         await ResolveAnnouncedHostAsync(cancellation);
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         var invite = new NetworkInvite(snapshot.Network, Select(snapshot));
-        return new InviteWithNotes(invite, endpoints.AnnouncedName, GetWarning(invite, snapshot.PublicIPv4));
+        return new InviteWithNotes(invite, endpoints.AnnouncedName, GetWarning(invite, snapshot));
     }
 
     /// <summary>
@@ -76,12 +78,13 @@ public sealed class InviteBuilder(
         }
     }
 
-    private string GetWarning(NetworkInvite invite, IPAddress? observed)
+    private string GetWarning(NetworkInvite invite, SwarmSnapshot snapshot)
     {
         if (endpoints.AnnouncedName is { } name && endpoints.AnnouncedAddresses.Count == 0)
             return $"The announced host {name.Host} does not resolve on this machine, so the invite lacks its " +
                 "address. Check the name in --announce-host (network.announce-host).";
-        if (options.IsLoopbackOnly || invite.Addresses.Any(IsPublic)) return "";
+        if (options.IsLoopbackOnly || invite.Addresses.Any(IsPublic))
+            return ports.GetVerdict(snapshot, snapshot.GetReachability(clock.Now)).InviteWarning;
         var problem = invite.Addresses.IsEmpty
             ? "This invite contains no address, because this machine has no network connection that the daemon may use."
             : $"This invite contains only private addresses ({string.Join(", ", invite.Addresses)}), which work only " +
@@ -89,6 +92,7 @@ public sealed class InviteBuilder(
         if (ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost && options.AnnouncedHost.Length == 0)
             problem += " Other machines cannot reach an address on a container's own network: use host " +
                 "networking, or set WEIGHTSWARM_ANNOUNCE_HOST to the name or address of the host.";
+        var observed = snapshot.PublicIPv4;
         var host = observed is not null && IpAddressPrefix.IsPublic(observed) ? $"{observed}" : "YOUR-PUBLIC-ADDRESS";
         return $"{problem} To be reachable from elsewhere, this machine needs {DescribeForwarding(endpoints)} " +
             "forwarded by its router, unless UPnP does that. Others then find it through the DHT, or by adding " +

@@ -1,14 +1,54 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one, or only through a proxy.</summary>
-internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints, ReachabilityTracker reachability)
+public sealed class PortDiagnostics(
+    AdvertisedEndpoints endpoints, ReachabilityTracker reachability, BandwidthLimiter bandwidth, DaemonOptions options)
     : IDiagnosticSource
 {
-    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) => [.. CheckProxy(), .. CheckPorts(snapshot)];
+    /// <inheritdoc/>
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
+        CheckPorts(GetVerdict(snapshot, snapshot?.Reach)) is { } note ? [.. CheckProxy(), note] : CheckProxy();
+
+    /// <summary>Collects the evidence. Both arguments are null for a node without a network.</summary>
+    public InboundVerdict GetVerdict(SwarmStatus? status, PeerReachability? members) => new()
+    {
+        IsLoopbackOnly = options.IsLoopbackOnly,
+        IsJoining = status is { Charter: null },
+        HasOtherMembers = status is not null && status.Nodes.Keys.Any(node => node != status.Self),
+        HasBeenDialled = status is { HasBeenDialled: true },
+        IsBehindNat = status is { IsBehindNat: true },
+        HasPublicRoute = HasPublicRoute(status),
+        ServesOutsiders = status is { Charter.Policy.IsPrivate: false, Held.IsEmpty: false },
+        MappedPort = reachability.Current.ExternalPort,
+        Ports = endpoints.OutsidePorts,
+        Members = members,
+    };
+
+    /// <summary>Returns the note that outsiders probably cannot download from a lone public node, or null.</summary>
+    public Diagnostic? FindOutsiderNote(SwarmStatus? status) =>
+        GetVerdict(status, members: null) is { ExcludesOutsiders: true } verdict ? CheckPorts(verdict) : null;
+
+    private bool HasPublicRoute(SwarmStatus? status)
+    {
+        if (options.IsLoopbackOnly || status is { IsBehindNat: true }) return false;
+        if (status is { HasBeenDialled: true, PublicIPv4: { } seen } && IpAddressPrefix.IsPublic(seen)) return true;
+        var state = reachability.Current;
+        // A router with a private address is itself behind another NAT.
+        var isMapped = state.ExternalTorrentPort is not null
+            && (state.RouterAddress is null || IpAddressPrefix.IsPublic(state.RouterAddress));
+        var addresses = endpoints.GetInterfaceGossipAddresses().Concat(endpoints.GetAnnouncedGossipAddresses());
+        return isMapped || bandwidth.Engines.HasCallerFromInternet
+            || addresses.Any(endpoint => IpAddressPrefix.IsPublic(endpoint.Address));
+    }
 
     private IEnumerable<Diagnostic> CheckProxy()
     {
@@ -20,18 +60,38 @@ internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints, Reachabilit
                 "Create the container again with network_mode: host in place of ports, or with --network host");
     }
 
-    private IEnumerable<Diagnostic> CheckPorts(DiagnosticSnapshot? snapshot)
+    private Diagnostic? CheckPorts(InboundVerdict verdict)
     {
-        if (snapshot is not { IsBehindNat: true }) return [];
-        var isRelayed = snapshot.Reach?.IsRelayAvailable == true;
-        var (outside, local) = (endpoints.OutsidePorts, endpoints.LocalPorts);
-        var found = isRelayed ? CreateRelayed(outside.Gossip, outside.Torrent)
-            : CreatePortsClosed(outside.Gossip, outside.Torrent, local);
-        return [ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost
-            ? found with { Remedies = SuggestPublishing(isRelayed, outside, local) } : found];
+        var note = CreateNote(verdict, endpoints.LocalPorts);
+        var isBridged = ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost;
+        return note is null || !isBridged ? note : note with
+        {
+            Remedies = SuggestPublishing(verdict.State == InboundState.Relayed, verdict.Ports, endpoints.LocalPorts),
+        };
     }
 
-    internal static string SuggestPublishing(
+    internal static Diagnostic? CreateNote(InboundVerdict verdict, (int Gossip, int Torrent) local) => verdict switch
+    {
+        { ExcludesOutsiders: true } => CreateOutsiderNote(verdict.PortList),
+        { State: InboundState.Relayed } => CreateRelayed(verdict.Ports.Gossip, verdict.Ports.Torrent),
+        { State: InboundState.OutgoingOnly } => CreatePortsClosed(
+            verdict.PortList, local,
+            "Outgoing connections are enough for this node to work, but no node forwards for it, so it cannot reach " +
+            "other nodes whose ports are closed too"),
+        { State: InboundState.AllClosed } => CreatePortsClosed(
+            verdict.PortList, local,
+            "No other node with open ports is online, so nodes in different homes cannot connect or join"),
+        _ => null,
+    };
+
+    private static Diagnostic CreateOutsiderNote(string ports) => new(
+        DiagnosticKinds.PortsClosed with { Brief = "outsiders probably cannot connect" }, "",
+        "Outsiders probably cannot connect to this node to download its models: it has only private addresses, " +
+        "the router has mapped no public port, and nobody has connected from the internet since it started",
+        $"Forward the ports {ports} on the router, and open them in this machine's firewall. The first download " +
+        "from outside ends this note");
+
+    private static string SuggestPublishing(
         bool isRelayed, (int Gossip, int Torrent) outside, (int Gossip, int Torrent) local) =>
         $"{(isRelayed ? "No action is needed. For direct transfers, publish" : "Publish")} these ports from the " +
         $"container, as in -p {outside.Gossip}:{local.Gossip} -p {outside.Torrent}:{local.Torrent} " +
@@ -46,11 +106,9 @@ internal sealed class PortDiagnostics(AdvertisedEndpoints endpoints, Reachabilit
         "No action is needed. For direct transfers, forward these ports on the router and open them in this " +
         "machine's firewall");
 
-    internal static Diagnostic CreatePortsClosed(int gossip, int torrent, (int Gossip, int Torrent) local) => new(
+    private static Diagnostic CreatePortsClosed(string ports, (int Gossip, int Torrent) local, string effect) => new(
         DiagnosticKinds.PortsClosed, "",
-        $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
-        "from outside. Outgoing connections are enough for this node to work, but no node forwards for it, so it " +
-        "cannot reach other nodes whose ports are closed too",
+        $"Other nodes cannot connect to this one: the ports {ports} are closed from outside. {effect}",
         $"Open them in this machine's firewall, for example with `sudo ufw allow {local.Gossip}/tcp && sudo ufw " +
         $"allow {local.Torrent}`, and forward them on the router (by UPnP or manually). They are tested again with " +
         "each new connection, and immediately after " +

@@ -2,7 +2,6 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -37,19 +36,8 @@ internal static class NetworkStatusSection
             <li class="presence {(member.IsOnline ? "online" : "away")}"><bdi>{member.Label}</bdi><p class="small">{(
                 member.IsOnline ? "online" : "offline")} · {ByteSize.Format(member.DonatedBytes)} donated</p></li>
             """))}<li><a href="/members">All nodes</a></li></ul>
-        <p class="small">{DescribeReachability(node)}{(node.Reach is not { UnreachableHolders.Count: > 0 } ? ""
+        <p class="small">{node.Inbound?.Summary}{(node.Reach is not { UnreachableHolders.Count: > 0 } ? ""
             : $" You cannot reach {UnreachableNodeFormatter.FormatHolders(node)}.")}</p>
         {controls.Button("invite", "Invite someone", "weightswarm invite")}
         """);
-
-    private static string DescribeReachability(StatusReply node) =>
-        node.Reach is null ? "This node is set up for testing, and reaches only nodes on this machine."
-        : node.NodesOnline == 0 && node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.NobodyOnline.Name)
-            ? "No other node can be reached."
-        : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
-            ? node.Reach.RelayAvailable ? "Your ports are closed, so some nodes connect to you through a third one."
-                : "Other nodes cannot connect to you."
-                    + (node.Reach.UnreachableHolders.Count == 0 ? " Your outgoing connections are enough." : "")
-        : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
-        : "Other nodes can connect to you.";
 }

@@ -58,6 +58,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
         ["domains"] = "subnet node",
         ["standing"] = "missing few safe shared proposed unknown",
         ["liveness"] = "online away missing lost",
+        ["reachability"] = "reachable closed no-member untested loopback",
         ["action"] = "take fetch wait keep blocked release",
         ["urgency"] = "U0 U1 U2 U3 none",
         ["fault"] = "wrong hole cut missing not-a-file unreadable refused",

@@ -158,18 +158,6 @@ public sealed class SetupTests : IDisposable
     public void SuggestedSize_IsHalfTheFreeSpace_RoundedDown(long free, string size) =>
         Assert.Equal(size, DiskSpaceDonationStep.SuggestSize(free));
 
-    [Theory]
-    [InlineData(false, "", "untested")]
-    [InlineData(true, "", "reachable")]
-    [InlineData(false, "ports-closed", "closed")]
-    [InlineData(true, "nobody-online", "no-member")]
-    public void Reachability_IsConfirmedOnlyAfterAConnection(bool dialled, string problem, string state)
-    {
-        _status.Reach = new ReachInfo { Dialled = dialled, OutsidePort = 6890 };
-        _status.Troubles.Add(new TroubleInfo { Name = problem });
-        Assert.Equal(state, ReachabilityCheck.Evaluate(_status, join: null).State);
-    }
-
     private async Task<(CliResult Result, List<IMessage> Changes)> RunAsync(string? answers, params string[] options)
     {
         await using var daemon = await FakeDaemon.StartAsync();
