@@ -63,7 +63,7 @@ public sealed class SetupTests : IDisposable
     public async Task BadAnswers_AreAskedAgain()
     {
         var pasted = $"weightswarm network join {_invite} --at nas.example.org";
-        var (result, changes) = await RunAsync($"wsw1typo\n\n\n{pasted}\n7\n1\n500\n1\n9PB\n1\n1GB\n\n");
+        var (result, changes) = await RunAsync($"wsw1typo\n\n\n{pasted}\n7\n1\n500\n9PB\n1GB\n\n");
         Assert.Equal(0, result.Code);
         Assert.All(
             ["mistyped", "'7' is neither", "has no unit", "does not fit"],
@@ -90,6 +90,22 @@ public sealed class SetupTests : IDisposable
         var join = Assert.IsType<JoinNetworkRequest>(Assert.Single(changes));
         Assert.Equal(_invite, $"{NetworkInvite.Parse(join.Invite, out _)}");
         Assert.Equal("nas.example.org", Assert.Single(join.At));
+    }
+
+    [Theory]
+    [InlineData("home\nn\n/chosen\n51\n9PB\n51 MB")]
+    [InlineData("home\nn\n/typo\n51 MB\n\n/chosen")]
+    [InlineData("typo\nn\nhome\n/chosen\n51 MB")]
+    public async Task Typo_RepeatsOnlyItsOwnQuestion(string answers)
+    {
+        var (result, changes) = await RunAsync($"\n{answers}\n\n\n");
+        Assert.Equal(0, result.Code);
+        Assert.Equal(
+            [
+                new CreateNetworkRequest { Name = "home", Private = true },
+                new DonateRequest { Bytes = 51_000_000, Path = "/chosen" },
+            ],
+            changes);
     }
 
     [Fact]
@@ -181,6 +197,8 @@ public sealed class SetupTests : IDisposable
 
     private IMessage Apply(IMessage request)
     {
+        if (request is CreateNetworkRequest { Name: "typo" })
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "the name is invalid"));
         if (request is CreateNetworkRequest or JoinNetworkRequest)
         {
             _status.Network = new NetworkInfo { CharterKnown = true, Founder = request is CreateNetworkRequest };
@@ -190,7 +208,11 @@ public sealed class SetupTests : IDisposable
         return request switch
         {
             DonateRequest { Bytes: > 1UL << 50 } =>
-                throw new RpcException(new Status(StatusCode.FailedPrecondition, "it does not fit")),
+                throw new RpcException(
+                    new Status(StatusCode.FailedPrecondition, "it does not fit"),
+                    new Metadata { { "weightswarm-code", "too-large" } }),
+            DonateRequest { Path: "/typo" } =>
+                throw new RpcException(new Status(StatusCode.FailedPrecondition, "it is not writable")),
             DonateRequest => new DonationsReply(),
             SetLabelsRequest => new LabelsReply(),
             SingleCopyRequest => new SingleCopyReply(),
