@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -13,17 +14,22 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>
 /// Donates the folders listed in the configuration. A size set with <c>donate</c> overrides the configured size. The
 /// override ends when the two sizes are equal again, or when an environment variable that sets the size changes. A
-/// folder that is removed from the configuration stays donated.
+/// folder that is removed from the configuration stays donated. After a restore, a surviving size is an override too.
 /// </summary>
 internal sealed partial class DonationConfigApplier(
-    LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store,
+    LiveSettings settings, DonatedSpaceHandler donations, DonationLedger ledger, NodeStore store, NodeKey key,
     ILogger<DonationConfigApplier> log)
     : BackgroundLoop, IDiagnosticSource
 {
+    private const string AwaitedDisk =
+        "this node was restored, and has no data there. The disk may be missing, or you may have stopped donating it";
+
     // A disk may be plugged in, or a folder made accessible to the service, later on.
     private static readonly TimeSpan _retryInterval = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _awaitedDiskInterval = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, string> _problems = new();
+    private readonly RestoredDonationSizes _restored = new(store.Values, ledger.Find);
 
     /// <summary>Returns why a configured folder could not be donated; empty if there is no current error.</summary>
     public string GetProblem(string path) =>
@@ -33,7 +39,7 @@ internal sealed partial class DonationConfigApplier(
     public DonationOverride GetCommandOverride(string path)
     {
         var commanded = GetLastCommand(path);
-        if (GetEnvironmentSize(path) is not { } bytes) return commanded;
+        if (_restored.AwaitsDisk(path) || GetEnvironmentSize(path) is not { } bytes) return commanded;
         // A new value of the variable replaces earlier commands, but not later ones.
         var seen = store.Values.EnvironmentQuota(path).Get();
         var isVariableNew = seen?.Bytes != bytes;
@@ -50,7 +56,7 @@ internal sealed partial class DonationConfigApplier(
             DiagnosticKinds.DonationNotMade, problem.Key,
             $"Cannot donate {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} as configured: " +
             problem.Value,
-            "The daemon retries every five minutes and on `weightswarm config reload`"));
+            SuggestRemedy(problem.Key, problem.Value)));
 
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -64,9 +70,11 @@ internal sealed partial class DonationConfigApplier(
                 var sections = settings.Latest.GetItems(SettingTable.DonationSize.Section).ToList();
                 foreach (var removed in _problems.Keys.Except(sections.Select(GetPath)))
                     _problems.TryRemove(removed, out _);
+                _restored.Record(sections.Select(section => (GetPath(section), GetSize(section).Values[0])));
                 foreach (var section in sections)
                     await store.Writability.RunCommandAsync(() => ApplyAsync(section, stopping));
-                await changed.WaitAsync(_problems.IsEmpty ? Timeout.InfiniteTimeSpan : _retryInterval, stopping);
+                var interval = _problems.Values.Contains(AwaitedDisk) ? _awaitedDiskInterval : _retryInterval;
+                await changed.WaitAsync(_problems.IsEmpty ? Timeout.InfiniteTimeSpan : interval, stopping);
             }
         }
         finally
@@ -74,6 +82,24 @@ internal sealed partial class DonationConfigApplier(
             settings.Changed -= OnChanged;
         }
     }
+
+    private RemedyList SuggestRemedy(string path, string problem)
+    {
+        if (problem != AwaitedDisk)
+            return RemedyAction.ReloadSettings.Suggest(
+                command => $"The daemon retries every five minutes and on {command}",
+                "The daemon also retries every five minutes");
+        var folder = GetFolder(path);
+        var donate = new RemedyAction(
+            RemedyActionKind.Donate, $"donate SIZE {ShellQuoting.Quote(folder)}", "Donate this folder")
+        {
+            Subjects = [folder],
+        };
+        return RemedyList.FromString("Mount the disk, or remove the folder from the configuration")
+            .Or(donate.Suggest(command => $"If the disk is new, run {command}", "If the disk is new"));
+    }
+
+    private string GetFolder(string path) => path.Length == 0 ? ledger.DefaultPath : path;
 
     // A command such as `donate --take-over` can settle a problem before the next retry.
     private bool IsPending(string path) => GetCommandOverride(path) == DonationOverride.None;
@@ -134,6 +160,8 @@ internal sealed partial class DonationConfigApplier(
         var isFromEnvironment = GetSize(section).Place.Source == SettingSource.Environment;
         try
         {
+            _restored.ForgetIfChanged(path, GetSize(section).Values[0]);
+            if (_restored.YieldsToDisk(path)) await KeepSurvivingSizeAsync(section, isFromEnvironment, stopping);
             var bytes = Measure(section);
             if (isFromEnvironment && store.Values.EnvironmentQuota(path).Get()?.Bytes != bytes)
                 store.Values.EnvironmentQuota(path).Save(
@@ -164,15 +192,50 @@ internal sealed partial class DonationConfigApplier(
         }
     }
 
+    /// <summary>Donates a surviving folder as it was, and records its configured size as already applied.</summary>
+    /// <exception cref="CommandException">The folder's disk is missing, or cannot be used.</exception>
+    private async Task KeepSurvivingSizeAsync(
+        IReadOnlyList<SettingValue> section, bool isFromEnvironment, CancellationToken stopping)
+    {
+        var path = GetPath(section);
+        if (ledger.Find(path) is { } known)
+        {
+            RecordAsApplied(known.Id, known.QuotaBytes);
+            return;
+        }
+        var folder = GetFolder(path);
+        var marker = SurvivingDonation.FindAt([folder, Path.Combine(folder, ServiceSandbox.Subfolder)])
+            .FirstOrDefault()?.Marker;
+        if (marker is null && _restored.AwaitsDisk(path)) throw CommandException.Usage(ErrorCode.NoFolder, AwaitedDisk);
+        // Another node's folder, or one that has only moved, is handled as by `donate`.
+        if (marker is null || marker.Node != $"{key.Id}" || ledger.GetStatus(marker.Donation) is not null) return;
+
+        var quota = marker.QuotaBytes > 0 ? marker.QuotaBytes : Measure(section);
+        if (!marker.IsRetiring)
+            await donations.DonateAsync(new DonateRequest { Bytes = (ulong)quota, Path = path }, stopping);
+        RecordAsApplied(marker.Donation, quota);
+
+        void RecordAsApplied(Guid id, long survivingBytes)
+        {
+            // A percentage is not measured again, because the free space has changed.
+            var bytes = GetBytes(section) ?? survivingBytes;
+            if (GetSize(section).Values[0] is uint share)
+                store.Values.ConfiguredShare(path).Save(new MeasuredShare(share, bytes));
+            store.Values.ConfiguredQuota(path).Save(new ConfiguredFolderQuota(id, bytes));
+            SaveAppliedSize(path, bytes, isFromEnvironment);
+        }
+    }
+
     /// <summary>
     /// Records the folder size that the configuration set. If the size differs later, <c>donate</c> has changed it.
     /// </summary>
     private void SaveAppliedSize(string path, long bytes, bool isFromEnvironment)
     {
         if (ledger.Find(path) is { } applied)
-            store.Values.ConfiguredQuota(path).Save(new ConfiguredFolderQuota(applied.Id, bytes));
+            store.Values.ConfiguredQuota(path).SaveIfChanged(new ConfiguredFolderQuota(applied.Id, bytes));
         if (isFromEnvironment)
-            store.Values.EnvironmentQuota(path).Save(new QuotaFromEnvironment(bytes, Superseded: null));
+            store.Values.EnvironmentQuota(path).SaveIfChanged(new QuotaFromEnvironment(bytes, Superseded: null));
+        store.Values.SizeAtRestore(path).SaveIfChanged(null);
     }
 
     [LoggerMessage(2211, LogLevel.Error, "Cannot donate '{Path}' as configured: {Problem}")]

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Backups;
@@ -11,7 +12,7 @@ internal static class BackedUpFiles
 
     /// <summary>Those of the <see cref="Names"/> that do not describe local models.</summary>
     public static ImmutableArray<string> Settings { get; } =
-        ["web.key", "dashboard-password.hash", "metrics-token.hash", "follow"];
+        ["web.key", "dashboard-password.hash", "metrics-token.hash", "follow", SupersededLimits.FileName];
 
     /// <summary>The files and folders, relative to the state folder.</summary>
     public static ImmutableArray<string> Names { get; } = [.. Settings, "jobs/followed", "ollama", "adopted", InPlace];
@@ -19,6 +20,9 @@ internal static class BackedUpFiles
     public static void Collect(string stateFolder, V1.NodeBackup backup)
     {
         foreach (var name in Names) Collect(stateFolder, name, backup);
+        // A founder's key that waits until the node has caught up must wait after a restore too.
+        foreach (var path in Directory.GetFiles(stateFolder, "imported-*.key"))
+            Collect(stateFolder, Path.GetFileName(path), backup);
     }
 
     /// <exception cref="IOException">A path leaves the state folder, or a write failed.</exception>

@@ -77,7 +77,11 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
     private void CollectFolders(NodeStore store, V1.NodeBackup backup)
     {
         var defaultPath = DonationStructure.GetDefaultPath(stateFolder);
-        foreach (var donation in store.Donations.List().Where(donation => !donation.Returning))
+        var donations = store.Donations.List().Where(donation => !donation.Returning).ToList();
+        // A node that has not run since its restore knows no more than that backup did.
+        if (!store.Values.DonationsRestored.Get())
+            store.Values.BackedUpQuotas.Save(donations.ToDictionary(one => one.Id, one => one.QuotaBytes));
+        foreach (var donation in donations)
             backup.Donations[donation.Path == defaultPath ? "" : donation.Path] = donation.QuotaBytes;
         backup.OwnFolders.AddRange(store.Models.List().Where(local => local.InPlace).Select(local =>
             ModelSymlinkFolders.FindTargetFolder(local.Key.Folder, local.Files.Select(file => file.Path))

@@ -54,9 +54,13 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
         ScratchFiles.DeleteFolder(Path.GetDirectoryName(draft)!);
 
         using var store = NodeStore.Open(stateFolder, time);
+        // An intact database lacks no donation, but the configuration file is now as old as the backup.
+        if (isKept && !store.Values.DonationsRestored.Get()) store.Values.BackedUpQuotas.Save([]);
+        store.Values.DonationsRestored.Save(true);
         if (!isKept)
         {
-            store.Membership.MarkRestored();
+            long? withoutNetworkMs = store.Membership.Get() is null ? node.CreatedMs : null;
+            store.Membership.MarkRestored(store.Membership.RestoredAsOfMs ?? withoutNetworkMs);
             store.Values.CaughtUpAfterRestore.Save(0);
             foreach (var donation in known ?? []) store.Donations.Save(donation);
         }
@@ -67,11 +71,12 @@ public sealed class NodeRestorer(string stateFolder, BackupFile backup, TimeProv
         return new RestoredNode(store.Values.Name.Get() ?? "", ReadNetworkName(store), store.Donations.List(), isKept);
     }
 
-    /// <summary>Lets a node whose backup has no network rejoin the one that its donated disks name.</summary>
+    /// <summary>Lets a node whose backup has only keys take its network and quotas from its donated disks.</summary>
     public void ExpectNetworkFromDisks()
     {
         using var store = NodeStore.Open(stateFolder, time);
-        if (store.Membership.Get() is null) store.Membership.MarkRestored();
+        if (store.Membership.Get() is null) store.Membership.MarkRestored(asOfMs: 0);
+        store.Values.DonationsRestored.Save(true);
         store.Values.CaughtUpAfterRestore.Save(0);
     }
 

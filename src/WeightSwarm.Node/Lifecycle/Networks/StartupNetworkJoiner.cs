@@ -36,8 +36,9 @@ internal sealed partial class StartupNetworkJoiner(
         else if (Current is { } current && current != invite.Network)
             Report(
                 $"{source} is an invite to another network, but this node stays in its current network",
-                "To switch networks and keep all files, run `weightswarm network join INVITE`; to stay, remove the " +
-                "environment variable",
+                new RemedyAction(RemedyActionKind.ChangeNetwork, "network join INVITE", "Join another network")
+                    .Suggest(command => $"To switch networks and keep all files, run {command}", "All files are kept")
+                    .Or("to stay, remove the environment variable", "; "),
                 invite.Network);
         else await JoinAsync(source, invite, cancellationToken);
     }
@@ -51,8 +52,11 @@ internal sealed partial class StartupNetworkJoiner(
     {
         try
         {
+            var restoredAsOfMs = store.Membership.RestoredAsOfMs;
             var (changed, targets) = await membership.JoinAsync(
                 invite.ToString(), _variables.Addresses, leaveCurrent: false, offer: null, cancellation);
+            // The variable may be older than the network that a surviving disk names.
+            if (changed && restoredAsOfMs is not null) store.Membership.MarkRestored(restoredAsOfMs);
             store.Membership.SetConfigured(invite.Network);
             if (changed) LogJoined(source);
             // A newer invite to the same network may have new addresses.
@@ -73,7 +77,7 @@ internal sealed partial class StartupNetworkJoiner(
             "This node is still in its network. Correct or remove the variable, and start the daemon again", null);
     }
 
-    private void Report(string text, string remedy, NetworkId? network)
+    private void Report(string text, RemedyList remedy, NetworkId? network)
     {
         _unused = new UnusedInvite(new Diagnostic(DiagnosticKinds.InviteNotUsed, "", text, remedy), network);
         LogUnused(_unused.Problem);

@@ -171,9 +171,16 @@ internal sealed partial class DiskCatalogueLoop(
         var network = new NetworkId(new Hash256(catalogue.Network.Span));
         if (network != swarm.Network)
         {
-            var knownMs = _laterNetwork?.JoinedMs ?? store.Membership.Get()?.JoinedMs ?? 0;
+            var knownMs = _laterNetwork?.JoinedMs ?? store.Membership.RestoredAsOfMs
+                ?? store.Membership.Get()?.JoinedMs ?? 0;
             if (catalogue.JoinedMs > knownMs) _laterNetwork = catalogue;
             return;
+        }
+        // The disk confirms the network that a variable chose, so an older disk must not change it.
+        if (catalogue.JoinedMs > store.Membership.RestoredAsOfMs)
+        {
+            store.Membership.MarkRestored(catalogue.JoinedMs);
+            if (_laterNetwork?.JoinedMs < catalogue.JoinedMs) _laterNetwork = null;
         }
         var records = ReadRecords(catalogue, network);
         var newer = await swarm.QueryAsync(

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.State.Settings;
 /// </summary>
 public static class SupersededLimits
 {
-    private const string FileName = "superseded-limits";
+    internal const string FileName = "superseded-limits";
     private const int MaxBytes = 1 << 20;
 
     /// <summary>The settings that <c>limits set</c> can override.</summary>

@@ -6,8 +6,6 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Keeps this machine's <see cref="AbsenceHistory"/> across restarts. Thread-safe.</summary>
 internal sealed class AbsenceHistoryStore
 {
-    // Pairs of 64-bit integers: the end and the length of each absence.
-    private const string AliveKey = "alive_ms", AbsencesKey = "absences";
     private const long SaveIntervalMs = 600_000;
 
     private readonly Lock _lock = new();
@@ -18,8 +16,9 @@ internal sealed class AbsenceHistoryStore
     public AbsenceHistoryStore(Database database)
     {
         _database = database;
-        _history = database.Read(session => new AbsenceHistory(session.GetMeta(AliveKey) ?? 0,
-            [.. MemoryMarshal.Cast<byte, (long, long)>(session.GetMetaBytes(AbsencesKey) ?? [])]));
+        // Absences are stored as pairs of 64-bit integers: the end and the length.
+        _history = database.Read(session => new AbsenceHistory(session.GetMeta(MetaKey.Alive) ?? 0,
+            [.. MemoryMarshal.Cast<byte, (long, long)>(session.GetMetaBytes(MetaKey.Absences) ?? [])]));
     }
 
     /// <inheritdoc cref="AbsenceHistory.UsualMs"/>
@@ -36,7 +35,8 @@ internal sealed class AbsenceHistoryStore
             _savedMs = unixMs;
             var absences = _history.Absences.IsEmpty ? null
                 : MemoryMarshal.AsBytes(_history.Absences.AsSpan()).ToArray();
-            _database.Write(session => session.SetMeta(AliveKey, unixMs) + session.SetMeta(AbsencesKey, absences));
+            _database.Write(
+                session => session.SetMeta(MetaKey.Alive, unixMs) + session.SetMeta(MetaKey.Absences, absences));
         }
     }
 }

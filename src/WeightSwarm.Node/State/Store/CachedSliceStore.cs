@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.State.Store;
 public sealed class CachedSliceStore(
     Database database, LocalModelFolderStore models, LocalCatalogueEntryStore entries)
 {
-    private readonly SliceValueStore _lastReads = new(database, "cached:");
+    private readonly SliceValueStore _lastReads = new(database, MetaKey.Cached);
 
     /// <summary>Lists each model's cached slices with the order of their last reads.</summary>
     public IReadOnlyList<CachedSliceLruOrder> List() =>

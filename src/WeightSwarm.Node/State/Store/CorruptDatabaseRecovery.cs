@@ -28,7 +28,7 @@ internal static class CorruptDatabaseRecovery
 {
     internal const string CopySuffix = ".copy", UnfinishedSuffix = ".copy.tmp";
 
-    private const string AsideSuffix = ".damaged-", RescueKey = "rescue";
+    private const string AsideSuffix = ".damaged-";
     private const int MaxAside = 3;
 
     private static readonly string[] _fileSuffixes = ["", "-wal", "-shm"];
@@ -66,13 +66,13 @@ internal static class CorruptDatabaseRecovery
 
     /// <summary>Returns the details of the last recovery; null if there was none or it was cleared.</summary>
     internal static DatabaseRecoveryInfo? Read(Database database) =>
-        database.Read(session => session.GetMetaText(RescueKey)) is { } json
+        database.Read(session => session.GetMetaText(MetaKey.Rescue)) is { } json
             ? JsonSerializer.Deserialize(json, DatabaseRecoveryJsonContext.Default.DatabaseRecoveryInfo) : null;
 
     /// <summary>Clears the record of the last recovery and deletes the corrupt files that were set aside.</summary>
     internal static void Clear(Database database)
     {
-        database.SetMeta(RescueKey, null);
+        database.SetMeta(MetaKey.Rescue, null);
         foreach (var aside in ListAsideFiles(database.FilePath)) Delete(aside);
     }
 
@@ -115,7 +115,8 @@ internal static class CorruptDatabaseRecovery
             session.Execute($"DELETE FROM local_slice WHERE local_model IN {inPlace}");
             session.Execute($"DELETE FROM scrub_read WHERE local_model IN {inPlace}");
             return session.SetMeta(
-                RescueKey, JsonSerializer.Serialize(rescue, DatabaseRecoveryJsonContext.Default.DatabaseRecoveryInfo));
+                MetaKey.Rescue,
+                JsonSerializer.Serialize(rescue, DatabaseRecoveryJsonContext.Default.DatabaseRecoveryInfo));
         });
     }
 

@@ -66,7 +66,7 @@ internal static class DatabaseIntegrityCheck
     /// Whether the last shutdown was clean. If not, a full integrity check is needed, because SQLite's quick check
     /// misses corrupt indexes.
     /// </summary>
-    private static bool EndedCleanly(SqlSession session) => session.GetMeta(NodeStore.CleanKey) != 0;
+    private static bool EndedCleanly(SqlSession session) => session.GetMeta(MetaKey.ClosedCleanly) != 0;
 
     private static NodeStoreException CreateNewerVersionError(string path, int version) => new(string.Create(
         CultureInfo.InvariantCulture,

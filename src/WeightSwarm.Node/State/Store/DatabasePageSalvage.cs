@@ -24,6 +24,9 @@ internal static class DatabasePageSalvage
             "typeof(country) = 'text' AND length(country) <= 2"),
         ("record", "typeof(author) = 'blob' AND length(author) = 32 AND typeof(kind) = 'integer' AND " +
             "typeof(subject) = 'blob' AND typeof(envelope) = 'blob'"),
+        ("decline_rule", "typeof(licence) = 'text' AND typeof(larger_than) = 'integer' AND typeof(name) = 'text' " +
+            "AND typeof(hazard) = 'text' AND typeof(reason) = 'text' AND typeof(since_ms) = 'integer'"),
+        ("meta", $"typeof(key) = 'text' AND ({MetaKey.GetConditionFor(Kept.BySalvage)})"),
     ];
 
     /// <summary>

@@ -8,12 +8,10 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal static class DatabaseSalvage
 {
-    // Peers can supply the additional tables again, but this node may be unable to reach one without them.
-    private static readonly string[] _tables = [.. IrreplaceableData.SalvagedTables, "sequence", "record", "peer"];
-
     /// <summary>Copies the intact rows into a new, empty database, without modifying the corrupt file.</summary>
     internal static void Salvage(string damaged, Database database)
     {
+        new StoredValues(database).DonationsRestored.Save(true);
         if (!File.Exists(damaged) || new FileInfo(damaged).Length == 0) return;
         using var connection = new SqliteConnection(Database.ConnectionString(damaged, SqliteOpenMode.ReadOnly));
         try
@@ -22,9 +20,8 @@ internal static class DatabaseSalvage
             // Without this, SQLite reads nothing from a truncated file.
             new SqlSession(connection).Execute("PRAGMA writable_schema = ON");
             new SqlSession(connection).Scalar("SELECT count(*) FROM sqlite_schema");
-            foreach (var table in _tables) database.Write(session => Copy(connection, session, table));
-            var isSetting = string.Join(" OR ", IrreplaceableData.SettingPrefixes.Select(key => $"key GLOB '{key}*'"));
-            database.Write(session => Copy(connection, session, "meta", isSetting));
+            foreach (var (table, rows) in DatabaseSchema.ListKept(Kept.BySalvage))
+                database.Write(session => Copy(connection, session, table, rows));
         }
         catch (SqliteException)
         {
@@ -35,7 +32,7 @@ internal static class DatabaseSalvage
     }
 
     /// <summary>Copies the intact rows of one table and returns their number.</summary>
-    internal static int Copy(SqliteConnection from, SqlSession to, string table, string check = "true")
+    internal static int Copy(SqliteConnection from, SqlSession to, string table, string check)
     {
         var columns = to.Query($"SELECT name FROM pragma_table_info('{table}')", row => row.GetString(0));
         var insert = $"INSERT OR IGNORE INTO {table} ({string.Join(", ", columns)}) " +

@@ -1,10 +1,11 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>Creates the schema from Schema.sql, or runs the migrations above the file's user_version.</summary>
-internal static class DatabaseSchema
+internal static partial class DatabaseSchema
 {
     /// <summary>The SQLite application id ("WSwm"), which marks a database as belonging to this program.</summary>
     internal const int ApplicationId = 0x5753776D;
@@ -13,6 +14,15 @@ internal static class DatabaseSchema
 
     /// <summary>The schema version that this program writes.</summary>
     internal static int LatestVersion { get; } = _migrations.Keys.Max();
+
+    /// <summary>How each table except <c>meta</c> is kept, as declared in Schema.sql.</summary>
+    internal static IReadOnlyDictionary<string, Kept> Tables { get; } = TableRegex().Matches(Read("Schema.sql"))
+        .ToDictionary(match => match.Groups["table"].Value, match => Enum.Parse<Kept>(match.Groups["kept"].Value));
+
+    /// <summary>Lists the tables with rows that are kept in the given way, and the SQL condition for those.</summary>
+    internal static IEnumerable<(string Table, string Rows)> ListKept(Kept kept) =>
+        Tables.Where(table => table.Value.HasFlag(kept)).Select(table => (table.Key, "true"))
+            .Append(("meta", MetaKey.GetConditionFor(kept)));
 
     /// <summary>
     /// Initialises a new file (version 0) or migrates an older one, in one transaction. The connection must be open and
@@ -51,4 +61,7 @@ internal static class DatabaseSchema
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();
     }
+
+    [GeneratedRegex(@"-- Kept\.(?<kept>\w+).*\nCREATE TABLE (?<table>\w+)")]
+    private static partial Regex TableRegex();
 }

@@ -65,12 +65,12 @@ public sealed class DonationStore(Database database, LocalModelFolderStore model
     /// before that; 0 bytes if there are none.
     /// </summary>
     internal (long Bytes, long FreeBytes) GetUnfreed(Guid id) =>
-        (database.GetMeta($"unfreed_bytes:{id}") ?? 0, database.GetMeta($"unfreed_since_free:{id}") ?? 0);
+        (database.GetMeta(MetaKey.UnfreedBytes.For(id)) ?? 0, database.GetMeta(MetaKey.UnfreedSinceFree.For(id)) ?? 0);
 
     internal void SaveUnfreed(Guid id, long bytes, long freeBytes) => database.Write(session =>
     {
-        session.SetMeta($"unfreed_bytes:{id}", bytes == 0 ? null : bytes);
-        session.SetMeta($"unfreed_since_free:{id}", bytes == 0 ? null : freeBytes);
+        session.SetMeta(MetaKey.UnfreedBytes.For(id), bytes == 0 ? null : bytes);
+        session.SetMeta(MetaKey.UnfreedSinceFree.For(id), bytes == 0 ? null : freeBytes);
     });
 
     /// <summary>
@@ -116,7 +116,7 @@ public sealed class DonationStore(Database database, LocalModelFolderStore model
         "SELECT model, folder FROM local_model WHERE donation = $id",
         row => new LocalModelKey(row.ReadHash(0), row.GetString(1)), ("$id", SqliteColumnCodec.ToBlob(id)));
 
-    private static string GetOrderedBytesKey(Guid id) => $"deadline_bytes:{id}";
+    private static MetaKey GetOrderedBytesKey(Guid id) => MetaKey.DeadlineBytes.For(id);
 
-    private static string GetMinGenerationKey(Guid id) => $"min-generation:{id}";
+    private static MetaKey GetMinGenerationKey(Guid id) => MetaKey.MinGeneration.For(id);
 }

@@ -18,7 +18,6 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
 
     private const int MaxUnsaved = 10 * MaxPerGroup;
     private const ulong MergeMs = 6 * ReplicaCountHistoryStore.HourMs;
-    private const string EventPrefix = "history:", StatePrefix = "history-state:";
 
     private readonly Lock _lock = new();
     private readonly OrderedDictionary<(string Prefix, string Reason), HistoryEvent> _unsaved = [];
@@ -30,8 +29,9 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
         get
         {
             lock (_lock)
-                return _states ??= _savedStates = database.Read(s => Read(s, StatePrefix, HistoryState.Parser))
-                    .ToImmutableDictionary(row => row.Key[StatePrefix.Length..], row => row.Value);
+                return _states ??= _savedStates = database
+                    .Read(s => Read(s, MetaKey.EventStates.Name, HistoryState.Parser))
+                    .ToImmutableDictionary(row => row.Key[MetaKey.EventStates.Name.Length..], row => row.Value);
         }
     }
 
@@ -66,7 +66,7 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
     public List<HistoryEvent> List()
     {
         lock (_lock)
-            return [.. database.Read(session => Read(session, EventPrefix, HistoryEvent.Parser))
+            return [.. database.Read(session => Read(session, MetaKey.Events.Name, HistoryEvent.Parser))
                 .Select(row => row.Value).Concat(_unsaved.Values).OrderBy(item => item.AtMs)];
     }
 
@@ -83,9 +83,9 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
                 foreach (var (key, item) in _unsaved.OrderBy(pair => pair.Value.AtMs))
                     Insert(session, key.Prefix, item);
                 foreach (var group in _unsaved.Values.Select(GetGroup).Distinct()) Trim(session, group, MaxPerGroup);
-                foreach (var id in saved.Keys.Except(states.Keys)) session.SetMeta(StatePrefix + id, null);
+                foreach (var id in saved.Keys.Except(states.Keys)) session.SetMeta(MetaKey.EventStates.For(id), null);
                 foreach (var (id, state) in states.Where(pair => !saved.Contains(pair)))
-                    session.SetMeta(StatePrefix + id, state.ToByteArray());
+                    session.SetMeta(MetaKey.EventStates.For(id), state.ToByteArray());
             });
             _unsaved.Clear();
             _savedStates = states;
@@ -93,7 +93,7 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
     }
 
     private static string GetGroup(HistoryEvent item) =>
-        $"{EventPrefix}{item.Kind}:{(item.Bytes > 0 ? "local" : item.Stranger ? "stranger" : "network")}:";
+        $"{MetaKey.Events}{item.Kind}:{(item.Bytes > 0 ? "local" : item.Stranger ? "stranger" : "network")}:";
 
     private void Enqueue(HistoryEvent item)
     {
@@ -110,9 +110,10 @@ public sealed class EventHistoryStore(Database database, TimeProvider time)
         if (item.Bytes > 0 && Read(session, prefix, HistoryEvent.Parser) is [.., var (lastKey, last)]
             && last.Text == item.Text && last.AtMs <= item.AtMs && item.AtMs <= last.AtMs + MergeMs)
             (key, item) = (lastKey, new HistoryEvent(item) { Bytes = last.Bytes + item.Bytes });
+        var row = MetaKey.Events.For(key[MetaKey.Events.Name.Length..]);
         // A merged event needs a new row id, which makes it the newest.
-        session.SetMeta(key, null);
-        session.SetMeta(key, item.ToByteArray());
+        session.SetMeta(row, null);
+        session.SetMeta(row, item.ToByteArray());
         Trim(session, prefix, MaxPerSubject);
     }
 

@@ -8,7 +8,6 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 public sealed class JumpResistantClock
 {
-    private const string NowKey = "deadline_clock_ms", ConfirmedKey = "deadline_clock_confirmed_offset_ms";
     private const string Deadlines =
         "(SELECT deadline_ms FROM drain UNION ALL SELECT deadline_ms FROM donation_deadline)";
     private const long ToleranceMs = 60_000, SaveIntervalMs = 600_000;
@@ -27,7 +26,8 @@ public sealed class JumpResistantClock
     internal JumpResistantClock(Database database, TimeProvider time)
     {
         (_database, _time, _timestamp) = (database, time, time.GetTimestamp());
-        var (savedMs, confirmed) = database.Read(session => (session.GetMeta(NowKey), session.GetMeta(ConfirmedKey)));
+        var (savedMs, confirmed) = database.Read(
+            session => (session.GetMeta(MetaKey.DeadlineClock), session.GetMeta(MetaKey.DeadlineClockOffset)));
         // Without a saved reading, the stored times are plain Unix times.
         (_nowMs, _confirmedOffsetMs) =
             savedMs is { } ms && HasTimersAfter(long.MinValue) ? (ms, confirmed) : (WallMs, 0);
@@ -119,7 +119,8 @@ public sealed class JumpResistantClock
 
     private void Save()
     {
-        _database.Write(session => session.SetMeta(NowKey, _nowMs) + session.SetMeta(ConfirmedKey, _confirmedOffsetMs));
+        _database.Write(session => session.SetMeta(MetaKey.DeadlineClock, _nowMs)
+            + session.SetMeta(MetaKey.DeadlineClockOffset, _confirmedOffsetMs));
         _saved = (_nowMs, _confirmedOffsetMs);
     }
 }

@@ -21,9 +21,6 @@ public sealed record DeclinedHash(string InfoHash, string FileHash, string Manif
 /// <summary>Stores the rules that specify which models the node's owner refuses to host. Thread-safe.</summary>
 public sealed class ModelDeclineRuleStore(Database database)
 {
-    /// <summary>The prefix of the <c>meta</c> keys that map a rule's number to its hash.</summary>
-    internal const string HashPrefix = "declined-hash:";
-
     /// <summary>The reason in a rule that <c>unshare</c> added. Stored rules are recognised by this text.</summary>
     public const string UnshareReason = "not shared any more";
 
@@ -34,7 +31,7 @@ public sealed class ModelDeclineRuleStore(Database database)
     /// <summary>Loads the rules, ordered by number.</summary>
     internal IReadOnlyList<StoredModelDeclineRule> Load() => database.Read(session => session.Query(
         "SELECT number, licence, larger_than, name, hazard, reason, since_ms, coalesce(value, '') FROM decline_rule "
-            + $"LEFT JOIN meta ON key = '{HashPrefix}' || number ORDER BY number",
+            + $"LEFT JOIN meta ON key = '{MetaKey.DeclinedHash}' || number ORDER BY number",
         row => new StoredModelDeclineRule(
             row.GetInt32(0),
             RecogniseUnshare(new ModelDeclineRule
@@ -59,7 +56,9 @@ public sealed class ModelDeclineRuleStore(Database database)
             ("$licence", rule.Licence), ("$larger", rule.LargerThan), ("$name", rule.Name), ("$hazard", rule.Hazard),
             ("$reason", rule.Reason), ("$since", sinceMs));
         var number = (int)session.Scalar("SELECT last_insert_rowid()")!.Value;
-        session.SetMeta(HashPrefix + number, hash is null ? null : $"{hash.InfoHash},{hash.FileHash},{hash.Manifest}");
+        session.SetMeta(
+            MetaKey.DeclinedHash.For(number),
+            hash is null ? null : $"{hash.InfoHash},{hash.FileHash},{hash.Manifest}");
         return number;
     });
 
@@ -69,9 +68,9 @@ public sealed class ModelDeclineRuleStore(Database database)
     /// </summary>
     internal bool Remove(int number) => database.Write(session =>
     {
-        session.SetMeta(HashPrefix + number, null);
+        session.SetMeta(MetaKey.DeclinedHash.For(number), null);
         var models = session.Execute(
-            $"DELETE FROM meta WHERE key GLOB '{UnsharedModelStore.Prefix}*' AND value = $number",
+            $"DELETE FROM meta WHERE {MetaKey.Unshared.Condition} AND value = $number",
             ("$number", number));
         return models + session.Execute("DELETE FROM decline_rule WHERE number = $number", ("$number", number)) > 0;
     });

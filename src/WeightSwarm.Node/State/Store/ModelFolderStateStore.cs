@@ -72,7 +72,7 @@ public sealed class ModelFolderStateStore(Database database)
         : Set(session, key, ModelFolderStateKey.Partial, slices.ToBitmap()));
 
     internal IReadOnlyList<LocalModelKey> List(ModelFolderStateKey flag) => database.Read(session => session.Query(
-        $"SELECT key FROM meta WHERE key GLOB 'folder:{flag}:*'", row => row.GetString(0).Split(':', 4)))
+        $"SELECT key FROM meta WHERE key GLOB '{MetaKey.FolderState}{flag}:*'", row => row.GetString(0).Split(':', 4)))
         .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
 
     internal static int Set(SqlSession session, LocalModelKey key, ModelFolderStateKey flag, object value) =>
@@ -93,7 +93,7 @@ public sealed class ModelFolderStateStore(Database database)
 
     internal static void Move(SqlSession session, LocalModelKey from, LocalModelKey to) => session.ExecuteEach(
         "UPDATE OR REPLACE meta SET key = $to WHERE key = $from", Enum.GetValues<ModelFolderStateKey>(),
-        flag => [("$from", GetKey(from, flag)), ("$to", GetKey(to, flag))]);
+        flag => [("$from", GetKey(from, flag).Name), ("$to", GetKey(to, flag).Name)]);
 
     internal static long? GetNumber(SqlSession session, LocalModelKey key, ModelFolderStateKey flag) =>
         session.GetMeta(GetKey(key, flag));
@@ -102,6 +102,6 @@ public sealed class ModelFolderStateStore(Database database)
         session.GetMetaBytes(GetKey(key, ModelFolderStateKey.Partial)) is { } bitmap
             ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
 
-    private static string GetKey(LocalModelKey key, ModelFolderStateKey flag) =>
-        $"folder:{flag}:{key.Model}:{key.Folder}";
+    private static MetaKey GetKey(LocalModelKey key, ModelFolderStateKey flag) =>
+        MetaKey.FolderState.For($"{flag}:{key.Model}:{key.Folder}");
 }

@@ -25,9 +25,6 @@ public sealed record NetworkMembership(
 /// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
 public sealed class NetworkMembershipStore(Database database, TimeProvider time)
 {
-    internal const string HostNamesPrefix = "host_names.", ConfiguredPrefix = "configured-invite:";
-
-    private const string RestoredKey = "membership_restored";
     private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
 
     private static readonly string[] _networkTables =
@@ -37,9 +34,16 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
     ];
 
     /// <summary>Whether the membership, or its absence, comes from a backup and has not been changed since.</summary>
-    internal bool IsRestored => database.GetMeta(RestoredKey) is not null;
+    internal bool IsRestored => database.GetMeta(MetaKey.MembershipRestored) is not null;
 
-    internal void MarkRestored() => database.SetMeta(RestoredKey, 1);
+    /// <summary>
+    /// For a node that was restored without a network, the Unix time in milliseconds up to which its owner's choice is
+    /// known; otherwise null. Only a network that a disk shows it to have joined later is joined again.
+    /// </summary>
+    internal long? RestoredAsOfMs => database.GetMeta(MetaKey.MembershipAsOf);
+
+    internal void MarkRestored(long? asOfMs) => database.Write(
+        session => session.SetMeta(MetaKey.MembershipRestored, 1) + session.SetMeta(MetaKey.MembershipAsOf, asOfMs));
 
     /// <summary>Returns the membership, or null if the node has no network.</summary>
     public NetworkMembership? Get() => database.Read(session =>
@@ -85,7 +89,8 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         session.Execute(
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
         OfferStore.Restrict(session, change.Restrictions);
-        session.SetMeta(RestoredKey, null);
+        session.SetMeta(MetaKey.MembershipRestored, null);
+        session.SetMeta(MetaKey.MembershipAsOf, null);
         if (change.Network is { } network) Enter(session, network, change);
     });
 
@@ -122,26 +127,23 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
     internal void UpdateHostNames(
         NetworkId network, Func<IReadOnlyList<PeerHostName>, IEnumerable<PeerHostName>> update) =>
         database.Write(session => session.SetMeta(
-            GetHostNamesKey(network),
+            MetaKey.HostNames.For(network),
             string.Join('\n', update(ReadHostNames(session, network)).Select(n => $"{n.Name} {n.Node?.Hash}"))));
 
     /// <summary>
     /// Whether the daemon has ever acted on an invite to this network from WEIGHTSWARM_INVITE or
     /// WEIGHTSWARM_INVITE_FILE. It remains true after the node leaves.
     /// </summary>
-    internal bool IsConfigured(NetworkId network) => database.GetMeta(GetConfiguredKey(network)) is not null;
+    internal bool IsConfigured(NetworkId network) =>
+        database.GetMeta(MetaKey.ConfiguredInvite.For(network)) is not null;
 
     /// <summary>Durably records that an invite from the environment was applied, even to an existing member.</summary>
-    internal void SetConfigured(NetworkId network) => database.SetMeta(GetConfiguredKey(network), 1);
-
-    private static string GetConfiguredKey(NetworkId network) => ConfiguredPrefix + network;
-
-    private static string GetHostNamesKey(NetworkId network) => HostNamesPrefix + network;
+    internal void SetConfigured(NetworkId network) => database.SetMeta(MetaKey.ConfiguredInvite.For(network), 1);
 
     private static List<PeerHostName> ReadHostNames(SqlSession session, NetworkId network)
     {
         List<PeerHostName> names = [];
-        foreach (var line in (session.GetMetaText(GetHostNamesKey(network)) ?? "").Split('\n'))
+        foreach (var line in (session.GetMetaText(MetaKey.HostNames.For(network)) ?? "").Split('\n'))
             if (line.Split(' ') is [var text, var node] && HostAndPort.Parse(text) is { } name)
                 names.Add(new PeerHostName(name, Hash256.TryParseHex(node, out var hash) ? new NodeId(hash) : null));
         return names;

@@ -9,9 +9,6 @@ public sealed class NodeStore : IDisposable
 {
     internal const string DatabaseName = "weightswarm.db";
 
-    /// <summary>The key in the <c>meta</c> table that records whether the last run shut down cleanly.</summary>
-    internal const string CleanKey = "closed_cleanly";
-
     private readonly Database _database;
     private readonly SemaphoreSlim _irreplaceableChanged = new(1);
     private bool _disposed;
@@ -27,7 +24,7 @@ public sealed class NodeStore : IDisposable
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
         Cache = new CachedSliceStore(database, Models, Entries);
-        SurplusTimers = new SliceValueStore(database, "surplus:");
+        SurplusTimers = new SliceValueStore(database, MetaKey.Surplus);
         Donations = new DonationStore(database, Models, time) { Cache = Cache };
         Offers = new OfferStore(database);
         ImportHashes = new ImportHashCache(database, time);
@@ -50,12 +47,12 @@ public sealed class NodeStore : IDisposable
         Unshared = new UnsharedModelStore(database);
         Notifications = new NotificationStore(database);
         Content = new ContentAddressedStore(folder);
-        ClosedCleanly = database.GetMeta(CleanKey) != 0;
+        ClosedCleanly = database.GetMeta(MetaKey.ClosedCleanly) != 0;
         LastRecovery = CorruptDatabaseRecovery.Read(database);
         WasRebuilt = rescued && LastRecovery is { CopyMs: null };
         RecentModels = new RecentModelsFile(this, database.FilePath);
         if (rescued) RecentModels.Restore(LastRecovery?.CopyMs);
-        database.SetChangeCallbacks(OnRowChanged, key => RequestBackupIf(IrreplaceableData.IsSetting(key)));
+        database.SetChangeCallbacks(OnRowChanged, key => RequestBackupIf(MetaKey.IsKept(key, Kept.InLocalCopy)));
         MarkClean(0);
         SuspectSliceCount =
             PowerCutRecovery.Run(database, ClosedCleanly, bootId, time.GetUtcNow().ToUnixTimeMilliseconds());
@@ -242,7 +239,9 @@ public sealed class NodeStore : IDisposable
     private void OnRowChanged(string table, SqliteRowChange change)
     {
         if (table == "offer") OffersVersion++;
-        RequestBackupIf(IrreplaceableData.IsAffectedBy(table, change));
+        // A new model needs no backup: it is found again through its disk or RecentModelsFile.
+        var isModelRemoved = table == "local_model" && change == SqliteRowChange.Deleted;
+        RequestBackupIf(isModelRemoved || DatabaseSchema.Tables.GetValueOrDefault(table).HasFlag(Kept.InLocalCopy));
     }
 
     private void RequestBackupIf(bool isIrreplaceable)
@@ -250,5 +249,5 @@ public sealed class NodeStore : IDisposable
         if (isIrreplaceable && _irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
     }
 
-    private void MarkClean(int clean) => _database.SetMeta(CleanKey, clean);
+    private void MarkClean(int clean) => _database.SetMeta(MetaKey.ClosedCleanly, clean);
 }

@@ -6,32 +6,10 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Reduces a database to what is still right on another machine a year later: the network and the owner's settings.
-/// Only what is listed here is kept, so no deadline, drain, pending deletion or replica can come back from a backup.
+/// Only what is <see cref="Kept.InBackup"/> remains, so no deadline, drain, pending deletion or replica can come back.
 /// </summary>
 internal static class PortableDatabase
 {
-    // Donated folders are registered again from their own marker files, which are newer.
-    private static readonly string[] _tables =
-    [
-        .. IrreplaceableData.SalvagedTables.Remove("donation"),
-        "sequence", "record", "former_record", "peer", "anchor", "reached_peer", "departure", "meta",
-    ];
-
-    private static readonly string[] _metaPrefixes =
-    [
-        .. IrreplaceableData.SettingPrefixes.Except([StoredValues.PauseKey, StoredValues.PauseDurationKey]),
-        "traffic_", "given_",
-    ];
-
-    // What the owner chose, as opposed to what describes the node's network, home and models.
-    private static readonly string[] _settingTables = ["label", "limit_rule", "decline_rule", "receiver"];
-
-    private static readonly string[] _settingPrefixes =
-    [
-        ModelDeclineRuleStore.HashPrefix, PinnedModelStore.Prefix, StoredValues.CapKey, StoredValues.SingleCopyKey,
-        StoredValues.FewCopiesKey, StoredValues.BlockedKey, StoredValues.NameKey, StoredValues.SiteKey,
-    ];
-
     /// <summary>Copies a database, even while a daemon uses it, to a path that must not exist.</summary>
     /// <exception cref="NodeStoreException">The database cannot be read, or the copy cannot be written.</exception>
     public static void Copy(string database, string copy)
@@ -74,9 +52,9 @@ internal static class PortableDatabase
         {
             session.Execute("PRAGMA defer_foreign_keys = ON");
             var tables = session.Query("SELECT name FROM sqlite_schema WHERE type = 'table'", row => row.GetString(0));
-            foreach (var table in tables.Except(_tables)) session.Execute($"DELETE FROM {table}");
-            var isKept = string.Join(" OR ", _metaPrefixes.Select(prefix => $"key GLOB '{prefix}*'"));
-            session.Execute($"DELETE FROM meta WHERE NOT ({isKept})");
+            var kept = DatabaseSchema.ListKept(Kept.InBackup).ToDictionary();
+            foreach (var table in tables)
+                session.Execute($"DELETE FROM {table} WHERE NOT ({kept.GetValueOrDefault(table, "false")})");
             // Statements about nodes would be out of date, and this node's own would advertise copies that are gone.
             session.Execute($"DELETE FROM record WHERE NOT {NetworkMembershipStore.IsPermanent}");
         });
@@ -94,8 +72,7 @@ internal static class PortableDatabase
         if (database.Read(IsBackupNewer)) return false;
         database.Write(session =>
         {
-            var isSetting = string.Join(" OR ", _settingPrefixes.Select(prefix => $"key GLOB '{prefix}*'"));
-            foreach (var (table, rows) in _settingTables.Select(table => (table, "true")).Append(("meta", isSetting)))
+            foreach (var (table, rows) in DatabaseSchema.ListKept(Kept.AsSetting))
             {
                 session.Execute($"DELETE FROM main.{table} WHERE {rows}");
                 session.Execute($"INSERT INTO main.{table} SELECT * FROM backup.{table} WHERE {rows}");

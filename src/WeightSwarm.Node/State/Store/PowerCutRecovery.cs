@@ -18,8 +18,6 @@ internal static class PowerCutRecovery
     /// </summary>
     internal const long SuspectWindowMs = 10 * 60_000;
 
-    private const string BootKey = "boot";
-
     // Times after $now mean that the clock was ahead then or is behind now, as after any power cut on a board without
     // a clock. The last slices under both readings are suspect, but not all those in between.
     private const string RecentSlicesSql =
@@ -39,9 +37,9 @@ internal static class PowerCutRecovery
     internal static int Run(Database database, bool closedCleanly, string bootId, long nowMs) =>
         database.Write(session =>
         {
-            var sameBoot = bootId.Length > 0 && session.GetMetaText(BootKey) == bootId;
+            var sameBoot = bootId.Length > 0 && session.GetMetaText(MetaKey.Boot) == bootId;
             var suspectCount = closedCleanly || sameBoot ? 0 : MarkSuspect(session, nowMs);
-            session.SetMeta(BootKey, bootId);
+            session.SetMeta(MetaKey.Boot, bootId);
             return suspectCount;
         });
 

@@ -1,11 +1,14 @@
 -- The whole schema at the newest version. Migrations/ brings older files to the same state; a test compares the two.
 -- Times are Unix milliseconds; ids and hashes are their bytes; unsigned numbers above 2^63 are stored by their bits.
+-- The line above each table says how backups and salvage keep it. DatabaseSchema reads those lines.
 
+-- MetaKey says how each key is kept.
 CREATE TABLE meta (
     key TEXT PRIMARY KEY,
     value ANY NOT NULL
 ) STRICT;
 
+-- Kept.AsDecision
 CREATE TABLE membership (
     id INTEGER PRIMARY KEY CHECK (id = 1),
     network BLOB NOT NULL,
@@ -13,16 +16,19 @@ CREATE TABLE membership (
     joined_ms INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.AsDecision
 CREATE TABLE invite_peer (
     endpoint TEXT PRIMARY KEY,
     node BLOB
 ) STRICT;
 
+-- Kept.AsKnowledge
 CREATE TABLE sequence (
     id INTEGER PRIMARY KEY CHECK (id = 1),
     reserved INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.AsKnowledge
 CREATE TABLE record (
     author BLOB NOT NULL,
     kind INTEGER NOT NULL,
@@ -35,6 +41,7 @@ CREATE TABLE record (
 
 CREATE INDEX record_expires ON record (expires_ms);
 
+-- Kept.OnThisMachine: a restore registers the folders again from their marker files, which are newer.
 CREATE TABLE donation (
     id BLOB PRIMARY KEY,
     path TEXT NOT NULL UNIQUE,
@@ -44,6 +51,7 @@ CREATE TABLE donation (
     is_returning INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE local_model (
     id INTEGER PRIMARY KEY,
     model BLOB NOT NULL,
@@ -53,6 +61,7 @@ CREATE TABLE local_model (
     UNIQUE (model, folder)
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE local_slice (
     local_model INTEGER NOT NULL REFERENCES local_model (id) ON DELETE CASCADE,
     slice INTEGER NOT NULL,
@@ -60,6 +69,7 @@ CREATE TABLE local_slice (
     PRIMARY KEY (local_model, slice)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE local_file (
     local_model INTEGER NOT NULL REFERENCES local_model (id) ON DELETE CASCADE,
     path TEXT NOT NULL,
@@ -69,18 +79,21 @@ CREATE TABLE local_file (
     PRIMARY KEY (local_model, path)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.AsKnowledge
 CREATE TABLE peer (
     node BLOB PRIMARY KEY,
     endpoint TEXT NOT NULL,
     last_success_ms INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.InBackup
 CREATE TABLE anchor (
     rank INTEGER PRIMARY KEY,
     node BLOB NOT NULL,
     endpoint TEXT NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE ingest (
     torrent TEXT NOT NULL,
     piece_length INTEGER NOT NULL,
@@ -98,6 +111,7 @@ CREATE TABLE ingest (
     PRIMARY KEY (torrent, piece_length, padded, path)
 ) STRICT;
 
+-- Kept.AsSetting
 CREATE TABLE limit_rule (
     rank INTEGER PRIMARY KEY,
     windows TEXT NOT NULL UNIQUE,
@@ -105,6 +119,7 @@ CREATE TABLE limit_rule (
     down_bytes INTEGER
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE restore_drill (
     id INTEGER PRIMARY KEY,
     model BLOB NOT NULL,
@@ -117,6 +132,7 @@ CREATE TABLE restore_drill (
 
 CREATE INDEX restore_drill_model ON restore_drill (model, id);
 
+-- Kept.No
 CREATE TABLE scrub_read (
     local_model INTEGER NOT NULL REFERENCES local_model (id) ON DELETE CASCADE,
     slice INTEGER NOT NULL,
@@ -124,6 +140,7 @@ CREATE TABLE scrub_read (
     PRIMARY KEY (local_model, slice)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE scrub_cursor (
     local_model INTEGER PRIMARY KEY REFERENCES local_model (id) ON DELETE CASCADE,
     slice INTEGER NOT NULL,
@@ -131,6 +148,7 @@ CREATE TABLE scrub_cursor (
     started_ms INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE doubted_slice (
     local_model INTEGER NOT NULL REFERENCES local_model (id) ON DELETE CASCADE,
     slice INTEGER NOT NULL,
@@ -138,6 +156,7 @@ CREATE TABLE doubted_slice (
     PRIMARY KEY (local_model, slice)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE disk_fault (
     id INTEGER PRIMARY KEY,
     folder TEXT NOT NULL,
@@ -148,12 +167,14 @@ CREATE TABLE disk_fault (
 
 CREATE INDEX disk_fault_folder ON disk_fault (folder, at_ms);
 
+-- Kept.No
 CREATE TABLE donation_drain (
     donation BLOB PRIMARY KEY REFERENCES donation (id) ON DELETE CASCADE,
     since_ms INTEGER NOT NULL,
     reason TEXT NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE local_trash (
     local_model INTEGER NOT NULL REFERENCES local_model (id) ON DELETE CASCADE,
     slice INTEGER NOT NULL,
@@ -165,22 +186,26 @@ CREATE TABLE local_trash (
     PRIMARY KEY (local_model, slice)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.InLocalCopy: an old or damaged order could delete a last copy.
 CREATE TABLE donation_deadline (
     donation BLOB PRIMARY KEY REFERENCES donation (id) ON DELETE CASCADE,
     deadline_ms INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.InLocalCopy: an old or damaged order could delete a last copy.
 CREATE TABLE drain (
     id INTEGER PRIMARY KEY CHECK (id = 1),
     since_ms INTEGER NOT NULL,
     deadline_ms INTEGER
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE donation_generation (
     donation BLOB PRIMARY KEY REFERENCES donation (id) ON DELETE CASCADE,
     number INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE acquaintance (
     node BLOB PRIMARY KEY,
     first_ms INTEGER NOT NULL,
@@ -189,12 +214,14 @@ CREATE TABLE acquaintance (
 
 CREATE INDEX acquaintance_last ON acquaintance (last_ms);
 
+-- Kept.InBackup
 CREATE TABLE reached_peer (
     node BLOB PRIMARY KEY,
     endpoint TEXT NOT NULL,
     reached_ms INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE ban (
     node BLOB PRIMARY KEY,
     address BLOB NOT NULL,
@@ -203,12 +230,14 @@ CREATE TABLE ban (
     reason TEXT NOT NULL
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE peer_score (
     node BLOB PRIMARY KEY,
     points INTEGER NOT NULL,
     at_ms INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.AsSetting
 CREATE TABLE label (
     id INTEGER PRIMARY KEY CHECK (id = 1),
     operator TEXT NOT NULL,
@@ -217,6 +246,7 @@ CREATE TABLE label (
     country TEXT NOT NULL
 ) STRICT;
 
+-- Kept.AsSetting
 CREATE TABLE decline_rule (
     number INTEGER PRIMARY KEY,
     licence TEXT NOT NULL,
@@ -227,6 +257,7 @@ CREATE TABLE decline_rule (
     since_ms INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.InBackup
 CREATE TABLE departure (
     id INTEGER PRIMARY KEY CHECK (id = 1),
     nodes INTEGER NOT NULL,
@@ -237,6 +268,7 @@ CREATE TABLE departure (
 
 INSERT INTO departure (id, nodes, departed, watched_ms, first_ms) VALUES (1, 0, 0, 0, 9223372036854775807);
 
+-- Kept.No
 CREATE TABLE audit_copy (
     holder BLOB NOT NULL,
     model BLOB NOT NULL,
@@ -255,6 +287,7 @@ CREATE TABLE audit_copy (
     PRIMARY KEY (holder, model, slice)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE audit_evidence (
     holder BLOB NOT NULL,
     model BLOB NOT NULL,
@@ -266,17 +299,20 @@ CREATE TABLE audit_evidence (
     PRIMARY KEY (holder, model, slice)
 ) STRICT;
 
+-- Kept.AsSetting
 CREATE TABLE receiver (
     address TEXT PRIMARY KEY,
     is_for_life INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE notice (
     address TEXT PRIMARY KEY,
     sent_ms INTEGER NOT NULL,
     gap_ms INTEGER NOT NULL
 ) STRICT;
 
+-- Kept.No
 CREATE TABLE told_trouble (
     address TEXT NOT NULL,
     name TEXT NOT NULL,
@@ -288,6 +324,7 @@ CREATE TABLE told_trouble (
     PRIMARY KEY (address, name, about)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE copy_count (
     model BLOB NOT NULL,
     since_ms INTEGER NOT NULL,
@@ -295,11 +332,13 @@ CREATE TABLE copy_count (
     PRIMARY KEY (model, since_ms)
 ) STRICT, WITHOUT ROWID;
 
+-- Kept.No
 CREATE TABLE local_entry (
     model BLOB PRIMARY KEY,
     entry BLOB NOT NULL
 ) STRICT;
 
+-- Kept.AsKnowledge
 CREATE TABLE former_record (
     network BLOB NOT NULL,
     author BLOB NOT NULL,
@@ -311,6 +350,7 @@ CREATE TABLE former_record (
     PRIMARY KEY (network, author, kind, subject)
 ) STRICT;
 
+-- Kept.No: publishing is permanent, and an old offer may have been cancelled. RecentModelsFile has a local copy.
 CREATE TABLE offer (
     position INTEGER PRIMARY KEY,
     model BLOB NOT NULL UNIQUE,
@@ -320,6 +360,7 @@ CREATE TABLE offer (
     refusal TEXT
 ) STRICT;
 
+-- Kept.AsDecision
 CREATE TABLE offer_restriction (
     model BLOB PRIMARY KEY,
     restriction INTEGER NOT NULL

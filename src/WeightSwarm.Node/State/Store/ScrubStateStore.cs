@@ -132,8 +132,8 @@ public sealed class ScrubStateStore(Database database, TimeProvider time)
         database.GetMeta(GetRereadKey(donation, model)) is { } ms
             && ms <= time.GetUtcNow().ToUnixTimeMilliseconds() ? ms : 0;
 
-    internal static string GetRereadKey(Guid? donation, Hash256 model = default) =>
-        donation is null ? $"reread:{model}" : $"reread:{donation}";
+    internal static MetaKey GetRereadKey(Guid? donation, Hash256 model = default) =>
+        donation is null ? MetaKey.Reread.For(model) : MetaKey.Reread.For(donation.Value);
 
     /// <summary>Clears a model slice's suspect flag once it has been verified again.</summary>
     internal void ClearSuspect(LocalModelKey key, int slice) => database.Write(

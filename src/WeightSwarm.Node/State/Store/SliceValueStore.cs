@@ -5,13 +5,13 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>
 /// Stores a number for some slices of each model, in the meta table under the prefix and the model's id. Thread-safe.
 /// </summary>
-internal sealed class SliceValueStore(Database database, string prefix)
+internal sealed class SliceValueStore(Database database, MetaKey prefix)
 {
     private const int EntryBytes = sizeof(int) + sizeof(long);
 
     public List<KeyValuePair<Hash256, ImmutableSortedDictionary<int, long>>> List() => database.Read(session =>
         session.Query(
-            $"SELECT substr(key, {prefix.Length + 1}), value FROM meta WHERE key GLOB '{prefix}*'",
+            $"SELECT substr(key, {prefix.Name.Length + 1}), value FROM meta WHERE {prefix.Condition}",
             row => KeyValuePair.Create(
                 Hash256.TryParseHex(row.GetString(0), out var model) ? model : default, Decode(row.ReadBytes(1)))));
 
@@ -20,7 +20,7 @@ internal sealed class SliceValueStore(Database database, string prefix)
     {
         if (changes.Count == 0) return;
         database.Write(session => changes.GroupBy(change => change.Model)
-            .Sum(model => session.SetMeta(prefix + model.Key, Encode(model.Last().Values))));
+            .Sum(model => session.SetMeta(prefix.For(model.Key), Encode(model.Last().Values))));
     }
 
     private static byte[]? Encode(ImmutableSortedDictionary<int, long> values)

@@ -60,3 +60,8 @@ public sealed record QuotaFromEnvironment(long Bytes, long? Superseded);
 
 /// <summary>A configured share of the free space, in ten-thousandths, and the bytes that it came to.</summary>
 public sealed record MeasuredShare(long Share, long Bytes);
+
+/// <summary>A folder's configured size after a restore, which may be older than the owner's last command.</summary>
+/// <param name="Size">Identifies the size or percentage, so that a change is noticed.</param>
+/// <param name="AwaitsDisk">Whether the folder must not be donated without its marker file.</param>
+public sealed record RestoredFolderSize(string Size, bool AwaitsDisk);

@@ -12,92 +12,99 @@ public sealed class StoredValue<T>(Database database, Func<SqlSession, T> read, 
 
     /// <summary>Durably replaces the value in one transaction. Null removes it.</summary>
     public void Save(T value) => database.Write(session => write(session, value));
+
+    /// <summary>Saves the value unless an equal one is stored, which spares the database a new backup.</summary>
+    public void SaveIfChanged(T value)
+    {
+        if (!EqualityComparer<T>.Default.Equals(Get(), value)) Save(value);
+    }
 }
 
 /// <summary>A download to delete: the id of its donated folder, and its name among the models there.</summary>
 public sealed record PostponedDeletion(Guid Donation, string Folder);
 
-/// <summary>The node's single values. Their keys and encodings are part of the stored format.</summary>
+/// <summary>The node's single values. Their encodings are part of the stored format.</summary>
 public sealed class StoredValues(Database database)
 {
-    internal const string CapKey = "traffic_cap", PauseKey = "paused_until_ms", PauseDurationKey = "paused_for_ms",
-        SingleCopyKey = "single_copy_network", FewCopiesKey = "few_copies", BlockedKey = "blocked_nodes",
-        NameKey = "node_name", SiteKey = "kept_site", HousematesKey = "housemates", FindableKey = "findable_node";
-
     /// <summary>The owner's pause request, even if it has expired.</summary>
     internal StoredValue<NodePauseRequest?> Pause => Numbers<NodePauseRequest>(
-        [PauseKey, PauseDurationKey],
+        [MetaKey.PausedUntil, MetaKey.PausedFor],
         n => n[0] is { } until ? new(until == long.MaxValue ? null : until, n[1]) : null,
         pause => [pause.UntilMs ?? long.MaxValue, pause.DurationMs]);
 
     internal StoredValue<UploadTotal?> UploadTotal => Numbers<UploadTotal>(
-        ["given_bytes", "given_since_ms"],
+        [MetaKey.GivenBytes, MetaKey.GivenSince],
         n => n is [{ } bytes, { } since] ? new(bytes, since) : null, total => [total.Bytes, total.SinceMs]);
 
     internal StoredValue<MonthlyTrafficState?> MonthlyTraffic => Numbers<MonthlyTrafficState>(
-        [.. GetMonthKeys("traffic"), .. GetMonthKeys("traffic_previous"), "traffic_changed_ms"],
+        [
+            MetaKey.TrafficMonth, MetaKey.TrafficBytes, MetaKey.TrafficRelayed, MetaKey.TrafficOutsiders,
+            MetaKey.PreviousTraffic.For("month"), MetaKey.PreviousTraffic.For("bytes"),
+            MetaKey.PreviousTraffic.For("relayed"), MetaKey.PreviousTraffic.For("outsiders"), MetaKey.TrafficChanged,
+        ],
         n => ReadMonth(n) is { } current ? new(current, ReadMonth(n[4..]), n[8] ?? 0) : null,
         state => [.. WriteMonth(state.Current), .. WriteMonth(state.Previous), state.ChangedMs]);
 
     /// <summary>The monthly traffic cap in bytes: 0 for unlimited, or null if no command has set one.</summary>
-    internal StoredValue<long?> TrafficCap => Number(CapKey);
+    internal StoredValue<long?> TrafficCap => Number(MetaKey.TrafficCap);
 
     /// <summary>The id, in hex, of the one network in which the owner accepts having no redundancy.</summary>
-    internal StoredValue<string?> SingleCopyNetwork => Text<string>(SingleCopyKey, text => text, id => $"{id}");
+    internal StoredValue<string?> SingleCopyNetwork =>
+        Text<string>(MetaKey.SingleCopyNetwork, text => text, id => $"{id}");
 
     internal StoredValue<FewCopiesAcknowledgement?> FewCopies => Text<FewCopiesAcknowledgement>(
-        FewCopiesKey,
+        MetaKey.FewCopies,
         text => text.Split(' ') is [var id, var first, var second]
             && int.TryParse(first, CultureInfo.InvariantCulture, out var nodes)
             && int.TryParse(second, CultureInfo.InvariantCulture, out var models) ? new(id, nodes, models) : null,
         few => $"{few.Network} {few.Nodes} {few.SingleCopyModels}");
 
     /// <summary>This node's display name; null if the owner has chosen none.</summary>
-    public StoredValue<string?> Name => Text<string>(NameKey, text => text, name => $"{name}");
+    public StoredValue<string?> Name => Text<string>(MetaKey.NodeName, text => text, name => $"{name}");
 
     /// <summary>The nodes that the owner has blocked, in whichever network.</summary>
     public StoredValue<ImmutableSortedSet<NodeId>?> Blocked => Text<ImmutableSortedSet<NodeId>>(
-        BlockedKey,
+        MetaKey.BlockedNodes,
         text => [.. text.Split(' ').SelectMany(id => NodeId.TryParse(id, out var node) ? new[] { node } : [])],
         nodes => $"{string.Join(' ', nodes)}");
 
     /// <summary>The nodes with which this one shares or shared a home, in whichever network.</summary>
     internal StoredValue<IReadOnlyList<Housemate>?> Housemates => Text<IReadOnlyList<Housemate>>(
-        HousematesKey,
+        MetaKey.Housemates,
         text => [.. text.Split('\n').Select(ParseHousemate).OfType<Housemate>()],
         mates => $"{string.Join('\n', mates.Select(mate => $"{mate.Node} {mate.Round} {mate.Place}"))}");
 
     /// <summary>The core's timers that outlast a restart.</summary>
     internal StoredValue<IReadOnlyList<SavedTime>?> Times => Text<IReadOnlyList<SavedTime>>(
-        "core_times",
+        MetaKey.CoreTimes,
         text => [.. text.Split('\n').Select(ParseTime).OfType<SavedTime>()],
         times => $"{string.Join('\n', times.Select(time => $"{time.Name} {time.AtMs} {time.KeepUntilMs}"))}");
 
     /// <summary>The published site that the daemon keeps current.</summary>
     public StoredValue<V1.KeptSite?> KeptSite => Text<V1.KeptSite>(
-        SiteKey, text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
+        MetaKey.Site, text => V1.KeptSite.Parser.ParseFrom(Convert.FromBase64String(text)),
         site => $"{Convert.ToBase64String(site.ToByteArray())}");
 
     /// <summary>How the latest <c>adopt</c> of a commit reached Hugging Face; null if none has recorded it.</summary>
-    public StoredValue<V1.HubEnvironment?> AdoptionHub => Hub("adoption_hub");
+    public StoredValue<V1.HubEnvironment?> AdoptionHub => Hub(MetaKey.AdoptionHub);
 
     /// <summary>The hub from which a head was added, until its history has been read.</summary>
     public StoredValue<V1.HubEnvironment?> HistoryHub(string model, string revision) =>
-        Hub($"history_hub:{model}@{revision}");
+        Hub(MetaKey.HistoryHub.For($"{model}@{revision}"));
 
     /// <summary>The latest of an entry's commits under a name whose history has been read.</summary>
     public StoredValue<string?> HistoryHead(Hash256 entry, string model) =>
-        Text<string>($"history_head:{entry}:{model}", id => id, id => $"{id}");
+        Text<string>(MetaKey.HistoryHead.For($"{entry}:{model}"), id => id, id => $"{id}");
 
     /// <summary>The networks for which this node has signed a site with a key derived from its own.</summary>
     internal StoredValue<ImmutableList<NetworkId>?> SiteNetworks => Text<ImmutableList<NetworkId>>(
-        $"{SiteKey}_networks",
+        MetaKey.SiteNetworks,
         text => [.. text.Split(' ').SelectMany(id => NetworkId.TryParse(id, out var one) ? new[] { one } : [])],
         networks => $"{string.Join(' ', networks)}");
 
     /// <summary>The download folders that are to be deleted once their hung disks respond; null if none.</summary>
     public StoredValue<ImmutableList<PostponedDeletion>?> PostponedDeletions => Text<ImmutableList<PostponedDeletion>>(
-        "postponed_download_deletions",
+        MetaKey.PostponedDeletions,
         text =>
         [
             .. text.Split('\n').Select(line => line.Split(' ', 2))
@@ -106,7 +113,7 @@ public sealed class StoredValues(Database database)
         deletions => $"{string.Join('\n', deletions.Select(one => $"{one.Donation} {one.Folder}"))}");
 
     /// <summary>When this node first ran a version that observes locations, in Unix milliseconds.</summary>
-    internal StoredValue<long?> LocatingSince => Number("locating_since_ms");
+    internal StoredValue<long?> LocatingSince => Number(MetaKey.LocatingSince);
 
     /// <summary>The owner's request to drain. Its deadline covers the models that are here when it is saved.</summary>
     public StoredValue<NodeDrainRequest?> Drain => new(
@@ -144,69 +151,96 @@ public sealed class StoredValues(Database database)
     /// When this node first caught up with a peer after <c>keys restore</c>, in Unix milliseconds: 0 if it has yet to,
     /// and null if it was never restored.
     /// </summary>
-    public StoredValue<long?> CaughtUpAfterRestore => Number("caught_up_after_restore_ms");
+    public StoredValue<long?> CaughtUpAfterRestore => Number(MetaKey.CaughtUpAfterRestore);
 
     /// <summary>When the state folder was searched for commits that version 0.5 dropped, in Unix ms.</summary>
-    internal StoredValue<long?> DroppedCommitsSearched => Number("dropped_commits_searched_ms");
+    internal StoredValue<long?> DroppedCommitsSearched => Number(MetaKey.DroppedCommitsSearched);
 
     /// <summary>When this node's owner last withdrew a model, in Unix milliseconds; null if never.</summary>
-    internal StoredValue<long?> WithdrawnHere(Hash256 model) => Number($"withdrawn_here_ms:{model}");
+    internal StoredValue<long?> WithdrawnHere(Hash256 model) => Number(MetaKey.WithdrawnHere.For(model));
 
     /// <summary>When a rule added a model while this node may have missed withdrawals, in Unix ms.</summary>
-    internal StoredValue<long?> AddedWhileBehind(Hash256 model) => Number($"added_while_behind_ms:{model}");
+    internal StoredValue<long?> AddedWhileBehind(Hash256 model) => Number(MetaKey.AddedWhileBehind.For(model));
 
     /// <summary>Since when this database has recorded <see cref="WithdrawnHere"/>, in Unix milliseconds.</summary>
-    internal StoredValue<long?> WithdrawalsRecordedSince => Number("withdrawals_recorded_since_ms");
+    internal StoredValue<long?> WithdrawalsRecordedSince => Number(MetaKey.WithdrawalsRecordedSince);
 
     internal StoredValue<V1.PendingRules?> PendingRules(NetworkId network) => Text<V1.PendingRules>(
-        $"pending_rules:{network}", text => V1.PendingRules.Parser.ParseFrom(Convert.FromBase64String(text)),
+        MetaKey.PendingRules.For(network), text => V1.PendingRules.Parser.ParseFrom(Convert.FromBase64String(text)),
         rules => $"{Convert.ToBase64String(rules.ToByteArray())}");
 
     /// <summary>The digest of the proposed entry that was last reviewed under a model's id or name.</summary>
-    internal StoredValue<string?> ReviewedProposal(string key) => Text<string>($"reviewed:{key}", t => t, t => $"{t}");
+    internal StoredValue<string?> ReviewedProposal(string key) =>
+        Text<string>(MetaKey.Reviewed.For(key), t => t, t => $"{t}");
 
     /// <summary>How long a donation's volume has lacked its reserved free space, in milliseconds of uptime.</summary>
-    internal StoredValue<long?> Shortage(Guid donation) => Number($"short_for_ms:{donation}");
+    internal StoredValue<long?> Shortage(Guid donation) => Number(MetaKey.Shortage.For(donation));
 
     /// <summary>The quota that the configuration file last applied to the folder at this path.</summary>
     public StoredValue<ConfiguredFolderQuota?> ConfiguredQuota(string path) => Text<ConfiguredFolderQuota>(
-        $"configured-donation:{path}",
-        text => text.Split(' ') is [var id, var bytes]
-            ? new(Guid.Parse(id), long.Parse(bytes, CultureInfo.InvariantCulture)) : null,
+        MetaKey.ConfiguredQuota.For(path),
+        text => text.Split(' ') is [var first, var second] && Guid.TryParse(first, out var id)
+            && long.TryParse(second, CultureInfo.InvariantCulture, out var bytes) ? new(id, bytes) : null,
         quota => $"{quota.Id} {quota.Bytes}");
 
     /// <summary>The size that an environment variable last gave a donated folder; null if none did.</summary>
     public StoredValue<QuotaFromEnvironment?> EnvironmentQuota(string path) => Numbers<QuotaFromEnvironment>(
-        [$"donation-variable:size:{path}", $"donation-variable:superseded:{path}"],
+        [MetaKey.VariableSize.For(path), MetaKey.VariableSuperseded.For(path)],
         n => n[0] is { } bytes ? new(bytes, n[1]) : null, quota => [quota.Bytes, quota.Superseded]);
 
     /// <summary>The percentage that the configuration last gave a donated folder; null if it gave none.</summary>
     public StoredValue<MeasuredShare?> ConfiguredShare(string path) => Numbers<MeasuredShare>(
-        [$"donation-variable:share:{path}", $"donation-variable:share-bytes:{path}"],
+        [MetaKey.Share.For(path), MetaKey.ShareBytes.For(path)],
         n => n[0] is { } share && n[1] is { } bytes ? new(share, bytes) : null, size => [size.Share, size.Bytes]);
 
+    /// <summary>Whether the owner has chosen not to donate space.</summary>
+    public StoredValue<bool> DonationDeclined => Flag(MetaKey.DonationDeclined);
+
+    /// <summary>Whether the database was restored or salvaged since the configured donations were last read.</summary>
+    public StoredValue<bool> DonationsRestored => Flag(MetaKey.DonationsRestored);
+
+    /// <summary>
+    /// Each donation's quota in bytes when the restored backup was made. Null if the backup does not say, in which case
+    /// it also lacks <see cref="ConfiguredQuota"/>.
+    /// </summary>
+    public StoredValue<Dictionary<Guid, long>?> BackedUpQuotas => Text<Dictionary<Guid, long>>(
+        MetaKey.BackedUpQuotas,
+        text => text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' '))
+            .ToDictionary(parts => Guid.Parse(parts[0]), parts => long.Parse(parts[1], CultureInfo.InvariantCulture)),
+        quotas => $"{string.Join('\n', quotas.Select(quota => $"{quota.Key} {quota.Value}"))}");
+
+    /// <summary>A folder's configuration at the first start after a restore, until its real size is known.</summary>
+    public StoredValue<RestoredFolderSize?> SizeAtRestore(string path) => Text<RestoredFolderSize>(
+        MetaKey.SizeAtRestore.For(path),
+        text => text.Split(' ') is [var size, var awaitsDisk] ? new(size, awaitsDisk == bool.TrueString) : null,
+        folder => $"{folder.Size} {folder.AwaitsDisk}");
+
     /// <summary>The node's id, if it was created by a version in which new nodes are findable by name.</summary>
-    internal StoredValue<string?> FindableNode => Text<string>(FindableKey, id => id, id => $"{id}");
+    internal StoredValue<string?> FindableNode => Text<string>(MetaKey.FindableNode, id => id, id => $"{id}");
 
     /// <summary>How often in a row the container was restarted for a missing volume; null if never.</summary>
-    internal StoredValue<long?> VolumeRestarts => Number("volume-restarts");
+    internal StoredValue<long?> VolumeRestarts => Number(MetaKey.VolumeRestarts);
 
-    private StoredValue<V1.HubEnvironment?> Hub(string key) => Text<V1.HubEnvironment>(
+    private StoredValue<V1.HubEnvironment?> Hub(MetaKey key) => Text<V1.HubEnvironment>(
         key, text => V1.HubEnvironment.Parser.ParseFrom(Convert.FromBase64String(text)),
         hub => $"{Convert.ToBase64String(hub.ToByteArray())}");
 
-    private StoredValue<long?> Number(string key) =>
+    private StoredValue<bool> Flag(MetaKey key) => new(
+        database, session => session.GetMeta(key) is not null,
+        (session, isSet) => session.SetMeta(key, isSet ? 1 : null));
+
+    private StoredValue<long?> Number(MetaKey key) =>
         new(database, session => session.GetMeta(key), (session, value) => session.SetMeta(key, value));
 
     /// <summary>Stores a value as one number for each key. A missing key reads as null.</summary>
-    private StoredValue<T?> Numbers<T>(string[] keys, Func<long?[], T?> decode, Func<T, long?[]> encode)
+    private StoredValue<T?> Numbers<T>(MetaKey[] keys, Func<long?[], T?> decode, Func<T, long?[]> encode)
         where T : class => new(database, session => decode([.. keys.Select(session.GetMeta)]), (session, value) =>
         {
             var numbers = value is null ? null : encode(value);
             for (var i = 0; i < keys.Length; i++) session.SetMeta(keys[i], numbers?[i]);
         });
 
-    private StoredValue<T?> Text<T>(string key, Func<string, T?> parse, Func<T, FormattableString> format)
+    private StoredValue<T?> Text<T>(MetaKey key, Func<string, T?> parse, Func<T, FormattableString> format)
         where T : class => new(
         database, session => session.GetMetaText(key) is { } text ? parse(text) : null,
         (session, value) => session.SetMeta(key, value is null ? null : FormattableString.Invariant(format(value))));
@@ -219,9 +253,6 @@ public sealed class StoredValues(Database database)
     private static SavedTime? ParseTime(string line) => line.Split(' ') is [var name, var first, var second]
         && long.TryParse(first, CultureInfo.InvariantCulture, out var atMs)
         && long.TryParse(second, CultureInfo.InvariantCulture, out var untilMs) ? new(name, atMs, untilMs) : null;
-
-    private static string[] GetMonthKeys(string prefix) =>
-        [$"{prefix}_month", $"{prefix}_bytes", $"{prefix}_relayed", $"{prefix}_outsiders"];
 
     private static MonthTraffic? ReadMonth(long?[] n) =>
         n[0] is { } month ? new MonthTraffic((int)month, n[1] ?? 0, n[2] ?? 0) { OutsiderBytes = n[3] ?? 0 } : null;

@@ -8,13 +8,12 @@ public readonly record struct HourlyTraffic(long Hour, long Up, long Down);
 /// <summary>Stores the traffic of each hour in which the daemon ran, in a ring of 32 days. Thread-safe.</summary>
 public sealed class TrafficHistoryStore(Database database, TimeProvider time)
 {
-    private const string Key = "traffic_hours";
     private const int Hours = 32 * 24;
 
     private readonly Lock _lock = new();
     private readonly HourlyTraffic[] _ring = [.. MemoryMarshal.Cast<byte, HourlyTraffic>(
-        database.Read(session => session.GetMetaBytes(Key)) ?? []).ToArray().Concat(new HourlyTraffic[Hours])
-        .Take(Hours)];
+        database.Read(session => session.GetMetaBytes(MetaKey.TrafficHours)) ?? []).ToArray()
+        .Concat(new HourlyTraffic[Hours]).Take(Hours)];
     private byte[] _saved = [];
 
     /// <summary>Counts bytes in memory. Adding none still shows that the daemon ran in this hour.</summary>
@@ -39,7 +38,7 @@ public sealed class TrafficHistoryStore(Database database, TimeProvider time)
     {
         byte[] bytes;
         lock (_lock) bytes = MemoryMarshal.AsBytes(_ring.AsSpan()).ToArray();
-        if (!bytes.SequenceEqual(_saved)) database.SetMeta(Key, bytes);
+        if (!bytes.SequenceEqual(_saved)) database.SetMeta(MetaKey.TrafficHours, bytes);
         _saved = bytes;
     }
 }

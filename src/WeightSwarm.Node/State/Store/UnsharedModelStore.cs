@@ -6,9 +6,6 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 public sealed class UnsharedModelStore(Database database)
 {
-    /// <summary>The prefix of the <c>meta</c> keys that map a model id to its rule number.</summary>
-    internal const string Prefix = "unshared:";
-
     /// <summary>
     /// Rule numbers from this one up denote local rules. These refuse one model each, are not published, and do not
     /// count towards the maximum number of rules.
@@ -16,13 +13,13 @@ public sealed class UnsharedModelStore(Database database)
     public const int FirstLocalRule = 100_001;
 
     /// <summary>Returns the ids of the unshared models.</summary>
-    public IReadOnlySet<Hash256> List() => database.ListMetaModels(Prefix).ToHashSet();
+    public IReadOnlySet<Hash256> List() => database.ListMetaModels(MetaKey.Unshared).ToHashSet();
 
     /// <summary>Returns the number of the rule that stops a model from being shared; null if it is shared.</summary>
-    public int? GetRule(Hash256 model) => (int?)database.GetMeta(Prefix + model);
+    public int? GetRule(Hash256 model) => (int?)database.GetMeta(MetaKey.Unshared.For(model));
 
     /// <summary>Durably stops sharing a model for as long as the rule with this number exists.</summary>
-    public void Add(Hash256 model, int rule) => database.SetMeta(Prefix + model, rule);
+    public void Add(Hash256 model, int rule) => database.SetMeta(MetaKey.Unshared.For(model), rule);
 
     /// <summary>
     /// Stops sharing a model and returns its rule number. Creates a local rule if the model has no rule yet.
@@ -31,15 +28,15 @@ public sealed class UnsharedModelStore(Database database)
     {
         session.Execute(
             $"INSERT OR IGNORE INTO meta (key, value) SELECT $key, max({FirstLocalRule}, coalesce(max(value), 0) + 1) "
-                + $"FROM meta WHERE key GLOB '{Prefix}*'", ("$key", Prefix + model));
-        return (int)session.GetMeta(Prefix + model)!.Value;
+                + $"FROM meta WHERE {MetaKey.Unshared.Condition}", ("$key", MetaKey.Unshared.For(model).Name));
+        return (int)session.GetMeta(MetaKey.Unshared.For(model))!.Value;
     });
 
     /// <summary>Lists the unpublished rules that each stop sharing one model (id in hex), in numerical order.</summary>
     public IReadOnlyList<(int Number, string Model)> ListLocalRules() => database.Read(session => session.Query(
-        $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
+        $"SELECT value, substr(key, {MetaKey.Unshared.Name.Length + 1}) FROM meta WHERE {MetaKey.Unshared.Condition} "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
     /// <summary>Resumes sharing a model. Does nothing if it is already shared.</summary>
-    internal void Remove(Hash256 model) => database.SetMeta(Prefix + model, null);
+    internal void Remove(Hash256 model) => database.SetMeta(MetaKey.Unshared.For(model), null);
 }
