@@ -9,31 +9,68 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>withdraw</c>, which takes a model or one attached commit out of the catalogue.</summary>
-internal sealed class WithdrawHandler(
+public sealed class WithdrawHandler(
     ModelLookup lookup, CatalogueService catalogue, CommitCurator curator) : IControlHandler
 {
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync)];
 
-    private async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
+    /// <summary>Withdraws a model or a commit. No file is deleted.</summary>
+    public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
     {
         var target = await lookup.FindWithdrawableAsync(request.Model, cancellation);
         if (target.AttachedCommit is { Entry.Active: true } commit)
             return await WithdrawCommitAsync(commit, cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(target.RequireWholeModel("withdraw"), cancellation);
-        return new WithdrawReply
-        {
-            Name = withdrawn.Model,
-            Revision = withdrawn.Revision,
-            Others = (uint)others,
-            Commits = { target.Commits },
-            InfoHashV2 = $"{withdrawn.ModelId}",
-        };
+        return Describe(target, withdrawn, others);
     }
+
+    /// <summary>Replies or fails as <see cref="WithdrawAsync"/> would, without changing anything.</summary>
+    public async Task<WithdrawReply> PreviewAsync(string model, CancellationToken cancellation) =>
+        await CheckAsync(await lookup.FindWithdrawableAsync(model, cancellation), cancellation);
+
+    /// <summary>Whether the catalogue lists a model or commit, and this node may withdraw it.</summary>
+    public async Task<bool> CanWithdrawAsync(string model, CancellationToken cancellation)
+    {
+        try
+        {
+            var name = await lookup.FindCataloguedAsync(model, cancellation);
+            await CheckAsync(new RemovalTarget(name, findLocal: _ => null), cancellation);
+            return true;
+        }
+        catch (Exception e) when (ControlService.ToExpectedError(e) is not null)
+        {
+            return false;
+        }
+    }
+
+    private async Task<WithdrawReply> CheckAsync(RemovalTarget target, CancellationToken cancellation)
+    {
+        if (target.AttachedCommit is { Entry.Active: true } commit)
+        {
+            await curator.CheckWithdrawalAsync(commit, cancellation);
+            return Describe(commit);
+        }
+        var entry = target.RequireWholeModel("withdraw");
+        return Describe(target, entry, await catalogue.CheckWithdrawalAsync(entry, cancellation));
+    }
+
+    private static WithdrawReply Describe(RemovalTarget target, CatalogueEntry entry, int others) => new()
+    {
+        Name = entry.Model,
+        Revision = entry.Revision,
+        Others = (uint)others,
+        Commits = { target.Commits },
+        InfoHashV2 = $"{entry.ModelId}",
+    };
+
+    private static WithdrawReply Describe(ModelCommit commit) =>
+        new() { Name = commit.Model, Revision = commit.Revision, OnlyCommit = true };
 
     private async Task<WithdrawReply> WithdrawCommitAsync(ModelCommit commit, CancellationToken cancellation)
     {
         await curator.WithdrawCommitAsync(commit, cancellation);
-        var reply = new WithdrawReply { Name = commit.Model, Revision = commit.Revision, OnlyCommit = true };
+        var reply = Describe(commit);
         try
         {
             reply.Current = (await lookup.FindAsync(commit.Model, cancellation)).RequireCommit().ShortName;

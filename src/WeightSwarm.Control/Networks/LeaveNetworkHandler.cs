@@ -13,20 +13,23 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Networks;
 
 /// <summary>Handles <c>network leave</c>, and previews the consequences of any command that leaves a network.</summary>
-internal sealed class LeaveNetworkHandler(
+public sealed class LeaveNetworkHandler(
     NetworkMembershipService network, NetworkMembershipManager membership, SwarmHandle swarm, NodeStore store,
     InviteBuilder invites, DownloadJobManager jobs) : IControlHandler
 {
     private const int RecentDays = 30, MaxListed = 20;
 
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("PreviewLeave", PreviewAsync), new("LeaveNetwork", LeaveAsync)];
 
+    /// <summary>Leaves the network at once. All files stay.</summary>
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
     {
         await membership.LeaveAsync(cancellation);
         return new NetworkReply();
     }
 
+    /// <summary>Describes what leaving would do, without changing anything.</summary>
     public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
     {
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);

@@ -87,7 +87,8 @@ public sealed class MemberHandler(
         return reply;
     }
 
-    internal async Task<MembersReply> SeparateAsync(ChangeMembersRequest request, CancellationToken cancellation)
+    /// <summary>Counts nodes that once shared a home with this one as another location.</summary>
+    public async Task<MembersReply> SeparateAsync(ChangeMembersRequest request, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var nodes = Resolve(request, isBlock: true);

@@ -54,7 +54,8 @@ public sealed class NetworkCommandHandler(
         return reply;
     }
 
-    internal async Task<ModelCopiesReply> SetModelCopiesAsync(
+    /// <summary>Sets one model's target; 0 restores the network's default.</summary>
+    public async Task<ModelCopiesReply> SetModelCopiesAsync(
         SetModelCopiesRequest request, CancellationToken cancellation)
     {
         var copies = CheckCopies(request.Copies);

@@ -29,7 +29,7 @@ public sealed class OfferHandler(
     /// local models that could be submitted. Withdrawn models that the founder selects are listed again at once.
     /// </summary>
     /// <exception cref="CommandException">A named model cannot be offered; nothing was queued.</exception>
-    internal async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
+    public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
         var models = reporter.LoadCandidates();

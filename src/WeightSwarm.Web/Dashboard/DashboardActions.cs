@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Networks;
+using WeightSwarm.Control.Settings;
 using WeightSwarm.Control.Traffic;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
@@ -13,7 +14,7 @@ namespace WeightSwarm.Web.Dashboard;
 /// <see cref="DashboardWriteAuthorizer"/> has authorised each request.
 /// </summary>
 internal sealed class DashboardActions(
-    PauseHandler pauses, NetworkCommandHandler network, JoinNetworkHandler joins, TestRestoreRunner testRestore,
+    PauseHandler pauses, NetworkCommandHandler network, DeclineDonationHandler donation, TestRestoreRunner testRestore,
     CopyCountAcknowledgement copyCount) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
@@ -21,23 +22,21 @@ internal sealed class DashboardActions(
         MapChange(app, "pause", (form, stop) => pauses.PauseAsync(
             new PauseRequest { Seconds = ulong.TryParse(form["seconds"], out var seconds) ? seconds : 0 }, stop));
         MapChange(app, "resume", (_, stop) => pauses.ResumeAsync(stop));
-        app.MapAction("join", JoinAsync);
-        MapChange(app, "create", (form, stop) => joins.CreateNetworkAsync(
-            new CreateNetworkRequest { Name = form["name"], Private = form.Has("private") }, stop));
-        MapChange(app, "single-copy", (_, stop) => copyCount.AcknowledgeSingleCopyAsync(stop));
-        MapChange(app, "few-copies", (_, stop) => copyCount.AcknowledgeFewCopiesAsync(stop));
+        MapChange(app, "decline-donation", (_, stop) => donation.DeclineAsync(stop));
+        MapAcknowledgement(app, "single-copy", copyCount.AcknowledgeSingleCopyAsync, copyCount.WithdrawSingleCopy);
+        MapAcknowledgement(app, "few-copies", copyCount.AcknowledgeFewCopiesAsync, copyCount.WithdrawFewCopies);
         MapChange(app, "try-restore", (_, _) => testRestore.StartAsync());
-        app.MapAction("invite", async (_, stop) =>
-            DashboardActionResult.Show(InvitePage.Render(await network.InviteAsync(stop))));
+        app.MapAction("invite", async (form, stop) =>
+            DashboardActionResult.Show(InvitePage.Render(await network.InviteAsync(stop), form["at"])));
     }
 
-    private async Task<DashboardActionResult> JoinAsync(FormValues form, CancellationToken cancellation)
-    {
-        var request = new JoinNetworkRequest { Invite = form["invite"] };
-        if (form["at"].Length > 0) request.At.Add(form["at"]);
-        var reply = await joins.JoinNetworkAsync(request, cancellation);
-        return DashboardActionResult.FromNotes(form, "Joined, but not connected yet", [.. reply.Join?.Advice ?? []]);
-    }
+    private static void MapAcknowledgement(
+        WebApplication app, string name, Func<CancellationToken, Task> acknowledge, Action undo) =>
+        MapChange(app, name, async (form, cancellation) =>
+        {
+            if (form[RemedyMarkup.ValueField] == "undo") undo();
+            else await acknowledge(cancellation);
+        });
 
     /// <summary>Registers a form's POST route, which redirects to the overview page on success.</summary>
     private static void MapChange(WebApplication app, string name, Func<FormValues, CancellationToken, Task> work) =>

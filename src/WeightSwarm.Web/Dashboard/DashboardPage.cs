@@ -67,7 +67,7 @@ internal sealed record DashboardPage(string Title, Html Main)
             >WeightSwarm <bdi class="small">{NodeName}</bdi></a>
         <nav aria-label="Main"><a href="/">Overview</a><a href="/models">Catalogue</a>
         <a href="/add">Add a model</a><a href="/members">Nodes</a><a href="/proposals">Proposals</a>
-        <a href="/history">History</a><a href="/settings">Settings</a></nav>
+        <a href="/history">History</a><a href="/network">Network</a><a href="/settings">Settings</a></nav>
         {RenderAccess()}
         </header>
         <p class="silence" role="status" hidden></p>

@@ -1,5 +1,7 @@
 using Google.Protobuf.Collections;
 using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Settings;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -24,12 +26,15 @@ internal sealed record OverviewPageData(StatusReply Node, IReadOnlyList<ModelRow
     public IReadOnlyList<JobInfo> Jobs { get; init; } = [];
 
     public bool IsTestRestoreRunning { get; init; }
+
+    /// <summary>Whether the owner has neither donated space nor declined to.</summary>
+    public bool IsDonationUndecided { get; init; }
 }
 
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
     CataloguePage catalogue, SwarmHandle swarm, TrafficMeter traffic, TestRestoreRunner testRestore,
-    AddModelPage addPage, Clock clock) : IHttpRouteProvider
+    AddModelPage addPage, DeclineDonationHandler donation, Clock clock) : IHttpRouteProvider
 {
     private const int MaxShown = 10;
 
@@ -45,6 +50,7 @@ internal sealed class OverviewPage(
             Uploaded = await traffic.GetTotalUploadAsync(cancellation),
             Jobs = addPage.ListJobs(),
             IsTestRestoreRunning = testRestore.IsRunning,
+            IsDonationUndecided = node.Donations.Count == 0 && !donation.IsDeclined,
         };
     }
 
@@ -58,7 +64,8 @@ internal sealed class OverviewPage(
         return new DashboardPage(OverviewHeadlineSection.GetTitle(node), Html.Of($"""
             {(node.Network is null ? Html.None : QuickControlsSection.Render(node, controls))}
             {OverviewHeadlineSection.Render(node, controls, now)}
-            {(node.Network is null ? GettingStartedSection.Render(node.Donations, controls) : Html.Of($"""
+            {GettingStartedSection.Render(node, data.IsDonationUndecided, controls)}
+            {(node.Network is null ? Html.None : Html.Of($"""
                 <div class="columns">
                 {RenderModels(data, controls)}
                 {NetworkStatusSection.Render(node, data.Members, controls)}
@@ -75,7 +82,7 @@ internal sealed class OverviewPage(
                 {RenderContribution(node, data.Uploaded, now)}
                 {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, controls, now)}
                 </div>
-                """))}{RenderUnlisted(node.Unlisted, controls, now)}
+                """))}{RenderUnlisted(node.Unlisted, node.Network is not null, controls, now)}
             """))
         { IsOwner = controls.IsOwner };
     }
@@ -101,10 +108,12 @@ internal sealed class OverviewPage(
     }
 
     private static Html RenderUnlisted(
-        RepeatedField<ModelInfo> models, DashboardActionControls controls, DateTimeOffset now) =>
+        RepeatedField<ModelInfo> models, bool hasNetwork, DashboardActionControls controls, DateTimeOffset now) =>
         models.Count == 0 ? Html.None : Html.Of($"""
         <section class="models" aria-labelledby="unlisted">
         <h2 id="unlisted">On this node, but not in the catalogue</h2>
+        {(hasNetwork && controls.IsOwner && models.Any(model => model.GetState() == ModelState.Local)
+            ? Html.Of($"""<p class="more"><a href="/network#offers">Offer them to the network</a></p>""") : Html.None)}
         {ModelList.Render([.. models.Take(MaxShown).Select(model => new ModelRow(model, null, null))], controls, now)}
         {(models.Count <= MaxShown ? Html.None : Html.Of($"""
             <p class="more"><a href="/models?show=here">{models.Count - MaxShown} more among this node's models</a></p>

@@ -21,7 +21,8 @@ internal sealed class SettingsPage(
     {
         app.MapPage(PagePath, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
         MapForm(app, "name", SetNameAsync);
-        MapForm(app, "target", (form, stop) => SetRulesAsync(form, new() { Copies = ParseCopies(form) }, stop));
+        MapForm(app, "target", (form, stop) =>
+            SetRulesAsync(form, new() { Copies = ParseCopies(form["copies"]) }, stop));
         MapForm(app, "approval", (form, stop) => SetRulesAsync(form, new() { Approval = form.Has("on") }, stop));
         MapForm(app, "add-webhook", AddWebhookAsync);
         MapForm(app, "test-webhook", (form, stop) => TestAsync(form, form["address"], stop));
@@ -42,9 +43,9 @@ internal sealed class SettingsPage(
         return DashboardActionResult.Redirect(PagePath);
     }
 
-    private static uint ParseCopies(FormValues form) =>
-        uint.TryParse(form["copies"], out var copies) && copies > 0 ? copies : throw CommandException.Usage(
-            ErrorCode.BadCopies, $"'{form["copies"]}' is not a number of copies: use 1 to 64");
+    public static uint ParseCopies(string text) =>
+        uint.TryParse(text, out var copies) && copies > 0 ? copies : throw CommandException.Usage(
+            ErrorCode.BadCopies, $"'{text}' is not a number of copies: use 1 to 64");
 
     private async Task<DashboardActionResult> SetRulesAsync(
         FormValues form, SetNetworkRequest request, CancellationToken cancellation) => DashboardActionResult.FromNotes(
@@ -78,7 +79,7 @@ internal sealed class SettingsPage(
         return new DashboardPage("Settings", Html.Of($"""
             <h1 class="title">Settings</h1>
             <div class="stack">
-            {(rules is { CharterKnown: true } ? RenderRules(rules, controls) : Html.None)}
+            {(rules is { CharterKnown: true } ? RenderRules(rules, controls, form) : Html.None)}
             {RenderAlerts(controls, form)}
             {Html.Card("node", "This node", "", $"""
                 {controls.Form("name", "Set the name", "weightswarm labels set --name NAME",
@@ -91,13 +92,14 @@ internal sealed class SettingsPage(
         { RefreshSeconds = 0 };
     }
 
-    private static Html RenderRules(NetworkInfo rules, DashboardActionControls controls) =>
+    private static Html RenderRules(NetworkInfo rules, DashboardActionControls controls, FormValues form) =>
         Html.Card("rules", "Network", "", $"""
             <p>The target is {rules.Copies} {(rules.Copies == 1 ? "copy" : "copies")} of each model. Copies count
             on {(rules.Approval ? "approved nodes only" : "all nodes")}.</p>
             {(!rules.Founder ? Html.Of($"""<p class="small">Only the founder can change this.</p>""") : Html.Of($"""
                 {controls.Form("target", "Set the target", "weightswarm network set --copies N",
-                    DashboardActionControls.Field("copies", "Copies of each model", $"{rules.Copies}"))}
+                    DashboardActionControls.Field(
+                        "copies", "Copies of each model", form.Has("copies") ? form["copies"] : $"{rules.Copies}"))}
                 <p class="small">With a lower target, nodes may delete the surplus copies.</p>
                 {(rules.Approval
                     ? controls.Button("approval", "Stop requiring approval", "weightswarm network set --approval off")

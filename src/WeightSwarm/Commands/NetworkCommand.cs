@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Networks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -49,7 +50,7 @@ internal static class NetworkCommand
         }
         catch (RpcException e) when ((yes || session.CanAsk) && DaemonErrorMapper.From(e).Code == ErrorCode.HasNetwork)
         {
-            left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, yes, GetJoinWarnings);
+            left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, yes, NetworkChangeMessages.GetJoinWarnings);
             request.LeaveCurrent = true;
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         }
@@ -71,13 +72,6 @@ internal static class NetworkCommand
         foreach (var inherited in current.Inherited) yield return inherited;
         if (!current.CaughtUp)
             yield return "This node has not finished syncing with another node, so its catalogue may be out of date.";
-    }
-
-    private static IEnumerable<string> GetJoinWarnings(LeavePreview current)
-    {
-        if (current.Private)
-            yield return "The network you are leaving is private. Its models are shared in the new one only if you " +
-                "offer them to its catalogue or it already lists them.";
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Connection;
+using WeightSwarm.Control.Networks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -55,8 +56,7 @@ internal static class NetworkLeaveCommand
             + "All files stay on this node.";
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {
-            yield return $"Warning: no other node has an online copy of {Plural.Format((ulong)count, "model")}. " +
-                "Once this node leaves, the others cannot restore:";
+            yield return NetworkChangeMessages.IntroduceLastCopies(preview);
             foreach (var model in last.Take(maxListed)) yield return $"  {model}";
             if (count > maxListed) yield return $"  and {count - maxListed} more (use --wide to list all)";
         }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Networks;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 
@@ -113,7 +114,7 @@ internal static class OfferModelsCommand
             .ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
         WriteTable(session.Terminal.CreateErrorOutput(), choices);
-        session.PrintMessage(DescribeAudience(network));
+        session.PrintMessage(NetworkChangeMessages.DescribeAudience(network));
         var answer = ModelsToSharePrompt.ReadSelection(session, "Offer", choices.Length);
         var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw CliException.Usage(
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
@@ -174,7 +175,7 @@ internal static class OfferModelsCommand
         if (byState[OfferState.NotOffered].Any(model => model.Restriction == "private"))
             text.Line("Models from a private or unknown network are offered only if you name them or use --all " +
                 "--include-private.");
-        if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
+        if (reply.Models.Count > 0) text.Line(NetworkChangeMessages.DescribeAudience(network));
 
         void Write(OfferState state, string message)
         {
@@ -182,9 +183,4 @@ internal static class OfferModelsCommand
                 text.Line($"{Plural.Format((ulong)byState[state].Count(), "model")} {message}");
         }
     }
-
-    private static string DescribeAudience(NetworkInfo network) =>
-        !network.CharterKnown ? "Unless the network is private, anyone can fetch and keep what you offer."
-        : network.Private ? $"Any current or future node of {network.Name} can fetch and keep what you offer."
-        : $"{network.Name} is public: anyone can fetch and keep what you offer.";
 }

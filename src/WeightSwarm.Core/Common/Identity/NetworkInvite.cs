@@ -30,6 +30,13 @@ public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint>
         return null;
     }
 
+    /// <summary>Extracts the <c>--at</c> addresses from a <c>network join</c> command that the user pasted.</summary>
+    public static IEnumerable<string> FindAtOptions(string text)
+    {
+        var words = text.Split([' ', '\r', '\n', '>'], StringSplitOptions.RemoveEmptyEntries);
+        return words.Skip(1).Where((_, index) => words[index] == "--at");
+    }
+
     /// <inheritdoc/>
     public override string ToString()
     {

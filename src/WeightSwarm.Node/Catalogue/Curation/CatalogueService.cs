@@ -303,16 +303,25 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         CatalogueEntry entry, CancellationToken cancellation)
     {
         using var key = keys.RequireForModel(entry.Model);
+        var others = await CheckWithdrawalAsync(entry, cancellation);
+        if (key.Curator is not null) await WithdrawTakenOverAsync(key, cancellation);
+        await WriteAsync(key, entry with { Active = false, Attachments = [] }, cancellation);
+        store.Values.WithdrawnHere(entry.ModelId).Save(clock.Now.UnixMs);
+        return (entry, others);
+    }
+
+    /// <summary>Returns the number of other signing keys that would still list a model after its withdrawal.</summary>
+    /// <exception cref="CommandException">This node may not withdraw the model.</exception>
+    public async Task<int> CheckWithdrawalAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(entry.Model);
         var authors = await swarm.GetEntriesByAuthorAsync(entry.ModelId, cancellation);
         var isFounder = key.Curator is null;
         if (!isFounder && !authors.ContainsKey(key.Author.Id))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.NotYours,
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
-        if (!isFounder) await WithdrawTakenOverAsync(key, cancellation);
-        await WriteAsync(key, entry with { Active = false, Attachments = [] }, cancellation);
-        store.Values.WithdrawnHere(entry.ModelId).Save(clock.Now.UnixMs);
-        return (entry, isFounder ? 0 : authors.Count - 1);
+        return isFounder ? 0 : authors.Count - 1;
     }
 
     /// <summary>

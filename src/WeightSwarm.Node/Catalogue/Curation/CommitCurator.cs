@@ -56,12 +56,19 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
     public async Task WithdrawCommitAsync(ModelCommit commit, CancellationToken cancellation)
     {
         using var key = keys.RequireForModel(commit.Model);
+        await CheckWithdrawalAsync(commit, cancellation);
+        await catalogue.WriteCommitsAsync(key, commit.ModelId, _ => [commit.Attachment!.Withdraw()], cancellation);
+    }
+
+    /// <summary>Throws <see cref="CommandException"/> unless this node may withdraw an attached commit.</summary>
+    public async Task CheckWithdrawalAsync(ModelCommit commit, CancellationToken cancellation)
+    {
+        using var key = keys.RequireForModel(commit.Model);
         var withdrawal = commit.Attachment!.Withdraw();
         if (!await TakesEffectAsync(key, commit.Entry, withdrawal, cancellation))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.NotYours,
                 $"{commit.ShortName} was catalogued by another node: ask the founder to withdraw it");
-        await catalogue.WriteCommitsAsync(key, commit.ModelId, _ => [withdrawal], cancellation);
     }
 
     /// <summary>Lists a withdrawn commit again, with the branches and tags that it had.</summary>

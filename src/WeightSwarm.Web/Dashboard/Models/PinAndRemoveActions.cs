@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Control.Server;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -17,7 +16,7 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// <summary>Handles the buttons that pin, unpin or remove models on this node, or undo a removal.</summary>
 internal sealed class PinAndRemoveActions(
     PinHandler pins, StopSharingHandler stopSharing, ModelDeclineRuleHandler rules, SwarmHandle swarm,
-    ModelLookup lookup) : IHttpRouteProvider
+    ModelLookup lookup, WithdrawalActions withdrawals) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
@@ -32,7 +31,7 @@ internal sealed class PinAndRemoveActions(
     private static async Task<DashboardActionResult> ChangePinsAsync(
         FormValues form, Func<string, Task<PinsReply>> change)
     {
-        var (done, error) = await ForEachAsync(GetIds(form), change);
+        var (done, error) = await ModelBatch.RunAsync(GetIds(form), change);
         if (error is not null) throw error;
         // Rebuilt from its parts, so that the field cannot redirect anywhere else.
         return DashboardActionResult.Redirect(form["back"].Split('?', 2) switch
@@ -59,9 +58,10 @@ internal sealed class PinAndRemoveActions(
             if (await FindUnacceptedLossAsync(id) is { } loss)
                 return DashboardActionResult.Show(await RenderChoiceAsync(ids, cancellation) with { Problem = loss });
         // Deleting takes time, so each model is checked again when its turn comes.
-        var (done, error) = await ForEachAsync(ids, async id => await FindUnacceptedLossAsync(id) is { } loss
+        var (done, error) = await ModelBatch.RunAsync(ids, async id => await FindUnacceptedLossAsync(id) is { } loss
             ? throw loss : await stopSharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation));
-        return DashboardActionResult.Show(RemoveModelPage.RenderOutcome(done) with { Problem = error });
+        var withdrawal = await withdrawals.RenderCardAsync(done.ConvertAll(one => one.InfoHashV2), cancellation);
+        return DashboardActionResult.Show(RemoveModelPage.RenderOutcome(done, withdrawal) with { Problem = error });
 
         async Task<CommandException?> FindUnacceptedLossAsync(string id)
         {
@@ -71,26 +71,6 @@ internal sealed class PinAndRemoveActions(
                 CommandExitCode.Failure, ErrorCode.NotConfirmed,
                 $"nothing was deleted of {preview.Name}, because this may be the last copy");
         }
-    }
-
-    /// <summary>Tries every model, and combines the failures into one error. Throws that if all fail.</summary>
-    private static async Task<(List<T> Done, CommandException? Error)> ForEachAsync<T>(
-        List<string> ids, Func<string, Task<T>> work)
-    {
-        var (done, errors) = (new List<T>(), new List<CommandException>());
-        foreach (var id in ids)
-            try
-            {
-                done.Add(await work(id));
-            }
-            catch (Exception e) when (ids.Count > 1 && ControlService.ToExpectedError(e) is { } failure)
-            {
-                errors.Add(failure);
-            }
-        var error = errors is not [var first, ..] ? null : new CommandException(
-            first.Exit, first.Code,
-            $"done for {done.Count} of {ids.Count} models; {string.Join("; ", errors.Select(one => one.Message))}");
-        return done.Count > 0 ? (done, error) : throw error!;
     }
 
     /// <summary>Deletes the decline rule that removing a model added, so that this node may fetch it again.</summary>
@@ -110,7 +90,7 @@ internal sealed class PinAndRemoveActions(
         foreach (var id in ids)
             previews.Add(new RemovalPreview(
                 await PreviewAsync(id, now: false, cancellation), await PreviewAsync(id, now: true, cancellation)));
-        return RemoveModelPage.RenderChoice(previews);
+        return RemoveModelPage.RenderChoice(previews, await withdrawals.RenderCardAsync(ids, cancellation));
     }
 
     private Task<UnshareReply> PreviewAsync(string id, bool now, CancellationToken cancellation) =>

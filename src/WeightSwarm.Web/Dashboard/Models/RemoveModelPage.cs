@@ -10,7 +10,7 @@ internal sealed record RemovalPreview(UnshareReply Waiting, UnshareReply Now);
 /// <summary>Renders the page that asks how to remove models from this node, and the result page.</summary>
 internal static class RemoveModelPage
 {
-    public static DashboardPage RenderChoice(List<RemovalPreview> previews)
+    public static DashboardPage RenderChoice(List<RemovalPreview> previews, Html withdrawal)
     {
         var subject = previews is [var only] ? only.Now.Name : $"{previews.Count} models";
         var waiting = previews.Select(one => one.Waiting).Where(one => one is not { Deletes: true, InDonation: true });
@@ -25,6 +25,7 @@ internal static class RemoveModelPage
                 {DashboardActionControls.Owner.Form(
                     "remove", "Delete now", "", Html.Of($"{deleted}{DashboardActionControls.Hidden("now", "yes")}"))}
                 """))}
+            {withdrawal}
             <p><a href="/models">Cancel</a></p>
             </div>
             """));
@@ -51,7 +52,8 @@ internal static class RemoveModelPage
             """))}</div>
         """);
 
-    public static DashboardPage RenderOutcome(List<UnshareReply> replies) => new("Removed", Html.Of($"""
+    public static DashboardPage RenderOutcome(List<UnshareReply> replies, Html withdrawal) =>
+        new("Removed", Html.Of($"""
         <h1 class="title">No longer shared by this node</h1>
         <div class="stack">{Html.Each(replies, reply => Html.Of($"""
             <div class="card"><h2><bdi>{reply.Name}</bdi></h2>
@@ -60,9 +62,11 @@ internal static class RemoveModelPage
             {DashboardActionControls.Owner.Form(
                 "allow", "Allow it again", "", DashboardActionControls.Hidden("model", reply.InfoHashV2))}</div>
             """))}
+        {withdrawal}
         <p><a href="/models">Back to the catalogue</a></p></div>
         """));
 
     private static Html RenderEffects(UnshareReply reply) => Html.Each(
-        StopSharingMessages.DescribeEffects(reply), effect => Html.Of($"<p>{ShellCommandMarkup.Inline(effect)}.</p>"));
+        StopSharingMessages.DescribeEffects(reply, suggestWithdrawal: false),
+        effect => Html.Of($"<p>{ShellCommandMarkup.Inline(effect)}.</p>"));
 }

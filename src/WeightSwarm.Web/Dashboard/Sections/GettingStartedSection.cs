@@ -4,45 +4,58 @@ using WeightSwarm.Web.Dashboard.Markup;
 
 namespace WeightSwarm.Web.Dashboard.Sections;
 
-/// <summary>Renders the getting-started steps for a node without a network.</summary>
+/// <summary>Renders the first steps, until the node has a network and space has been donated or declined.</summary>
 internal static class GettingStartedSection
 {
-    public static Html Render(IReadOnlyCollection<DonationInfo> donations, DashboardActionControls controls) =>
-        Html.Of($"""
+    public static Html Render(StatusReply node, bool isDonationUndecided, DashboardActionControls controls) =>
+        node.Network is not null && !isDonationUndecided ? Html.None : Html.Of($"""
         <section class="begin" aria-label="Getting started">
         <ol class="cards">
         <li class="card"><h2>1. Join a network</h2>
-        <p>Ask someone in the network for an invite.</p>
-        {controls.Form("join", "Join", "weightswarm network join INVITE", Html.Of($"""
-            {DashboardActionControls.Field("invite", "Invite")}
-            {DashboardActionControls.OptionalField("at", "Address, if you were given one", "", "HOST:PORT")}
-            """))}
-        <details id="create"><summary>Or create your own</summary>
-        <p>Anyone on the internet can download a network's models, and see its nodes' addresses, unless it is private.
-        You cannot change that later.</p>
-        {controls.Form("create", "Create a network", "weightswarm network create NAME", Html.Of($"""
-            {DashboardActionControls.Field("name", "Network name")}
-            {DashboardActionControls.Checkbox("private", "Private")}
-            """))}
-        </details>
-        <p class="small">In a public network, anyone can find a new node by the name of a public model that it holds.
-        The setting <code>network.findable</code> turns that off.</p></li>
+        {RenderNetwork(node.Network, controls)}</li>
         <li class="card"><h2>2. Donate disk space</h2>
         <p>The network stores copies in it. You can stop donating at any time.</p>
-        {(donations.Count == 0
-            ? controls.Link("/donate", "Donate space", "weightswarm donate 500GB")
-            : Html.Of($"""
-                <p class="done">You are donating {ByteSize.Format((ulong)donations.Sum(d => (long)d.QuotaBytes))}.</p>
-                """))}
-        </li>
+        {RenderDonation(node, isDonationUndecided, controls)}</li>
         <li class="card"><h2>3. Add a model</h2>
         <p>Any openly released model, from Hugging Face or from a local folder.</p>
-        {(controls.IsOwner ? Html.Of($"<p class=\"small\">The form appears here once the node has a network.</p>")
-            : ShellCommandMarkup.Line("weightswarm add ORG/MODEL"))}
+        {(controls.IsOwner && node.Network is null
+            ? Html.Of($"<p class=\"small\">The form appears here once the node has a network.</p>")
+            : controls.Link("/add", "Choose a model", "weightswarm add ORG/MODEL"))}
         </li>
         </ol>
         <p class="more">In a terminal, {ShellCommandMarkup.Inline(
             $"`{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm setup`")} takes you through steps 1 and 2.</p>
         </section>
         """);
+
+    private static Html RenderNetwork(NetworkInfo? network, DashboardActionControls controls) => network switch
+    {
+        null => Html.Of($"""
+            <p>Ask someone in the network for an invite.</p>
+            {NetworkForms.RenderJoin("Join", FormValues.None, controls)}
+            <details id="create"><summary>Or create your own</summary>
+            {NetworkForms.RenderCreate(FormValues.None, controls)}
+            </details>
+            <p class="small">In a public network, anyone can find a new node by the name of a public model that it
+            holds. The setting <code>network.findable</code> turns that off.</p>
+            """),
+        { CharterKnown: true } => Html.Of($"""<p class="done">This node is in <bdi>{network.Name}</bdi>.</p>"""),
+        _ => Html.Of($"""
+            <p>The invite was accepted, but no other node has answered yet.</p>
+            <p><a href="/network">Correct the address, or use another invite</a></p>
+            """),
+    };
+
+    private static Html RenderDonation(StatusReply node, bool isUndecided, DashboardActionControls controls)
+    {
+        var bytes = (ulong)node.Donations.Sum(donation => (long)donation.QuotaBytes);
+        if (node.Donations.Count > 0)
+            return Html.Of($"""<p class="done">You are donating {ByteSize.Format(bytes)}.</p>""");
+        return Html.Of($"""
+            {controls.Link("/donate", "Donate space", "weightswarm donate 500GB")}
+            {(isUndecided
+                ? controls.Button("decline-donation", "Not now, skip this step", "weightswarm setup --donate none")
+                : Html.Of($"""<p class="small">You have skipped this step.</p>"""))}
+            """);
+    }
 }

@@ -1,0 +1,26 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Networks;
+
+/// <summary>Describes the effects of changing networks, for the CLI and the dashboard.</summary>
+public static class NetworkChangeMessages
+{
+    /// <summary>Introduces the list of models that the network cannot restore without this node.</summary>
+    public static string IntroduceLastCopies(LeavePreview preview) =>
+        $"Warning: no other node has an online copy of {Plural.Format(preview.LastCopies.Count, "model")}. " +
+        "Once this node leaves, the others cannot restore:";
+
+    /// <summary>Lists the warnings that apply only when the node leaves in order to join another network.</summary>
+    public static IEnumerable<string> GetJoinWarnings(LeavePreview current)
+    {
+        if (current.Private)
+            yield return "The network you are leaving is private. Its models are shared in the new one only if you " +
+                "offer them to its catalogue or it already lists them.";
+    }
+
+    /// <summary>Says who can fetch the models that are offered to a network.</summary>
+    public static string DescribeAudience(NetworkInfo network) =>
+        !network.CharterKnown ? "Unless the network is private, anyone can fetch and keep what you offer."
+        : network.Private ? $"Any current or future node of {network.Name} can fetch and keep what you offer."
+        : $"{network.Name} is public: anyone can fetch and keep what you offer.";
+}

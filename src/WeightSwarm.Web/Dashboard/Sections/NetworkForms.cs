@@ -1,0 +1,32 @@
+using WeightSwarm.Web.Dashboard.Markup;
+
+namespace WeightSwarm.Web.Dashboard.Sections;
+
+/// <summary>Renders the forms that join or create a network, filled in with what the user last typed.</summary>
+internal static class NetworkForms
+{
+    /// <summary>Asks for a preview if the node has another network. Without this field, joining is refused.</summary>
+    public const string ReviewField = "review";
+
+    public static Html RenderJoin(string label, FormValues typed, DashboardActionControls controls) =>
+        controls.Form("join", label, "weightswarm network join INVITE", Html.Of($"""
+            {DashboardActionControls.Field("invite", "Invite", typed["invite"])}
+            {DashboardActionControls.OptionalField("at", "Address, if you were given one", typed["at"], "HOST:PORT")}
+            {DashboardActionControls.Hidden(ReviewField, "1")}
+            """));
+
+    /// <summary>Renders the form that adds an address for the node's current network.</summary>
+    public static Html RenderAddress(FormValues typed, DashboardActionControls controls) => controls.Form(
+        "join", "Try this address", "weightswarm network join INVITE --at HOST:PORT",
+        DashboardActionControls.Field("at", "Address of another node", typed["at"], "HOST:PORT"));
+
+    public static Html RenderCreate(FormValues typed, DashboardActionControls controls) => Html.Of($"""
+        <p>Anyone on the internet can download a network's models, and see its nodes' addresses, unless it is private.
+        You cannot change that later.</p>
+        {controls.Form("create", "Create a network", "weightswarm network create NAME", Html.Of($"""
+            {DashboardActionControls.Field("name", "Network name", typed["name"])}
+            <label class="choice"><input type="checkbox" name="private"{(typed.Has("private") ? " checked" : "")}><span
+                >Private</span></label>
+            """))}
+        """);
+}
