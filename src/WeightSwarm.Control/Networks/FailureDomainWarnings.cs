@@ -32,6 +32,6 @@ internal static class FailureDomainWarnings
         if (sameDomain == 0) return [];
         if (sameDomain < others.Count)
             return [$"This node and {sameDomain} of the {others.Count} others {Shared}"];
-        return [$"All nodes of this network {Shared}. {Invite}", RiskyRemedy.CountEachNode(isFounder)];
+        return [$"All nodes of this network {Shared}. {Invite}", RiskyRemedy.CountEachNode(isFounder).Text];
     }
 }

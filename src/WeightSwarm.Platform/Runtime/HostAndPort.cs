@@ -17,6 +17,10 @@ public sealed record HostAndPort(string Host, int Port)
             port > 0 && ParseHost(text[..colon]) is { } host ? new HostAndPort(host, port) : null;
     }
 
+    /// <summary>Parses a node's address, whose port defaults to the gossip port; null if the text is invalid.</summary>
+    public static HostAndPort? ParseNode(string text) =>
+        Parse(text) ?? (ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null);
+
     /// <summary>Returns the normal form of a host name or of one machine's IP address; null if it is neither.</summary>
     public static string? ParseHost(string text)
     {

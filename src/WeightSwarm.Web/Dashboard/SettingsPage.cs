@@ -85,6 +85,7 @@ internal sealed class SettingsPage(
                 {controls.Form("name", "Set the name", "weightswarm labels set --name NAME",
                     DashboardActionControls.OptionalField("name", "Name that other nodes show", name, "attic-nas"))}
                 {controls.Link("/limits", "Edit limits", "weightswarm limits")}
+                {controls.Link("/password", "Change the password", "weightswarm dashboard password")}
                 """)}
             {RenderBackup()}
             </div>
@@ -122,7 +123,8 @@ internal sealed class SettingsPage(
 
     private static Html RenderRecipient(ReceiverInfo recipient) => Html.Of($"""
         <li class="job"><bdi class="path">{recipient.Address}</bdi>
-        {(recipient.Problem.Length == 0 ? Html.None : Html.Of($"""<p class="why">{recipient.Problem}</p>"""))}
+        {(recipient.Problem.Length == 0 ? Html.None
+            : Html.Of($"""<p class="why">{ShellCommandMarkup.Plain(recipient.Problem)}</p>"""))}
         <form method="post" action="/do/test-webhook">{DashboardActionControls.Hidden("address", recipient.Address)}
         <button>Send a test</button><button formaction="/do/remove-webhook">Remove</button></form></li>
         """);

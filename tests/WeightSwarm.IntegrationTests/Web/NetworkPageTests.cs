@@ -45,7 +45,7 @@ public sealed class NetworkPageTests
         await swarm.WaitForCopiesAsync(swarm[0], "org/wrong", 1);
         using var owner = await WebUser.SignInAsOwnerAsync(swarm[0].State);
 
-        var page = await owner.OpenAsync("/models/org/wrong");
+        var page = await (await owner.OpenAsync("/models")).PressAsync("wrong");
         Assert.True(page.HasButton("Withdraw"));
         page = await (await page.PressAsync("Remove")).PressAsync("Withdraw");
         Assert.True(await IsListedAsync());

@@ -45,6 +45,8 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         await using var tab = await OpenAsync(OwnerView, DisplayProfile.Phone);
         await tab.Page.SetViewportSizeAsync(DisplayProfile.Phone.Width, 640);
         await Assertions.Expect(tab.Page.GetByText("Danger:")).ToBeInViewportAsync();
+        await Assertions.Expect(tab.Page.Locator(".troubles .choices button:not(.copy)").First).ToBeInViewportAsync();
+        await tab.Page.GetByText("Danger:").ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = DashboardFixture.LastCopy }))
             .ToBeInViewportAsync();
         await tab.CheckLayoutAsync("overview");

@@ -135,8 +135,7 @@ public sealed class NetworkMembershipManager(
             throw CommandException.Usage(
                 ErrorCode.BadAddress,
                 $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
-        return [.. texts.Select(text => HostAndPort.Parse(text)
-            ?? (HostAndPort.ParseHost(text) is { } host ? new HostAndPort(host, DaemonOptions.DefaultGossipPort) : null)
+        return [.. texts.Select(text => HostAndPort.ParseNode(text)
             ?? throw CommandException.Usage(
                 ErrorCode.BadAddress,
                 $"--at '{text}' is not a node's address: write HOST:PORT with a port from 1 to 65535, such as " +

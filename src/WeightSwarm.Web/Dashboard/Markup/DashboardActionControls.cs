@@ -40,8 +40,9 @@ internal readonly record struct DashboardActionControls(bool IsOwner)
             spellcheck="false"></label>
         """);
 
-    public static Html Checkbox(string name, string label) => Html.Of($"""
-        <label class="choice"><input type="checkbox" name="{name}"><span>{label}</span></label>
+    public static Html Checkbox(string name, string label, bool isTicked = false) => Html.Of($"""
+        <label class="choice"><input type="checkbox" name="{name}"{(isTicked ? " checked" : "")}><span
+            >{label}</span></label>
         """);
 
     /// <summary>Renders a link to a form for a signed-in user, or the equivalent CLI command for anyone else.</summary>

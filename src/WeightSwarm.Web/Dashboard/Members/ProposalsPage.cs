@@ -84,7 +84,9 @@ internal sealed class ProposalsPage(
             <h1 class="title">Review <bdi>{model.Name}</bdi></h1>
             <div class="stack"><section class="card" aria-label="The proposal">
             <dl class="facts">{Html.Each(facts, fact => ModelProvenanceSection.RenderRow(fact.Name, fact.Text))}</dl>
-            {Html.Each(reply.Notes, note => Html.Of($"""<p class="why">{SentenceFormatter.Capitalise(note)}.</p>"""))}
+            {Html.Each(reply.Notes, note => Html.Of($"""
+                <p class="why">{ShellCommandMarkup.Plain(SentenceFormatter.Capitalise(note))}.</p>
+                """))}
             </section>
             {ModelRequirementsSection.Render(reply)}
             <section class="card" aria-labelledby="files"><h2 id="files">Files</h2>

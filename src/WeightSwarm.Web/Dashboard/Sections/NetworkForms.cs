@@ -25,8 +25,7 @@ internal static class NetworkForms
         You cannot change that later.</p>
         {controls.Form("create", "Create a network", "weightswarm network create NAME", Html.Of($"""
             {DashboardActionControls.Field("name", "Network name", typed["name"])}
-            <label class="choice"><input type="checkbox" name="private"{(typed.Has("private") ? " checked" : "")}><span
-                >Private</span></label>
+            {DashboardActionControls.Checkbox("private", "Private", typed.Has("private"))}
             """))}
         """);
 }
