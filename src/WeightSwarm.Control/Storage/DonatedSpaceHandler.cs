@@ -48,6 +48,7 @@ public sealed class DonatedSpaceHandler(
                 .WaitAsync(cancellation);
         if (result.Accepted)
         {
+            if (bytes == 0) store.Values.DonationDeclined.Save(true);
             if (request.TakeOver && result.Outcome != DonateOutcome.Created && ledger.Find(request.Path) is { } own)
                 await operations.GiveUpPoolFilesAsync(own.Id).WaitAsync(cancellation);
             var reply = await reporter.GetDonationsAsync(cancellation);

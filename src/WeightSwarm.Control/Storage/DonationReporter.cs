@@ -1,6 +1,8 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -14,7 +16,7 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
 public sealed class DonationReporter(
     SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store,
-    IReplicaOperations operations) : IControlHandler, IStatusSource
+    IReplicaOperations operations, NetworkMembershipService network) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
@@ -36,7 +38,7 @@ public sealed class DonationReporter(
         var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
         var view = snapshot?.View;
         reply.Releases.AddRange(ReleaseReplyMapper.Map(releases, view));
-        reply.Advice.AddRange(BlockedDrainExplainer.Build(view, releases, reply.Donations, clock.Now));
+        if (view is not null) reply.Advice.AddRange(CreateExplainer(view).ExplainReleases(releases, reply.Donations));
         reply.Releases.AddRange(ReleaseReplyMapper.ListUnlisted(table));
         reply.Trash.AddRange(ListTrash());
         // The preview outlasts a cancelled deadline by one poll.
@@ -48,6 +50,8 @@ public sealed class DonationReporter(
     internal async Task<DrainReply> GetDrainAsync(CancellationToken cancellation)
     {
         var (drain, donations) = (store.Values.Drain.Get(), await GetDonationsAsync(cancellation));
+        var view = await swarm.GetViewAsync(cancellation);
+        List<string> advice = view is null ? [] : CreateExplainer(view).ExplainDrain(drain);
         return new DrainReply
         {
             Draining = drain is not null,
@@ -59,12 +63,11 @@ public sealed class DonationReporter(
             Donations = { donations.Donations },
             Releases = { donations.Releases },
             Trash = { donations.Trash },
-            Advice =
-            {
-                donations.Warnings, BlockedDrainExplainer.Build(await swarm.GetViewAsync(cancellation), clock.Now),
-            },
+            Advice = { donations.Warnings, advice },
         };
     }
+
+    internal BlockedDrainExplainer CreateExplainer(SwarmView view) => new(view, clock.Now, network.IsFounder, table);
 
     private IEnumerable<TrashInfo> ListTrash()
     {
@@ -94,6 +97,7 @@ public sealed class DonationReporter(
             VolumeFreeBytes = (ulong)status.VolumeFreeBytes,
             State = status.State.ToName(),
             Reason = status.Reason,
+            Fault = status.Fault?.Description ?? "",
             DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) ?? 0),
             SlicesCached = (uint)cached.Count,
             CachedBytes = (ulong)cached.Sum(),

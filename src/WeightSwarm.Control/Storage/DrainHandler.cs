@@ -10,12 +10,14 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Storage;
 
 /// <summary>Handles <c>drain</c>, which moves all of this node's replicas to other nodes.</summary>
-internal sealed class DrainHandler(
+public sealed class DrainHandler(
     NodeDescriptionPublisher description, ReplicaWorkQueue replicas, DonationReporter reporter, NodeStore store,
     IReplicaOperations operations, Clock clock) : IControlHandler
 {
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Drain", DrainAsync)];
 
+    /// <summary>Starts, shows or cancels the drain.</summary>
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
         if (store.Membership.Get() is null) throw SwarmHandle.NoNetwork();

@@ -26,7 +26,7 @@ public static class StopSharingMessages
     };
 
     /// <summary>Describes what happens to the model's files, in sentences without a final full stop.</summary>
-    public static IEnumerable<string> DescribeEffects(UnshareReply reply)
+    public static IEnumerable<string> DescribeEffects(UnshareReply reply, bool suggestWithdrawal = true)
     {
         if (reply.Commits.Count > 0) yield return $"This applies to {RiskyRemedy.FormatCommits(reply.Commits)}";
         foreach (var folder in reply.Folders) yield return $"Your files in {folder} are unchanged";
@@ -41,8 +41,8 @@ public static class StopSharingMessages
         foreach (var advice in reply.Advice) yield return advice;
         var isCopiedFirst = waits && reply.Advice.Count == 0;
         if (reply.LastCopy && !isCopiedFirst)
-            yield return "No other node has some of its parts, so without this copy it is reported as lost. " +
-                RiskyRemedy.Withdraw(reply.InfoHashV2);
+            yield return "No other node has some of its parts, so without this copy it is reported as lost" +
+                (suggestWithdrawal ? $". {RiskyRemedy.Withdraw(reply.InfoHashV2).Text}" : "");
         else if (reply.LastCommits.Count > 0 && !waits) yield return DescribeLastCommits(reply);
     }
 

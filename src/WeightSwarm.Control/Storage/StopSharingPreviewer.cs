@@ -7,14 +7,14 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
-using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Storage;
 
 /// <summary>Works out what <c>unshare</c> would delete, and which copies would remain.</summary>
 public sealed class StopSharingPreviewer(
-    SwarmHandle swarm, ListingLookup statuses, NodeStore store, StateFolder state, DonationLedger ledger, Clock clock)
+    SwarmHandle swarm, ListingLookup statuses, NodeStore store, StateFolder state, DonationLedger ledger,
+    DonationReporter reporter)
 {
     internal async Task<UnshareReply> PreviewAsync(CatalogueEntry entry, bool now, CancellationToken cancellation)
     {
@@ -55,8 +55,8 @@ public sealed class StopSharingPreviewer(
         }
         reply.LastCommits.AddRange(view.ListLastCommits(model).Select(one => one.ShortName));
         if (!deletes)
-            reply.Advice.AddRange(BlockedDrainExplainer.BuildForModel(
-                view, [.. slices.Distinct().Select(slice => (entry.ModelId, slice))], clock.Now));
+            reply.Advice.AddRange(reporter.CreateExplainer(view)
+                .ExplainModel([.. slices.Distinct().Select(slice => (entry.ModelId, slice))]));
         // An offline holder may return, so it is no reason to give the model up.
         reply.LastCopy = localModels.SelectMany(local => local.Verified.Slices).Any(
             slice => !model.Holders.Any(holder => holder.Node != view.Self && holder.Verified.Contains(slice)));

@@ -14,12 +14,14 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Storage;
 
 /// <summary>Handles <c>verify</c>.</summary>
-internal sealed class VerifyHandler(
+public sealed class VerifyHandler(
     ModelLookup lookup, Clock clock, OnDemandModelVerifier verifier, NodeStore store, IReadOnlyReplicaTable table,
     IReplicaOperations operations, IRequiredFileVerifier files) : IControlHandler
 {
+    /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Verify", VerifyAsync)];
 
+    /// <summary>Verifies one model or all, and streams the progress and the result.</summary>
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
     {

@@ -1,7 +1,6 @@
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
-using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
@@ -16,13 +15,16 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
 
     private IEnumerable<Diagnostic> CheckDrain()
     {
-        if (store.Values.Drain.Get() is { } order)
-            yield return new Diagnostic(
-                DiagnosticKinds.Draining, "", "This node is handing its copies over to others and takes no new ones",
-                "`weightswarm drain show` shows the progress, and `weightswarm drain cancel` stops it")
-            {
-                SinceMs = order.SinceMs,
-            };
+        if (store.Values.Drain.Get() is not { } order) yield break;
+        var cancel = DonationActions.CancelDrain.Suggest(
+            command => $"`weightswarm drain show` shows the progress, and {command} stops it");
+        var force = new RemedyAction(RemedyActionKind.ForceHandover, "drain --deadline 1h", RiskyRemedy.ForceLabel);
+        yield return new Diagnostic(
+            DiagnosticKinds.Draining, "", "This node is handing its copies over to others and takes no new ones",
+            cancel.Or(force.AsButton("You first see what that would delete")))
+        {
+            SinceMs = order.SinceMs,
+        };
     }
 
     private static Diagnostic? CheckDonation(DonationStatus status) =>
@@ -55,7 +57,8 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
             $"The donated folder {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
             "metadata, without which its models cannot be restored from the folder alone",
             needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
-                : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellQuoting.Quote(path)}`");
+                : DonationActions.Donate((needed / Megabyte + 1) * Megabyte, path, "Increase its size")
+                    .Suggest(command => $"Increase its size: {command}"));
     }
 
     private static Diagnostic? CheckDonation(DonationStatus status, DonationFault fault)
@@ -76,7 +79,7 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
         };
         return kind is null ? null
             : new Diagnostic(kind, path, $"The donated folder {path} is {condition}: {fault.Description}",
-                SentenceFormatter.Capitalise(fault.Remedy))
+                fault.Remedies.Capitalise())
             {
                 SinceMs = status.Donation.Drain?.SinceMs ?? 0,
             };
@@ -90,6 +93,8 @@ internal sealed class DonationDiagnostics(DonationLedger ledger, NodeStore store
             : new Diagnostic(
                 DiagnosticKinds.DiskFull, path, $"The donated folder {path} takes no new copies: its volume has " +
                 $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} is reserved for you",
-                $"Free some space there, or donate less with `weightswarm donate SIZE {ShellQuoting.Quote(path)}`");
+                RemedyList.FromString("Free some space there").Or(
+                    DonationActions.Donate(0, path, "Donate less").Suggest(command => $"donate less with {command}"),
+                    ", or "));
     }
 }

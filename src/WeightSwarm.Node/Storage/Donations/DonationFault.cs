@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
@@ -30,7 +31,7 @@ public enum DonationFaultCause
 /// A problem that prevents normal use of a donated folder. The description and remedy are sentence fragments for use in
 /// longer messages. The remedy has commands in backticks, and is empty if there is none.
 /// </summary>
-public sealed record DonationFault(DonationFaultCause Cause, string Description, string Remedy)
+public sealed record DonationFault(DonationFaultCause Cause, string Description, RemedyList Remedies)
 {
     internal static DonationFault BackingOff { get; } = new(
         DonationFaultCause.BackingOff, "a write to its volume failed",
@@ -44,7 +45,7 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
         Cause is DonationFaultCause.NotPermitted or DonationFaultCause.TooManyOpenFiles;
 
     /// <inheritdoc/>
-    public override string ToString() => Remedy.Length == 0 ? Description : $"{Description}: {Remedy}";
+    public override string ToString() => Remedies.Choices.IsEmpty ? Description : $"{Description}: {Remedies.Text}";
 
     internal static DonationFault Missing(Donation donation) => new(
         DonationFaultCause.Away, $"the folder {donation.Path} is missing", SuggestMount(donation));
@@ -54,8 +55,7 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
         var missing = $"{DonationMarkerFile.GetPath(donation.Path)} is missing";
         return DiskFiles.FolderExists(DonationStructure.GetModelsFolder(donation.Path))
             ? new(DonationFaultCause.Away, $"{missing}: it was deleted, or one disk of a pool is not mounted",
-                $"if all its disks are mounted, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; otherwise " +
-                SuggestMount(donation))
+                SuggestTakeOverOrMount(donation, "if all its disks are mounted"))
             : new(DonationFaultCause.Away,
                 $"{missing}: the volume of {donation.Path} is not mounted, or a different one is mounted there",
                 SuggestMount(donation));
@@ -68,29 +68,33 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
         DonationFaultCause.Away,
         $"{DonationMarkerFile.GetPath(donation.Path)} belongs to another donated folder " +
         (isOwn ? "of this node" : $"(of node {marker.Node})"),
-        $"mount the original volume at {donation.Path}, or " + (isOwn
-            ? "switch to the volume that is mounted there now by running " +
-                $"`{FormatDonate(marker.QuotaBytes > 0 ? marker.QuotaBytes : donation.QuotaBytes, donation.Path)}`"
-            : SuggestForget(donation.Path)));
+        RemedyList.FromString($"mount the original volume at {donation.Path}").Or(
+            isOwn ? SuggestSwitch(marker.QuotaBytes > 0 ? marker.QuotaBytes : donation.QuotaBytes, donation.Path)
+                : SuggestForget(donation.Path, condition: ""),
+            ", or "));
 
     internal static DonationFault NotResponding(string path) => new(
         DonationFaultCause.Away, $"the volume of {path} is not responding",
-        "check its disk or file server; the folder is used again once it responds. If it is permanently gone, " +
-        SuggestForget(path));
+        RemedyList.FromString("check its disk or file server; the folder is used again once it responds")
+            .Or(SuggestForget(path, "If it is permanently gone, ")));
 
-    internal static DonationFault Failing(Donation donation) => new(
-        DonationFaultCause.Failing, donation.Drain!.Reason,
-        $"replace the disk, and stop donating the folder with `weightswarm donate 0 " +
-        $"{ShellQuoting.Quote(donation.Path)}`; " +
-        $"or, if the disk is healthy, keep using it with `{FormatDonate(donation.QuotaBytes, donation.Path)}`");
+    internal static DonationFault Failing(Donation donation)
+    {
+        var stop = DonationActions.Stop(donation.Path).Suggest(
+            command => $"replace the disk, and stop donating the folder with {command}", "Then replace the disk");
+        var keep = DonationActions.Donate(donation.QuotaBytes, donation.Path, "Keep using the disk").Suggest(
+            command => $"if the disk is healthy, keep using it with {command}", "Only if the disk is healthy");
+        return new(DonationFaultCause.Failing, donation.Drain!.Reason, stop.Or(keep, "; or, "));
+    }
 
     /// <summary>The folder was set up for sparse files, but its volume does not support them.</summary>
     internal static DonationFault NoSparseFiles(string path) => new(
         DonationFaultCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
         "there",
-        $"empty the folder with `weightswarm donate 0 {ShellQuoting.Quote(path)}`, and donate it again once other " +
-        "nodes have copied its models");
+        DonationActions.Stop(path).Suggest(
+            command => $"empty the folder with {command}, and donate it again once other nodes have copied its models",
+            "Donate it again once other nodes have copied its models"));
 
     internal static DonationFault Sandboxed(string path) => new(
         DonationFaultCause.NotPermitted, $"the service is not allowed to write to {path}",
@@ -109,13 +113,13 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
         (error is InvalidDataException ? error.InnerException : error) is { } cause and not JsonException
             ? FromReadError(donation.Path, cause)
             : new(DonationFaultCause.Away, error.Message,
-                $"if this is the disk that you donated, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}; " +
-                $"otherwise {SuggestMount(donation)}");
+                SuggestTakeOverOrMount(donation, "if this is the disk that you donated"));
 
     internal static DonationFault FromReadError(string path, Exception error)
     {
         var description = $"{path} cannot be read ({error.Message})";
-        var checkDisk = $"check its disk or file server; if the disk is dead, {SuggestForget(path)}";
+        var checkDisk = RemedyList.FromString("check its disk or file server")
+            .Or(SuggestForget(path, "if the disk is dead, "), "; ");
         return Disk.Classify(error) switch
         {
             DiskError.NotResponding => NotResponding(path),
@@ -129,20 +133,27 @@ public sealed record DonationFault(DonationFaultCause Cause, string Description,
     }
 
     /// <summary>Returns the command that donates a folder with a quota in bytes.</summary>
-    public static string FormatDonate(long quotaBytes, string path)
-    {
-        const long Megabyte = 1_000_000;
-        var size = quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B";
-        return $"weightswarm donate {size} {ShellQuoting.Quote(path)}";
-    }
+    public static string FormatDonate(long quotaBytes, string path) =>
+        DonationActions.Donate(quotaBytes, path, label: "").Command;
 
     internal static string SuggestTakeOver(long quotaBytes, string path) =>
-        $"adopt the folder and its models with `{FormatDonate(quotaBytes, path)} --take-over`";
+        $"adopt the folder and its models with `{DonationActions.TakeOver(quotaBytes, path).Command}`";
 
-    private static string SuggestMount(Donation donation) =>
-        $"mount its volume{ContainerEnvironment.MountAdvice}; if it is permanently gone, " +
-        $"{SuggestForget(donation.Path)}; if it has moved, donate it at its new path";
+    private static RemedyList SuggestTakeOverOrMount(Donation donation, string condition) =>
+        DonationActions.TakeOver(donation.QuotaBytes, donation.Path)
+            .Suggest(_ => $"{condition}, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}", $"Only {condition}")
+            .Or(SuggestMount(donation), "; otherwise ");
 
-    private static string SuggestForget(string path) =>
-        $"forget it with `weightswarm donate 0 {ShellQuoting.Quote(path)}`";
+    private static RemedyList SuggestSwitch(long quotaBytes, string path) =>
+        DonationActions.Donate(quotaBytes, path, "Use the disk that is there now")
+            .Suggest(command => $"switch to the volume that is mounted there now by running {command}");
+
+    private static RemedyList SuggestMount(Donation donation) =>
+        RemedyList.FromString($"mount its volume{ContainerEnvironment.MountAdvice}")
+            .Or(SuggestForget(donation.Path, "if it is permanently gone, "), "; ")
+            .Or("if it has moved, donate it at its new path", "; ");
+
+    private static RemedyList SuggestForget(string path, string condition) =>
+        DonationActions.Stop(path, "Forget this disk").Suggest(
+            command => $"{condition}forget it with {command}", "If it is permanently gone. No file is deleted");
 }

@@ -11,26 +11,38 @@ public static class BlockedHandoverAdvice
 {
     private const int MaxCommands = 10;
 
-    /// <summary>Returns a sentence for each kind of obstacle.</summary>
-    public static List<string> Explain(IReadOnlyList<ModelBlockingDrain> obstacles, Instant now)
+    /// <summary>The remedy if no member could help.</summary>
+    public static RemedyList Invite { get; } = RemedyAction.Invite.Suggest(
+        command => $"To add a node: {command}", "Each new node with enough space can take one copy");
+
+    /// <summary>Returns advice for each kind of obstacle.</summary>
+    /// <param name="obstacles">The models that cannot be handed over.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="suggestHelp">Suggests how more nodes could store a model.</param>
+    public static List<HandoverAdvice> Explain(
+        IReadOnlyList<ModelBlockingDrain> obstacles, Instant now, Func<Hash256, RemedyList> suggestHelp)
     {
-        List<string> advice = [];
+        List<HandoverAdvice> advice = [];
         if (obstacles.Where(o => o is { ProbationEndMs: null, Commit: null }).ToList() is [var first, ..] homeless)
-            advice.Add($"This node cannot finish handing over {FormatNames(homeless)}: " +
+            advice.Add(new(
+                $"This node cannot finish handing over {FormatNames(homeless)}: " +
                 $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
-                "store one. It continues when another node joins, comes back online or donates more space. To add a " +
-                "node: `weightswarm invite`");
+                "store one",
+                RemedyList.FromString("It continues when another node joins, comes back online or donates more space")
+                    .Or(suggestHelp(first.Entry.ModelId))));
         if (obstacles.Where(o => o.ProbationEndMs is not null).ToList() is [_, ..] waiting)
         {
             var end = DateTimeOffset.FromUnixTimeMilliseconds(
                 now.UnixMs + waiting.Max(o => o.ProbationEndMs!.Value) - now.MonotonicMs);
-            advice.Add($"This node cannot finish handing over {FormatNames(waiting)} until " +
+            advice.Add(new(
+                $"This node cannot finish handing over {FormatNames(waiting)} until " +
                 $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
-                "new nodes ends and their copies count. It then continues by itself. An approval by the founder or " +
-                "a curator ends a node's probation at once");
+                "new nodes ends and their copies count",
+                "It then continues by itself. An approval by the founder or a curator ends a node's probation at " +
+                "once"));
         }
         if (obstacles.Select(o => o.Commit).OfType<ModelCommit>().ToList() is [_, ..] commits)
-            advice.Add(CommitMessages.ExplainHandover(commits));
+            advice.Add(new("", CommitMessages.ExplainHandover(commits)));
         return advice;
     }
 
@@ -48,12 +60,12 @@ public static class BlockedHandoverAdvice
         // The default also applies to future models, so it is only for lists that are too long to paste.
         if (isDefaultTooHigh && byDefault.Count > MaxCommands)
         {
-            advice.Add(RiskyRemedy.LowerDefaultTarget(byDefault[0].ReachableTarget));
+            advice.Add(RiskyRemedy.LowerDefaultTarget(byDefault[0].ReachableTarget).Text);
             left.RemoveAll(o => o.Entry.Copies == 0);
         }
         if (left.Count > 0)
             advice.Add(RiskyRemedy.LowerTargets(
-                [.. left.Take(MaxCommands).Select(o => (GetUniqueName(view, o.Entry), o.ReachableTarget))]));
+                [.. left.Take(MaxCommands).Select(o => (GetUniqueName(view, o.Entry), o.ReachableTarget))]).Text);
         if (left.Count > MaxCommands)
             advice.Add($"The commands for {Plural.Format(left.Count - MaxCommands, "more model")} are shown next");
         return advice;

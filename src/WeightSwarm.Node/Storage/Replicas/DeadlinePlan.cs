@@ -37,7 +37,18 @@ internal sealed class DeadlinePlan(
     }
 
     /// <summary>Returns the preview as sentences without a final full stop; none if no deadline erases data.</summary>
-    public ImmutableArray<string> Describe()
+    public ImmutableArray<string> Describe() => Describe(RiskyRemedy.FormatModels);
+
+    /// <summary>Returns the preview of a deadline that is not set yet.</summary>
+    public DeadlineEffects GetEffects()
+    {
+        var lost = _erased.Where(copy => copy.MayBeLast || copy.Value == CopyValue.Withdrawn);
+        return new(
+            Describe(models => string.Join(", ", models.Select(model => model.Model).Order(StringComparer.Ordinal))),
+            [.. lost.Select(copy => copy.Model).Distinct()]);
+    }
+
+    private ImmutableArray<string> Describe(Func<IEnumerable<CatalogueEntry>, string> formatModels)
     {
         var lost = _erased.Where(copy => copy.MayBeLast).Select(copy => copy.Model).ToList();
         var withdrawn = _erased.Where(copy => copy.Value == CopyValue.Withdrawn).Select(copy => copy.Model).ToList();
@@ -52,6 +63,9 @@ internal sealed class DeadlinePlan(
                 "when it was set. Set it again to delete them too"),
         ];
         return [.. groups.Where(each => each.Models.Any()).Select(each => $"{each.Text}: {FormatNames(each.Models)}")];
+
+        string FormatNames(IEnumerable<Hash256> models) =>
+            formatModels(models.Distinct().Select(model => table.Models[model].Entry));
     }
 
     private static FreeUpSpaceRequest Restrict(FreeUpSpaceRequest demand, IEnumerable<ValuedCopy> copies) => demand with
@@ -60,7 +74,4 @@ internal sealed class DeadlinePlan(
         From = copies.GroupBy(copy => copy.Model, copy => copy.Slice)
             .ToImmutableSortedDictionary(model => model.Key, model => SliceSet.Create(model)),
     };
-
-    private string FormatNames(IEnumerable<Hash256> models) =>
-        RiskyRemedy.FormatModels(models.Distinct().Select(model => table.Models[model].Entry));
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -36,6 +37,15 @@ internal sealed class DonatedSpaceReclaimer(
     /// <summary>The warnings about the owner's deadlines, as of the last update. Any thread may read them.</summary>
     public ImmutableArray<string> DeadlinePreview { get; private set; } = [];
 
+    /// <summary>
+    /// The slices that other nodes must take from the folders that the owner is emptying or shrinking, as of the last
+    /// update. Any thread may read them.
+    /// </summary>
+    public ImmutableArray<(string Folder, Hash256 Model, int Slice)> Handovers { get; private set; } = [];
+
+    // Without a network there are no peers to drain to.
+    private bool IsDraining => store.Values.Drain.Get() is not null && store.Membership.Get() is not null;
+
     public async Task UpdateAsync(
         ImmutableArray<DonationStatus> donations, TimingProfile timings, SwarmSnapshot? network,
         CancellationToken stopping)
@@ -64,14 +74,34 @@ internal sealed class DonatedSpaceReclaimer(
     }
 
     /// <summary>
+    /// Works out what a deadline for the running handovers of some folders would erase, without setting it. That
+    /// includes the deadlines of the other folders, because a new one renews their lists of models.
+    /// </summary>
+    public async Task<DeadlineEffects> PreviewDeadlineAsync(IReadOnlyList<string> folders, CancellationToken stopping)
+    {
+        var values = new LocalCopyValues(table, store, await swarm.GetSnapshotAsync(stopping));
+        var (donations, isDraining) = (ledger.GetStatus(), IsDraining);
+        var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles, values);
+        var plan = new DeadlinePlan(table, values, deadlines, isNewDeadline: true);
+        foreach (var status in donations)
+        {
+            if (GetDemand(status, isDraining) is not { } demand) continue;
+            var forPeers = planner.Plan(status, demand, useOtherDonations: !isDraining);
+            var requests = folders.Contains(status.Donation.Path)
+                ? [forPeers with { DeadlineUnixMs = clock.Now.UnixMs }] : deadlines.Apply(status, forPeers);
+            foreach (var request in requests) plan.Resolve(status.Donation, request);
+        }
+        return plan.GetEffects();
+    }
+
+    /// <summary>
     /// Plans how to free the space that each donated folder must give up. Returns the moves to this node's other
     /// donated folders. Slices that do not fit there are passed to the replication planner, to be moved to peers.
     /// </summary>
     private IEnumerable<SliceMove> PublishDemands(
         ImmutableArray<DonationStatus> donations, TimingProfile timings, SwarmSnapshot? network, bool isNewDeadline)
     {
-        // Without a network there are no peers to drain to.
-        var isDraining = store.Values.Drain.Get() is not null && store.Membership.Get() is not null;
+        var isDraining = IsDraining;
         var values = new LocalCopyValues(table, store, network);
         var planner = new SliceMovePlanner(table, donations, clock.Now.MonotonicMs, ledger.UsesSliceFiles, values);
         var plan = new DeadlinePlan(table, values, deadlines, isNewDeadline);
@@ -80,6 +110,7 @@ internal sealed class DonatedSpaceReclaimer(
             || ErasureEvidence.KnowsPeers(network, timings);
         // A later request for the same slice takes precedence, and may have a deadline.
         List<FreeUpSpaceRequest> all = [];
+        List<(string Folder, Hash256 Model, int Slice)> handovers = [];
         foreach (var status in donations)
         {
             ledger.Unfreed.Update(status);
@@ -93,6 +124,8 @@ internal sealed class DonatedSpaceReclaimer(
                 ? planner.Plan(status, demand, useOtherDonations: !isDraining) : null;
             if (knowsValues) _alert.Update(donation, forPeers, values);
             if (forPeers is null) continue;
+            if (donation.Returning || forPeers.Reason == ReleaseReason.Shrink)
+                handovers.AddRange(ListSlices(donation, forPeers, values));
 
             var canChooseSlices = isKnown && knowsValues;
             var mayErase = wantsAll || canChooseSlices;
@@ -101,6 +134,7 @@ internal sealed class DonatedSpaceReclaimer(
         }
         if (isNewDeadline) deadlines.SavePreview(plan.Named);
         DeadlinePreview = plan.Describe();
+        Handovers = [.. handovers];
         capacity.PlannedMoveBytes = planner.PlannedBytes;
         evictor.Update(all, network?.ClockSuspectReason is null ? clock.Now.UnixMs : null);
         var demands = _handover.Demands.Concat(all.Select(evictor.KeepCatalogued))
@@ -134,6 +168,12 @@ internal sealed class DonatedSpaceReclaimer(
         }
         return hasCounted;
     }
+
+    private IEnumerable<(string Folder, Hash256 Model, int Slice)> ListSlices(
+        Donation donation, FreeUpSpaceRequest demand, LocalCopyValues values) => donation.Returning
+        ? demand.From.SelectMany(held => held.Value.Slices.Select(slice => (donation.Path, held.Key, slice)))
+        : CopySelector.SelectForHandover(values.List(donation.Id, evictor.KeepCatalogued(demand)), demand.Bytes)
+            .Select(copy => (donation.Path, copy.Model, copy.Slice));
 
     private FreeUpSpaceRequest? GetDemand(DonationStatus status, bool isDraining) =>
         SpaceToFreeCalculator.Compute(

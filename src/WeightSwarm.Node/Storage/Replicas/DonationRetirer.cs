@@ -156,8 +156,10 @@ internal sealed partial class DonationRetirer(
             DiagnosticKinds.FilesLeftBehind, path,
             $"{path} is no longer donated, but these models were left in it because no other node can copy them: " +
             listed,
-            $"These may be the last copies: `weightswarm ls --from {ShellQuoting.Quote(path)}` lists them, and " +
-            $"`weightswarm donate SIZE {ShellQuoting.Quote(path)}` makes this node manage them again"),
+            DonationActions.Donate(0, path, "Donate the folder again").Suggest(
+                command => $"These may be the last copies: `weightswarm ls --from {ShellQuoting.Quote(path)}` " +
+                    $"lists them, and {command} makes this node manage them again",
+                "These may be the last copies")),
             isResolved: () => !DonationStructure.HasModels(path));
         LogFilesLeft(path, listed);
     }

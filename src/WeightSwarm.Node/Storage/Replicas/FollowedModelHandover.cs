@@ -76,8 +76,9 @@ internal sealed class FollowedModelHandover(
             Demands.Add(new(status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, chosen));
         // A vanished model's target is raised, so the advice to lower it would not apply.
         var hosted = blocked.Where(model => !view.Find(model.Entry.ModelId)!.Origin.HasChanged).ToList();
+        var advice = BlockedHandoverAdvice.Explain(hosted, now, _ => BlockedHandoverAdvice.Invite);
         return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null : new(
-            string.Join(". ", BlockedHandoverAdvice.Explain(hosted, now)),
+            string.Join(". ", advice.Select(each => each.Text)),
             BlockedHandoverAdvice.SuggestTargets(view, hosted));
     }
 

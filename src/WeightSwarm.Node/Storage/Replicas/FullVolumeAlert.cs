@@ -30,7 +30,8 @@ internal sealed class FullVolumeAlert(ReplicaTable table, ReplicaWarnings warnin
             DiagnosticKinds.DiskFull, subject,
             $"The volume of {donation.Path} still lacks {ByteSize.Format(demand!.Bytes)} of free space, and this " +
             "node does not delete what may be a last copy",
-            "Free that space, or donate another disk. Deleting models frees nothing while snapshots keep them. " +
-            RiskyRemedy.DeleteLastCopies([.. models])));
+            RemedyList.FromString(
+                    "Free that space, or donate another disk. Deleting models frees nothing while snapshots keep them")
+                .Or(RemedyAction.DonateMore.AsButton()).Or(RiskyRemedy.DeleteLastCopies([.. models]))));
     }
 }

@@ -25,6 +25,12 @@ public interface IReplicaOperations
     /// <inheritdoc cref="DonatedSpaceReclaimer.DeadlinePreview"/>
     ImmutableArray<string> DeadlinePreview { get; }
 
+    /// <inheritdoc cref="DonatedSpaceReclaimer.Handovers"/>
+    ImmutableArray<(string Folder, Hash256 Model, int Slice)> Handovers { get; }
+
+    /// <summary>Works out what a deadline for the running handovers of some donated folders would erase.</summary>
+    Task<DeadlineEffects> PreviewDeadlineAsync(IReadOnlyList<string> folders);
+
     /// <inheritdoc cref="ErasureGate.DropDownloadedFileAsync"/>
     Task<bool> DropDownloadedFileAsync(string path, string sha256, CancellationToken cancellation);
 
@@ -51,14 +57,21 @@ internal sealed class ReplicaOperations(
 {
     public ImmutableArray<string> DeadlinePreview => reclaimer.DeadlinePreview;
 
+    public ImmutableArray<(string Folder, Hash256 Model, int Slice)> Handovers => reclaimer.Handovers;
+
+    public Task<DeadlineEffects> PreviewDeadlineAsync(IReadOnlyList<string> folders) =>
+        queue.InvokeAsync(async stopping =>
+        {
+            await poller.ReconcileAsync(stopping);
+            await RecountAsync(stopping);
+            return await reclaimer.PreviewDeadlineAsync(folders, stopping);
+        });
+
     public Task<DonateResult> ChangeDonationAsync(long bytes, string? path, long? deadlineMs) =>
         queue.InvokeAsync(async stopping =>
         {
             await poller.ReconcileAsync(stopping);
-            // The running total may count a fetch twice, and a deadline fixes the excess.
-            if (deadlineMs is not null)
-                foreach (var status in ledger.GetStatus())
-                    await ledger.RecountAsync(status.Donation.Id, stopping);
+            if (deadlineMs is not null) await RecountAsync(stopping);
             // A failure belongs to the request, and must not stop the loop.
             var change = Task.Run(() => ledger.Donate(bytes, path, deadlineMs), CancellationToken.None);
             await Task.WhenAny(change);
@@ -92,4 +105,10 @@ internal sealed class ReplicaOperations(
     public Task InspectAsync(Hash256? only, CancellationToken cancellation) => rescans.InspectAsync(only, cancellation);
 
     public Task GiveUpPoolFilesAsync(Guid donation) => rescans.GiveUpPoolFilesAsync(donation);
+
+    // The running total may count a fetch twice, and a deadline fixes the excess.
+    private async Task RecountAsync(CancellationToken stopping)
+    {
+        foreach (var status in ledger.GetStatus()) await ledger.RecountAsync(status.Donation.Id, stopping);
+    }
 }

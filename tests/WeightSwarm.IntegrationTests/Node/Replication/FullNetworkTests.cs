@@ -65,11 +65,11 @@ public sealed partial class FullNetworkTests
         var advice = (await swarm[1].AskAsync("donate", "2MB", path)).GetProperty("advice").EnumerateArray().Last();
 
         Assert.Contains(
-            $"`weightswarm donate 2000000B {path} --deadline 1h`", advice.GetString()!, StringComparison.Ordinal);
+            $"`weightswarm donate 2000000B {path} --deadline 1s`", advice.GetString()!, StringComparison.Ordinal);
         await swarm[1].AskAsync("donate", "2000000B", path, "--deadline", "1s");
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the shrink to finish", Old);
     }
 
-    [GeneratedRegex("drain --deadline(?= 1h)")]
+    [GeneratedRegex("drain --deadline(?= 1s)")]
     private static partial Regex SetDeadline();
 }

@@ -26,10 +26,11 @@ public sealed class BlockedDrainExplainerTests
     }
 
     private static string Explain(SwarmView view) =>
-        string.Join('\n', BlockedDrainExplainer.Build(view, SwarmFixture.Now));
+        string.Join('\n', new BlockedDrainExplainer(view, SwarmFixture.Now).ExplainDrain(drain: null));
 
     private static string SuggestTargets(SwarmView view) => string.Join(
-        '\n', BlockedDrainExplainer.BuildForModel(view, [.. ModelBlockingDrain.ListDonated(view)], SwarmFixture.Now));
+        '\n',
+        new BlockedDrainExplainer(view, SwarmFixture.Now).ExplainModel([.. ModelBlockingDrain.ListDonated(view)]));
 
     [Fact]
     public void Drain_OffersOneWayToFinish_WhichKeepsTheTargets()
@@ -41,6 +42,18 @@ public sealed class BlockedDrainExplainerTests
             advice.Split('`').Where((_, index) => index % 2 == 1));
         Assert.EndsWith("first let the other nodes finish copying", advice, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void NetworkOfTwo_CanFinishAtOnce_IfTheFriendHasEverything()
+    {
+        var advice = Explain(CreateSwarm(5).Node(2).Holds(2, 0, 1, 2, 3, 4, 5).SeenBy(1));
+
+        Assert.EndsWith("drain --deadline 1s`. That can leave some data with 1 copy", advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Invite_IsNotSuggested_WhileAMemberCouldHelp() => Assert.DoesNotContain(
+        "weightswarm invite", Explain(CreateSwarm(1).Node(2, free: 0).SeenBy(1)), StringComparison.Ordinal);
 
     [Fact]
     public void TooFewHomes_AreReported_BeforeTheyHaveCopiedAnything()
@@ -117,8 +130,9 @@ public sealed class BlockedDrainExplainerTests
             new() { Path = "/other", State = "present", QuotaBytes = 1000, UsedBytes = 1000 },
         ];
 
-        var advice = BlockedDrainExplainer.Build(view, [release], donations, SwarmFixture.Now);
+        var advice = new BlockedDrainExplainer(view, SwarmFixture.Now).ExplainReleases([release], donations);
 
+        Assert.EndsWith("keep donating, run `weightswarm donate 2MB '/my disk'`", advice[^2], StringComparison.Ordinal);
         Assert.Contains($"run {command}. That can delete the only", advice[^1], StringComparison.Ordinal);
     }
 }

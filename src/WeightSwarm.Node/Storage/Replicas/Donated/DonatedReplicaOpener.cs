@@ -93,13 +93,15 @@ internal sealed partial class DonatedReplicaOpener(
         if (folder.Missing is null) return loaded;
         var (id, path) = (status.Donation.Id, status.Donation.Path);
         AddUnavailable(new UnavailableFolder(key, id, UnreadablePath: null, folder.Missing));
+        const string Refetch = "If a disk is gone for good, fetch again what other nodes have";
+        RemedyList mount =
+            "Mount all of the pool's disks, for example with `sudo mount -a`" + ContainerEnvironment.OnHost;
         warnings.Set(new Diagnostic(
             DiagnosticKinds.FilesMissing, path,
             $"Files are missing from the pool at {path}, so their parts count as offline",
-            "Mount all of the pool's disks, for example with `sudo mount -a`" + ContainerEnvironment.OnHost +
-            ". If a disk is gone for good, fetch again what other nodes have with " +
-            $"`{DonationFault.FormatDonate(status.Donation.QuotaBytes, path)} --take-over`; " +
-            "`weightswarm verify` then lists the models that remain"),
+            mount.Or(DonationActions.TakeOver(status.Donation.QuotaBytes, path).Suggest(
+                command => $"{Refetch} with {command}; `weightswarm verify` then lists the models that remain",
+                Refetch))),
             isResolved: () => !table.UnavailableFolders.Any(each => each.Donation == id && each.Missing is not null));
         return loaded.Verified.IsEmpty && loaded.Trash.IsEmpty && loaded.Suspect.IsEmpty ? null : loaded;
     }

@@ -110,6 +110,8 @@ internal sealed partial class SliceTrashBin(
         // Soon enough to use the proofs that arrive too late for this review.
         _reviewAtMs = clock.Now.MonotonicMs + timings.ProofValidityMs / 4;
         var network = await ReadNetworkAsync(timings, stopping);
+        var overdue = store.Donations.List().Where(each => each.Returning && each.DeadlineMs <= store.Deadlines.Read())
+            .Select(each => each.Id).ToHashSet();
         foreach (var model in trash.GroupBy(item => item.Key))
         {
             if (table.Find(model.Key) is not var (replica, folder)
@@ -125,6 +127,11 @@ internal sealed partial class SliceTrashBin(
             // Let a fetch of the same model finish first, unless the space is needed now.
             var expired = items.Where(item => !replica.IsBusy && IsDue(item));
             var erased = await EraseAsync(replica, folder, needed.Union(ToSet(expired)), stopping);
+            // The owner wants the folder back now. Only what no other node proves stays until it expires.
+            var left = ToSet(items).Except(erased);
+            if (overdue.Contains(folder.Donation.Value) && CanErase(replica, folder, left))
+                erased = erased.Union(
+                    await cleaner.EraseAsync(replica, folder, left, ErasureReason.CopiesElsewhere, stopping));
             shortage[folder.Donation.Value] -= erased.Slices.Sum(replica.Entry.GetSliceBytes);
             items.RemoveAll(item => erased.Contains(item.Slice));
             await RestoreLastCopiesAsync(replica, folder, items, needed, network, stopping);
@@ -166,6 +173,9 @@ internal sealed partial class SliceTrashBin(
         return false;
     }
 
+    private bool CanErase(LocalReplica replica, ReplicaFolder folder, SliceSet slices) =>
+        !slices.IsEmpty && replica.IsLoadedFrom(folder) && cleaner.CanErase(folder);
+
     private bool IsPresent(ReplicaFolder folder) =>
         folder.Donation is { } donation && ledger.GetStatus(donation) is { State: DonationState.Present };
 
@@ -201,7 +211,7 @@ internal sealed partial class SliceTrashBin(
         foreach (var reason in _reasons)
         {
             var left = slices.Except(erased);
-            if (left.IsEmpty || !replica.IsLoadedFrom(folder) || !cleaner.CanErase(folder)) break;
+            if (!CanErase(replica, folder, left)) break;
             erased = erased.Union(await cleaner.EraseAsync(replica, folder, left, reason, stopping));
         }
         return erased;

@@ -183,7 +183,7 @@ internal sealed partial class InPlaceModelSeeder(
             warnings.Set(new Diagnostic(
                 DiagnosticKinds.FolderChanged, key.Folder,
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
-                "Fix the problem, then run `weightswarm verify`"),
+                RemedyAction.Verify.Suggest(command => $"Fix the problem, then run {command}", "Fix the cause first")),
                 key.Model);
         }
     }
@@ -308,7 +308,7 @@ internal sealed partial class InPlaceModelSeeder(
         if (isNew) LogChanged(entry.Model, folder, description);
     }
 
-    private static string SuggestRemedy(
+    private static RemedyList SuggestRemedy(
         CatalogueEntry entry, LocalModelFolder local, ImmutableArray<FileChange> changes, bool isLinkFolder)
     {
         var folder = local.Key.Folder;
@@ -318,10 +318,16 @@ internal sealed partial class InPlaceModelSeeder(
                 FileAccessCheck.SuggestReadAccess([.. changes.Select(change => Path.Combine(folder, change.Path))]);
         // The folder of a single file may contain anything.
         var source = local.Files is [var only] ? Path.Combine(folder, only.Path) : folder;
-        return !isLinkFolder && Disk.Of(folder).RunOr(false, () => DiskFiles.Exists(source))
-            ? $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`"
-            : $"Restore the original files, or run `weightswarm unshare {entry.ModelId.ToString()[..12]}` to clear " +
-                "this problem. This node then fetches no revision of the model";
+        if (!isLinkFolder && Disk.Of(folder).RunOr(false, () => DiskFiles.Exists(source)))
+            return $"Restore the original files, or serve the current ones with `{FormatAdd(entry, source)}`";
+        const string Cost = "This node then fetches no revision of the model";
+        var id = entry.ModelId.ToString();
+        var remove = new RemedyAction(RemedyActionKind.Remove, $"unshare {id[..12]}", $"Stop sharing {entry.Model}")
+        {
+            Subjects = [id],
+        };
+        return RemedyList.FromString("Restore the original files")
+            .Or(remove.Suggest(command => $"run {command} to clear this problem. {Cost}", Cost), ", or ");
     }
 
     private static string FormatAdd(CatalogueEntry entry, string path) =>

@@ -101,7 +101,9 @@ internal sealed partial class DonatedVolumeMonitor(
         warnings.Set(new Diagnostic(
             DiagnosticKinds.Reverifying, donation.Path,
             $"Some copies on this node do not count in the network until they have been verified again: {reason}",
-            "These copies are being verified in the background; to finish sooner, run `weightswarm verify`"),
+            RemedyAction.Verify.Suggest(
+                command => $"These copies are being verified in the background; to finish sooner, run {command}",
+                "They are also being verified in the background")),
             isResolved: () => table.ListFolders(donation.Id)
                 .TrueForAll(each => each.Replica.GetSlicesIn(each.Folder, each.Replica.Suspect).IsEmpty));
     }

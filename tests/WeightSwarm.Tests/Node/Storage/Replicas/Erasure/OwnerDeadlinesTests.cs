@@ -26,6 +26,17 @@ public sealed class OwnerDeadlinesTests : IAsyncLifetime, IAsyncDisposable
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
+    public async Task Preview_NamesALastCopy_AndSetsNoDeadline()
+    {
+        Ledger.Donate(0, _rig.Donation.Path);
+
+        var effects = await _rig.Get<IReplicaOperations>().PreviewDeadlineAsync([_rig.Donation.Path]);
+
+        Assert.Equal(_rig.Key.Model, Assert.Single(effects.Lost));
+        Assert.Null(Status.Donation.DeadlineMs);
+    }
+
+    [Fact]
     public async Task SmallerQuota_ThatIsMet_EndsItsDeadline()
     {
         Ledger.Donate(5_000_000, _rig.Donation.Path, NowMs + DayMs);
