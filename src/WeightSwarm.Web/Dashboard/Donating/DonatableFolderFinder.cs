@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
@@ -8,12 +9,17 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 /// <param name="Path">Absolute; need not exist yet.</param>
 /// <param name="MaxBytes">The most space that its volume allows to be donated now.</param>
 /// <param name="QuotaBytes">The space already donated in this folder; 0 if none.</param>
-internal sealed record DonatableFolder(string Path, long MaxBytes, long QuotaBytes);
+internal sealed record DonatableFolder(string Path, long MaxBytes, long QuotaBytes)
+{
+    /// <summary>The marker of an earlier donation that this node does not use; null if there is none.</summary>
+    public DonationMarkerFile? Survivor { get; init; }
+}
 
 /// <summary>
 /// Finds the folders that a dashboard user may donate: those already donated, the default folder, and one folder on
 /// each other mount that the daemon can write to. For the sandboxed service, those mounts are the folders it was
-/// granted access to; in a container, they are the volumes.
+/// granted access to; in a container, they are the volumes. Earlier donations directly below those mounts are
+/// listed too.
 /// </summary>
 internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder state, TimeProvider time)
 {
@@ -35,19 +41,27 @@ internal sealed class DonatableFolderFinder(DonationLedger ledger, StateFolder s
         var taken = donations.Select(status => status.Donation.Path).ToList();
         var points = SelectMountPoints(
             await File.ReadAllLinesAsync("/proc/self/mountinfo"),
-            [.. taken, SymlinkPathResolver.Resolve(state.FolderPath)]);
+            [.. taken, SymlinkPathResolver.Resolve(state.FolderPath)]).ToList();
+        // A link on a disk must not lead to a folder elsewhere.
+        var survivors = SurvivingDonation.FindOn(points)
+            .Where(found => points.Exists(point => Paths.IsWithin(found.Path, point)))
+            .Concat(SurvivingDonation.FindAt([ledger.DefaultPath])).ExceptBy(taken, found => found.Path)
+            .ToDictionary(found => found.Path, found => found.Marker);
         var quotas = donations.Where(status => status.State == DonationState.Present)
             .ToDictionary(status => status.Donation.Path, status => status.Donation.QuotaBytes);
         IEnumerable<string> paths =
         [
             .. quotas.Keys, .. taken.Contains(ledger.DefaultPath) ? [] : new[] { ledger.DefaultPath },
-            .. (await Task.WhenAll(points.Select(ProbeAsync))).OfType<string>(),
+            .. (await Task.WhenAll(points.Select(ProbeAsync))).OfType<string>(), .. survivors.Keys,
         ];
         return
         [
             // In a container, the default folder is a mount point too.
             .. paths.Distinct()
-                .Select(one => new DonatableFolder(one, ledger.GetMaxQuota(one), quotas.GetValueOrDefault(one))),
+                .Select(one => new DonatableFolder(one, ledger.GetMaxQuota(one), quotas.GetValueOrDefault(one))
+                {
+                    Survivor = survivors.GetValueOrDefault(one),
+                }),
         ];
     }
 

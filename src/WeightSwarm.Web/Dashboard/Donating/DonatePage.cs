@@ -1,6 +1,10 @@
 using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -10,14 +14,28 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 
 /// <summary>Serves /donate, and handles the forms that donate disk space or take it back.</summary>
 internal sealed class DonatePage(
-    DonatedSpaceHandler donations, DonationReporter reporter, DonatableFolderFinder folders) : IHttpRouteProvider
+    DonatedSpaceHandler donations, DonationLedger ledger, DonatableFolderFinder folders, HandoverDiagnostics handovers,
+    DiagnosticCollector diagnostics) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
         app.MapPage("/donate", (_, controls) => ReadAsync(controls, FormValues.None));
         app.MapAction("donate", DonateAsync, (form, _) => ReadAsync(DashboardActionControls.Owner, form));
-        app.MapAction("take-back", (form, stop) => ChangeAsync(form, form.GetExact("path"), new(0, 0), stop));
+        app.MapAction("take-back", TakeBackAsync);
+        app.MapAction("forget-disk", ForgetAsync);
+        app.MapAction("take-over", TakeOverAsync, (form, _) =>
+            Task.FromResult(DonationReviewPage.RenderTakeOver(form.GetExact("path"), form["size"])));
+        MapReview(app, "review-donation", DonationReviewPage.RenderDonation);
+        MapReview(app, "review-take-over", DonationReviewPage.RenderTakeOver);
+        MapReview(app, "review-take-back", (path, _) =>
+            IsAway(path) ? DonationReviewPage.RenderForget(path) : DonationReviewPage.RenderStop(path));
     }
+
+    /// <summary>Registers a page about a remedy's folder and size. Without a folder, the owner chooses one.</summary>
+    private static void MapReview(WebApplication app, string route, Func<string, string, DashboardPage> render) =>
+        app.MapAction(route, (form, _) => Task.FromResult(form.GetExact(RemedyMarkup.SubjectField) is [_, ..] path
+            ? DashboardActionResult.Show(render(path, form[RemedyMarkup.ValueField]))
+            : DashboardActionResult.Redirect("/donate")));
 
     private async Task<DashboardPage> ReadAsync(DashboardActionControls controls, FormValues form)
     {
@@ -37,6 +55,7 @@ internal sealed class DonatePage(
             {ShellCommandMarkup.Inline("`weightswarm donate SIZE FOLDER`")} on the node. In a container, mount it as a
             volume.</p>
             </section>
+            {Html.Each(permitted, RenderSurvivor)}
             </div>
             """))
         // Polling would keep idle disks from spinning down.
@@ -50,29 +69,103 @@ internal sealed class DonatePage(
             folder.QuotaBytes > 0 ? $"; {ByteSize.Format(folder.QuotaBytes)} donated now" : "")}</span></span></label>
         """);
 
-    private Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation) =>
-        DonationSize.Parse(form["size"], out _) is { Bytes: > 0 } size
-            ? ChangeAsync(form, form.IsFromLocalScript ? form["path"] : form.GetExact("path"), size, cancellation)
-            : throw CommandException.Usage(
+    private static Html RenderSurvivor(DonatableFolder folder)
+    {
+        if (folder.Survivor is not { } marker) return Html.None;
+        var choices = DiagnosticMapper.Map(DonationActions.TakeOver(marker.QuotaBytes, folder.Path).AsButton());
+        return Html.Of($"""
+            <div class="card"><p><bdi class="path">{folder.Path}</bdi> was donated before, and may hold models.</p>
+            {RemedyMarkup.Render(choices, DashboardActionControls.Owner)}</div>
+            """);
+    }
+
+    private async Task<DashboardActionResult> DonateAsync(FormValues form, CancellationToken cancellation)
+    {
+        var request = ReadRequest(form);
+        try
+        {
+            return await ChangeAsync(form, request, cancellation);
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.Refused && !form.IsFromLocalScript)
+        {
+            var path = request.Path.Length == 0 ? ledger.DefaultPath : request.Path;
+            if (!DonationStructure.IsDonation(ExistingDonation.Locate(path))) throw;
+            return DashboardActionResult.Show(DonationReviewPage.RenderTakeOver(path, form["size"]) with
+            {
+                Problem = new CommandException(
+                    e.Exit, e.Code, "this folder was donated before, and may hold the last copy of a model"),
+            });
+        }
+    }
+
+    private Task<DashboardActionResult> TakeOverAsync(FormValues form, CancellationToken cancellation) =>
+        ChangeAsync(form, new DonateRequest(ReadRequest(form)) { TakeOver = true }, cancellation);
+
+    private Task<DashboardActionResult> TakeBackAsync(FormValues form, CancellationToken cancellation)
+    {
+        var path = form.GetExact("path");
+        // The same request forgets a missing disk, which the owner has not been asked about.
+        return IsAway(path) && !form.IsFromLocalScript
+            ? Task.FromResult(DashboardActionResult.Show(DonationReviewPage.RenderForget(path)))
+            : ChangeAsync(form, new DonateRequest { Path = path }, cancellation);
+    }
+
+    private Task<DashboardActionResult> ForgetAsync(FormValues form, CancellationToken cancellation)
+    {
+        var path = form.GetExact("path");
+        return IsAway(path) ? ChangeAsync(form, new DonateRequest { Path = path }, cancellation)
+            : throw new CommandException(
+                CommandExitCode.Failure, ErrorCode.NotConfirmed,
+                "nothing was changed, because that disk is back or has already been forgotten");
+    }
+
+    private bool IsAway(string path) =>
+        ledger.GetStatus().Any(status => status.Donation.Path == path && status.State == DonationState.Away);
+
+    private static DonateRequest ReadRequest(FormValues form)
+    {
+        if (DonationSize.Parse(form["size"], out _) is not { Bytes: > 0 } size)
+            throw CommandException.Usage(
                 ErrorCode.BadSize, $"'{form["size"]}' is not a valid size: use a value such as 500 GB, 1.5 TB or 50%");
+        var path = form.IsFromLocalScript ? form["path"] : form.GetExact("path");
+        return new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = path };
+    }
 
     /// <summary>
-    /// Browsers and remote users may choose only folders from <see cref="DonatableFolderFinder"/>. A local script may
-    /// name any: one that can sign in has access to the control socket, and so could run <c>donate</c> itself.
+    /// Browsers and remote users may choose only folders that the dashboard offers. A local script may name any: one
+    /// that can sign in has access to the control socket, and so could run <c>donate</c> itself.
     /// </summary>
     private async Task<DashboardActionResult> ChangeAsync(
-        FormValues form, string path, DonationSize size, CancellationToken cancellation)
+        FormValues form, DonateRequest request, CancellationToken cancellation)
     {
-        var isPermitted = form.IsFromLocalScript || path.Length == 0
-            || reporter.ListDonations().Any(donation => donation.Path == path)
-            || (await folders.ListAsync()).Any(folder => folder.Path == path);
-        if (!isPermitted)
+        if (!form.IsFromLocalScript && !await IsOfferedAsync(request.Path, cancellation))
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.NotPermitted,
-                $"'{path}' is not one of the folders that the dashboard may donate: choose a listed one, or run " +
-                "`weightswarm donate SIZE FOLDER` on the node");
-        var reply = await donations.DonateAsync(
-            new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = path }, cancellation);
-        return DashboardActionResult.FromNotes(form, "Done, with a warning", [.. reply.Warnings, .. reply.Advice]);
+                $"'{request.Path}' is not one of the folders that the dashboard may donate: choose a listed one, or " +
+                "run `weightswarm donate SIZE FOLDER` on the node");
+        var reply = await donations.DonateAsync(request, cancellation);
+        var folder = request.Path.Length == 0 ? reply.DefaultPath : request.Path;
+        return !form.IsFromLocalScript && await handovers.FindAsync(folder, cancellation) is { } blocked
+            ? DashboardActionResult.Show(RenderBlocked(blocked))
+            : DashboardActionResult.FromNotes(form, "Done, with a warning", [.. reply.Warnings]);
     }
+
+    private async Task<bool> IsOfferedAsync(string path, CancellationToken cancellation)
+    {
+        if (path.Length == 0 || ledger.GetRecentStatus().Any(status => status.Donation.Path == path)
+            || (await folders.ListAsync()).Any(folder => folder.Path == path)) return true;
+        return (await diagnostics.CheckAsync(cancellation)).SelectMany(problem => problem.Remedies.Choices).Any(
+            choice => choice.Action is { Kind: RemedyActionKind.Donate or RemedyActionKind.TakeOver } action
+                && action.Subjects.Contains(path));
+    }
+
+    private static DashboardPage RenderBlocked(Diagnostic problem) => new("Handover", Html.Of($"""
+        <h1 class="title">No other node can take the copies now</h1>
+        <div class="stack">
+        <div class="card"><p>{problem.Text}. The copies stay here meanwhile.</p>
+        {RemedyMarkup.Render(DiagnosticMapper.Map(problem.Remedies), DashboardActionControls.Owner)}</div>
+        <p><a href="/">Back to the overview</a></p>
+        </div>
+        """))
+    { RefreshSeconds = 0 };
 }

@@ -1,4 +1,6 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Storage;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
@@ -34,8 +36,20 @@ internal static class DonatedSpaceSection
             {RenderBar(used, quota)}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
+            {RenderHandover(donation, controls)}
             {(donation.GetState() == DonationState.Returning ? Html.None : RenderActions(donation, controls))}
             </div>
+            """);
+    }
+
+    private static Html RenderHandover(DonationInfo donation, DashboardActionControls controls)
+    {
+        if (Handover.From(donation)?.Cancel is not { } cancel) return Html.None;
+        var subject = DashboardActionControls.Hidden(RemedyMarkup.SubjectField, donation.Path);
+        var canForce = controls.IsOwner && donation.SlicesHeld > 0;
+        return Html.Of($"""
+            {controls.Form("cancel-handover", cancel.Label, cancel.Command, subject)}
+            {(canForce ? controls.Form("review-handover", RiskyRemedy.ForceLabel, command: "", subject) : Html.None)}
             """);
     }
 
@@ -48,7 +62,7 @@ internal static class DonatedSpaceSection
         </details>
         <details><summary>Stop donating</summary>
         <p>The copies in this folder are handed over to other nodes, and are deleted here once those have been
-        checked. How long that takes depends on those nodes.</p>
+        checked. If nobody can take them, they stay, and you choose what to do.</p>
         {controls.Form("take-back", "Stop donating", $"weightswarm donate 0 {ShellQuoting.Quote(donation.Path)}",
             DashboardActionControls.Hidden("path", donation.Path))}
         </details>
@@ -58,8 +72,12 @@ internal static class DonatedSpaceSection
     {
         DonationState.Present => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",
+        DonationState.Returning when donation is { SlicesHeld: 0, SlicesTrash: > 0 } =>
+            "Its copies are in the trash. You get this space back within seven days, and can cancel until then.",
+        DonationState.Returning when donation.DeadlineMs > 0 =>
+            "Its copies are given up at the deadline, even if no other node has taken them.",
         DonationState.Returning => "You get this space back once its copies have been handed over.",
-        DonationState.Draining => $"This disk is failing; its copies are moving to other nodes. {donation.Reason}",
-        _ => $"This folder is currently unavailable: {donation.Reason}",
+        DonationState.Draining => $"This disk is failing; its copies are moving to other nodes: {donation.Fault}.",
+        _ => $"This folder is currently unavailable: {donation.Fault}.",
     };
 }
