@@ -41,6 +41,7 @@ internal static class ConfigCommand
     {
         var (reply, isRunning) = await LoadAsync(file, session);
         SettingsReport.Print(session, reply, isRunning);
+        PrintWarnings(session, reply.Settings);
         return ExitCode.Ok;
     }
 
@@ -85,7 +86,18 @@ internal static class ConfigCommand
             : NodeSettings.Read(
                 DaemonConfigSources.Empty with { File = running.File, SharedFile = running.SharedFile });
         var isSame = running?.File == settings.Input.File || running?.SharedFile == settings.Input.File;
-        return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
+        var read = SettingMapper.Map(settings);
+        PrintWarnings(session, read.Settings);
+        if (file is null && running is not null)
+            PrintWarnings(session, running.Settings.Where(info => info.Source is "environment" or "flag"));
+        return SettingsReport.PrintCheck(session, read, isSame ? running : null);
+    }
+
+    private static void PrintWarnings(CliSession session, IEnumerable<SettingInfo> settings)
+    {
+        foreach (var info in settings)
+            if (SettingTable.All.FirstOrDefault(one => one.Name == info.Name)?.FindWarning(info.Value) is { } warning)
+                session.PrintMessage($"Warning: {info.Place}: {info.Name}: {warning}");
     }
 
     private static async Task<ExitCode> ReloadAsync(CliSession session)
@@ -98,6 +110,7 @@ internal static class ConfigCommand
                 Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
             };
         SettingsReport.PrintReload(session, reply);
+        PrintWarnings(session, reply.Settings);
         return ExitCode.Ok;
     }
 

@@ -30,17 +30,21 @@ internal static class ConfigSetCommand
         var command = isUnset
             ? new Command("unset", "Remove a setting from the configuration file") { name, values, file }
             : new Command("set", "Change a setting in the configuration file") { name, values, add, file };
-        return commandLine.Bind(command, (parsed, session) =>
+        return commandLine.Bind(command, async (parsed, session) =>
         {
             var (setting, isAdd) = (FindSingle(parsed.GetRequiredValue(name)), parsed.GetValue(add));
             List<string> given = [.. (parsed.GetValue(values) ?? []).Select(
                 value => value == "-" ? session.Terminal.In.ReadLine()?.Trim() ?? "" : value)];
             if (!setting.IsList && (isAdd || (isUnset && given.Count > 0)))
                 throw CliException.Usage($"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
-            return RunAsync(setting, parsed.GetValue(file), session, old =>
+            var isRate = !isUnset && setting.Kind == SettingValueType.Rate;
+            if (isRate) given = [RateUnitPrompt.Ask(session, string.Join(' ', given))];
+            var exit = await RunAsync(setting, parsed.GetValue(file), session, old =>
                 isUnset ? old.Where(value => given.Count > 0 && !given.Contains(value))
                 : isAdd ? old.Union(given)
                 : setting.IsList ? given : [string.Join(' ', given)]);
+            if (isRate) RateUnitPrompt.Warn(session, given[0]);
+            return exit;
         });
     }
 

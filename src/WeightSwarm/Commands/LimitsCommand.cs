@@ -41,14 +41,25 @@ internal static class LimitsCommand
             else if (result.GetResult(when) is not null)
                 result.AddError("--when applies only to --up and --down: use --monthly without it");
         });
-        return commandLine.BindCall(command, (daemon, parsed) =>
+        return commandLine.Bind(command, (parsed, session) =>
         {
             var request = new SetLimitsRequest { When = { parsed.GetValue(when) ?? [] } };
-            if (parsed.GetValue(up) is { } upRate) request.Up = upRate;
-            if (parsed.GetValue(down) is { } downRate) request.Down = downRate;
             if (parsed.GetValue(monthly) is { } cap) request.Monthly = cap;
-            return daemon.Client.SetLimitsAsync(request, daemon.Unary());
-        }, BandwidthLimitsReport.Write);
+            return SetAsync(request, Clarify(up), Clarify(down), session);
+
+            string? Clarify(Option<string?> rate) =>
+                parsed.GetValue(rate) is { } text ? RateUnitPrompt.Ask(session, text) : null;
+        });
+    }
+
+    private static async Task<ExitCode> SetAsync(SetLimitsRequest request, string? up, string? down, CliSession session)
+    {
+        if (up is not null) request.Up = ParseRate(up) ?? throw CliException.Usage(FormatRateError(up));
+        if (down is not null) request.Down = ParseRate(down) ?? throw CliException.Usage(FormatRateError(down));
+        var reply = await session.CallAsync(daemon => daemon.Client.SetLimitsAsync(request, daemon.Unary()));
+        RateUnitPrompt.Warn(session, up);
+        RateUnitPrompt.Warn(session, down);
+        return session.Print(reply, text => BandwidthLimitsReport.Write(text, reply));
     }
 
     private static Command CreateClear(CommandLine commandLine)
@@ -66,11 +77,16 @@ internal static class LimitsCommand
     private static Option<string[]> CreateWhenOption(string description) =>
         new("--when") { Description = description, HelpName = "TIMES", Arity = ArgumentArity.OneOrMore };
 
-    private static Option<ulong?> CreateRateOption(string name, string label) => new(name)
+    private static Option<string?> CreateRateOption(string name, string label) => new(name)
     {
         Description = $"{label} per second, such as 2MB, 500kB or 20Mbps, or unlimited",
         HelpName = "RATE",
-        CustomParser = ParseRate,
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value;
+            if (ParseRate(text) is null) result.AddError(FormatRateError(text));
+            return text;
+        },
     };
 
     private static ulong? ParseMonthly(ArgumentResult result)
@@ -83,12 +99,12 @@ internal static class LimitsCommand
         return null;
     }
 
-    private static ulong? ParseRate(ArgumentResult result)
+    private static ulong? ParseRate(string text)
     {
-        var text = result.Tokens[0].Value;
         if (text.Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
-        if (ByteSize.TryParseRate(text, out var bytes) && bytes > 0) return (ulong)bytes;
-        result.AddError($"'{text}' is not a rate: write a size per second, such as 2MB, 500kB or 20Mbps, or unlimited");
-        return null;
+        return ByteSize.TryParseRate(text, out var bytes) && bytes > 0 ? (ulong)bytes : null;
     }
+
+    private static string FormatRateError(string text) =>
+        $"'{text}' is not a rate: write a size per second, such as 2MB, 500kB or 20Mbps, or unlimited";
 }

@@ -26,11 +26,12 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
     /// <summary>Raised after a successful reload, whether or not any value changed.</summary>
     public event Action? Changed;
 
-    /// <summary>Logs the configuration file's path, so that an owner who edits the wrong file can tell.</summary>
+    /// <summary>Logs any warnings, and the file's path, so that an owner who edits the wrong file can tell.</summary>
     public void LogConfigFile()
     {
         if (AtStartup.HasFile) LogFile(AtStartup.Input.File);
         if (AtStartup.SharedFile.Length > 0) LogFile(AtStartup.SharedFile);
+        LogWarnings(AtStartup);
     }
 
     /// <summary>Reloads all settings, logs the result and returns whether it succeeded.</summary>
@@ -48,6 +49,7 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
             }
             (_latest, ReadMs) = (read, clock.Now.UnixMs);
             LogReloaded(read.Input.File);
+            LogWarnings(read);
             foreach (var value in GetPendingRestart().Select(read.GetValue))
                 LogPendingRestart(value.Setting.Name, value.Text);
         }
@@ -58,6 +60,16 @@ public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, IL
     /// <summary>Returns the changed settings that take effect only after a restart.</summary>
     public IEnumerable<Setting> GetPendingRestart() => SettingTable.All.Where(setting =>
         !setting.IsLive && !_latest.GetValue(setting).Values.SequenceEqual(AtStartup.GetValue(setting).Values));
+
+    private void LogWarnings(NodeSettings settings)
+    {
+        foreach (var value in settings.Values)
+            if (value.Setting.FindWarning(value.Text) is { } warning)
+                LogSettingWarning(value.Place, value.Setting.Name, warning);
+    }
+
+    [LoggerMessage(2971, LogLevel.Warning, "{Place}: {Setting}: {Warning}")]
+    private partial void LogSettingWarning(SettingLocation place, string setting, string warning);
 
     [LoggerMessage(2200, LogLevel.Information, "Using configuration file {File}")]
     private partial void LogFile(string file);

@@ -40,4 +40,7 @@ public sealed record Setting(string Name, SettingValueType Kind, string Default,
 
     /// <summary>The setting's key within its TOML section.</summary>
     public string Key => Name[(Name.LastIndexOf('.') + 1)..];
+
+    /// <summary>Returns the warning for a valid value that may be misread; null if there is none.</summary>
+    public string? FindWarning(string text) => Kind == SettingValueType.Rate ? AmbiguousRate.Find(text)?.Warning : null;
 }

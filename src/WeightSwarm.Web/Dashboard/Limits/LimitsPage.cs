@@ -12,18 +12,40 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Dashboard.Limits;
 
 /// <summary>Serves /limits: the rate limits, their schedule and the monthly cap.</summary>
-internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IHttpRouteProvider
+internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clock, ILogger<LimitsPage> log)
+    : IHttpRouteProvider
 {
     private static readonly DashboardActionResult _done = DashboardActionResult.Redirect(Path);
+    private static readonly string[] _rateFields = ["up", "down"];
 
     private const string Path = "/limits", Unlimited = "unlimited";
 
     public void Map(WebApplication app)
     {
         app.MapPage(Path, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
-        app.MapAction("limits", SetAsync, (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
-        app.MapAction("schedule", ScheduleAsync, (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
+        MapRateForm(app, "limits", SetAsync);
+        MapRateForm(app, "schedule", ScheduleAsync);
         app.MapAction("unschedule", UnscheduleAsync);
+    }
+
+    private void MapRateForm(
+        WebApplication app, string action, DashboardPageSender.FormHandler<DashboardActionResult> save) =>
+        app.MapAction(
+            action,
+            async (form, stop) => AskForUnit(action, form) ?? await save(form, stop),
+            (form, stop) => ReadAsync(DashboardActionControls.Owner, form, stop));
+
+    /// <summary>Returns the question about the first ambiguous rate; null if there is none, or for a script.</summary>
+    private DashboardActionResult? AskForUnit(string action, FormValues form)
+    {
+        foreach (var name in _rateFields)
+        {
+            if (AmbiguousRate.Find(form[name]) is not { } rate) continue;
+            if (!form.IsFromLocalScript)
+                return DashboardActionResult.Show(RateUnitPage.Render(action, form, name, rate));
+            LogAmbiguousRate(rate.Warning);
+        }
+        return null;
     }
 
     /// <summary>
@@ -140,4 +162,7 @@ internal sealed class LimitsPage(BandwidthLimitHandler limits, Clock clock) : IH
         : Convert.ToUInt64(
             type.Read(text) ?? throw CommandException.Usage(ErrorCode.BadLimit, type.FormatError(text)),
             CultureInfo.InvariantCulture);
+
+    [LoggerMessage(2972, LogLevel.Warning, "A script has submitted a limit: {Warning}")]
+    private partial void LogAmbiguousRate(string warning);
 }
