@@ -103,8 +103,15 @@ internal sealed class CliSession(
     /// <summary>Asks a yes-or-no question on stderr. Enter gives the default, and the end of input means no.</summary>
     public bool Confirm(string question, bool byDefault = false)
     {
-        var answer = ReadAnswer($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ")?.ToLowerInvariant();
-        return answer is "y" or "yes" || (byDefault && answer is "");
+        while (true)
+        {
+            var answer = ReadAnswer($"{question} {(byDefault ? "[Y/n]" : "[y/N]")} ")?.ToLowerInvariant();
+            if (answer is "") return byDefault;
+            if (answer is "y" or "yes") return true;
+            // Where no is the default, anything but yes means no.
+            if (answer is null or "n" or "no" || !byDefault) return false;
+            PrintMessage("Answer y or n.");
+        }
     }
 
     /// <summary>Prints a prompt on stderr and returns the trimmed answer; null at the end of input.</summary>

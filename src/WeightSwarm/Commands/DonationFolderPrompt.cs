@@ -23,12 +23,15 @@ internal static class DonationFolderPrompt
             choices.Add((reply.DefaultPath, "as an additional donation"));
         foreach (var (index, (path, effect)) in choices.Index())
             session.PrintMessage($"  {index + 1}  {path}, {effect}");
-        var answer = session.ReadAnswer("Which folder is this size for? [its number, or Enter to cancel] ");
-        return int.TryParse(answer, CultureInfo.InvariantCulture, out var number)
-            && number > 0 && number <= choices.Count
-            ? choices[number - 1].Path
-            : throw new CliException(
-                ExitCode.Failure, ErrorCode.NotConfirmed, "no folder was chosen, so nothing was changed");
+        const string Question = "Which folder is this size for? [its number, or Enter to cancel] ";
+        while (session.ReadAnswer(Question) is { Length: > 0 } answer)
+        {
+            if (int.TryParse(answer, CultureInfo.InvariantCulture, out var number)
+                && number > 0 && number <= choices.Count) return choices[number - 1].Path;
+            session.PrintMessage($"'{answer}' is not a number in the list.");
+        }
+        throw new CliException(
+            ExitCode.Failure, ErrorCode.NotConfirmed, "no folder was chosen, so nothing was changed");
     }
 
     /// <summary>Returns the warning for a donation that was made without asking; null if it was unambiguous.</summary>

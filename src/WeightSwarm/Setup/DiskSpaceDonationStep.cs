@@ -1,7 +1,9 @@
 using WeightSwarm.Cli.Commands;
+using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
@@ -9,6 +11,9 @@ namespace WeightSwarm.Cli.Setup;
 /// <summary>The step of <c>setup</c> that asks which disk and how much space to donate, and donates it.</summary>
 internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine machine, SetupPrompt prompt)
 {
+    // The last disk or folder that was entered. If the question returns, Enter must not choose another disk.
+    private string? _folderAnswer;
+
     /// <exception cref="CliException">The value of <c>--donate</c> is not a size.</exception>
     public static void Validate(SetupOptions options)
     {
@@ -38,17 +43,44 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
         // A container's disk was chosen when its volume was mounted.
         var disks = options.Folder is null && prompt.IsInteractive && !ContainerEnvironment.IsCurrent
             ? await OfferDisksAsync(status.StateFolder) : [];
+        return await AskAndDonateAsync(options, status, disks);
+    }
+
+    /// <summary>Asks for a folder and a size until both are accepted, repeating only the rejected question.</summary>
+    private async Task<IReadOnlyList<string>> AskAndDonateAsync(
+        SetupOptions options, StatusReply status, IReadOnlyList<Disk> disks)
+    {
         IReadOnlyList<string> warnings = [];
+        var folder = disks.Count == 0 ? options.Folder ?? "" : null;
+        string? keptSize = null;
         await prompt.RetryAsync(async () =>
         {
-            if ((disks.Count == 0 ? options.Folder ?? "" : await AskFolderAsync(disks)) is not { } folder) return;
-            var answer = await prompt.AskAsync(
-                "Size to donate, such as 500GB or 50%, or 'none'", await SuggestSizeAsync(folder, status));
-            if (ParseSize(answer) is { } size)
+            folder ??= await AskFolderAsync(disks);
+            if (folder is null) return;
+            var suggested = await SuggestSizeAsync(folder, status);
+            // A size that was meant for another folder must not shrink an existing donation.
+            if (suggested == SetupOptions.None) keptSize = null;
+            var answer = keptSize
+                ?? await prompt.AskAsync("Size to donate, such as 500GB or 50%, or 'none'", suggested);
+            keptSize = null;
+            if (ParseSize(answer) is not { } size) return;
+            try
+            {
                 warnings = (await DonateAsync(size with { Path = folder }, options.Yes)).Warnings;
+            }
+            catch (Exception e) when (!IsAboutSize(e))
+            {
+                folder = null;
+                // A suggestion fits only the disk that it was made for.
+                keptSize = answer == suggested ? null : answer;
+                throw;
+            }
         });
         return warnings;
     }
+
+    private static bool IsAboutSize(Exception e) =>
+        DaemonErrorMapper.TryFrom(e) is { Code: ErrorCode.TooLarge or ErrorCode.TooSmall or ErrorCode.BadShare };
 
     /// <summary>Returns half of the free space, rounded down to two significant digits, such as "470GB".</summary>
     internal static string SuggestSize(long freeBytes)
@@ -87,12 +119,16 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
     /// <summary>Returns an absolute path, an empty string for the default folder, or null for no donation.</summary>
     private async Task<string?> AskFolderAsync(IReadOnlyList<Disk> disks)
     {
-        var mostFree = disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1;
-        var answer = await prompt.AskAsync("Disk number from the list, a folder's full path, or 'none'", $"{mostFree}");
+        var answer = disks.Count == 0 ? await prompt.AskAsync("A folder's full path, or 'none'", _folderAnswer ?? "")
+            : await prompt.AskAsync(
+                "Disk number from the list, a folder's full path, or 'none'",
+                _folderAnswer ?? $"{disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1}");
         if (answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
-        if (Path.IsPathRooted(answer)) return Path.GetFullPath(answer);
+        if (Path.IsPathRooted(answer)) return _folderAnswer = Path.GetFullPath(answer);
+        if (disks.Count == 0) throw CliException.Usage($"'{answer}' is not a path that starts with /");
         if (!int.TryParse(answer, CultureInfo.InvariantCulture, out var number) || number < 1 || number > disks.Count)
             throw CliException.Usage($"'{answer}' is neither a number in the list nor a path that starts with /");
+        _folderAnswer = answer;
         return disks[number - 1] is { HoldsState: false } chosen
             ? Path.Combine(chosen.MountPoint, ServiceSandbox.Subfolder) : "";
     }

@@ -27,12 +27,17 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
             return outcome;
         if (options.At.Count > 0) throw CliException.Usage("--at requires --invite, because this node has no network");
         if (options.Create is { } name) await CreateAsync(name, options.Private);
-        else
-            await prompt.RetryAsync(async () => await CreateAsync(
-                await prompt.AskAsync("Name of the new network", "my-network"),
-                options.Private || !await AskIfPublicAsync()));
+        else await AskToCreateAsync(options.Private ? true : null);
         return null;
     }
+
+    private Task AskToCreateAsync(bool? isPrivate) => prompt.RetryAsync(async () =>
+    {
+        var name = await prompt.AskAsync("Name of the new network", "my-network");
+        // The choice is permanent, so a rejected name must not reset it to the default.
+        isPrivate ??= !await AskIfPublicAsync();
+        await CreateAsync(name, isPrivate.Value);
+    });
 
     /// <summary>Returns null if the user wants to start a network instead.</summary>
     private async Task<JoinOutcome?> AskToJoinAsync(IReadOnlyList<string> at)
