@@ -20,9 +20,6 @@ internal sealed class DashboardWriteAuthorizer(
 
     private static readonly object _ownerKey = new(), _nameKey = new(), _storeKey = new();
 
-    // Actions that save nothing, and so also run while the state folder cannot be written.
-    private static readonly string[] _queries = ["invite", "look-up", "review-proposal", "review-removal"];
-
     public void Map(WebApplication app) => app.Use((context, next) =>
     {
         if (context.GetEndpoint() is not RouteEndpoint) return next(context);
@@ -38,7 +35,7 @@ internal sealed class DashboardWriteAuthorizer(
 
     /// <inheritdoc cref="StoreWritability.RunCommandAsync"/>
     public static Task RunActionAsync(HttpContext context, string name, Func<Task> action) =>
-        _queries.Contains(name) ? action() : ((StoreWritability)context.Items[_storeKey]!).RunCommandAsync(action);
+        IsQuery(name) ? action() : ((StoreWritability)context.Items[_storeKey]!).RunCommandAsync(action);
 
     /// <summary>Whether the request comes from a signed-in user; false unless this middleware has seen it.</summary>
     public static bool IsOwner(HttpContext context) => context.Items[_ownerKey] is true;
@@ -47,18 +44,16 @@ internal sealed class DashboardWriteAuthorizer(
     public static string GetNodeName(HttpContext context) => context.Items[_nameKey] as string ?? "";
 
     /// <summary>Whether a request is a same-origin form post of at most 16 KiB, or 256 KiB to add files.</summary>
-    public static bool IsOwnForm(HttpRequest request) => request.Headers.Origin == GetOrigin(request)
+    public static bool IsOwnForm(HttpRequest request) => FormOrigin.IsOwn(request)
         && request.HasFormContentType
         && request.ContentLength <= (IsFileSelection(request) ? MaxFileSelectionBytes : MaxFormBytes);
 
     private static bool IsFileSelection(HttpRequest request) =>
         IsOwner(request.HttpContext) && request.Path == "/do/add";
 
-    /// <summary>
-    /// Returns the request's origin as browsers write it: without the default port that a proxy may add.
-    /// </summary>
-    public static string GetOrigin(HttpRequest request) => request.Host.Port == (request.IsHttps ? 443 : 80)
-        ? $"{request.Scheme}://{new HostString(request.Host.Host)}" : $"{request.Scheme}://{request.Host}";
+    // Actions that save nothing also run while the state folder cannot be written.
+    private static bool IsQuery(string action) =>
+        action is "invite" or "look-up" || action.StartsWith("review-", StringComparison.Ordinal);
 
     private static CommandException? FindError(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null

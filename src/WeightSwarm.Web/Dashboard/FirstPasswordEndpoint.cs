@@ -20,6 +20,7 @@ internal sealed class FirstPasswordEndpoint(DashboardCredentials credentials, Da
             return RejectAsync(context);
         if (!HttpMethods.IsPost(context.Request.Method))
             return SignInPage.SendFirstPasswordFormAsync(context, StatusCodes.Status200OK, key, "");
+        FormOrigin.SetProven(context, FormOrigin.GetSent(context.Request));
         if (DashboardWriteAuthorizer.IsOwnForm(context.Request)) return SetPasswordAsync(context, key);
         return SignInPage.SendFirstPasswordFormAsync(
             context, StatusCodes.Status403Forbidden, key, RemoteSignInEndpoint.ExplainForeignForm(context));
@@ -30,9 +31,7 @@ internal sealed class FirstPasswordEndpoint(DashboardCredentials credentials, Da
         var form = await SignInPage.ReadFormAsync(context);
         try
         {
-            if (form.GetExact("password") != form.GetExact("repeated"))
-                throw CommandException.Usage(ErrorCode.BadPassword, "the two passwords differ");
-            if (credentials.SetFirstPassword(key, form.GetExact("password")) is { } password)
+            if (credentials.SetFirstPassword(key, PasswordPage.ReadNewPassword(form)) is { } password)
                 await SignInPage.SendSignedInAsync(context, sessions.Start(context, password));
             else await RejectAsync(context);
         }

@@ -9,12 +9,9 @@ namespace WeightSwarm.Web.Dashboard;
 /// open</c>. Until then, they get only the sign-in page and the static assets.
 /// </summary>
 internal sealed partial class RemoteSignInEndpoint(
-    DashboardSessions sessions, DashboardAuthenticator authenticator, SignInThrottle throttle, LanAddressClassifier lan,
-    FirstPasswordEndpoint firstPassword, ILogger<RemoteSignInEndpoint> log) : IRemoteSignIn, IDisposable
+    DashboardSessions sessions, DashboardAuthenticator authenticator, PasswordChecker checker,
+    FirstPasswordEndpoint firstPassword, ILogger<RemoteSignInEndpoint> log) : IRemoteSignIn
 {
-    // Hashing must not take more than one processor from transfers.
-    private readonly SemaphoreSlim _hashing = new(1);
-
     public Task HandleAsync(HttpContext context, PasswordHash? password, RequestDelegate next)
     {
         var request = context.Request;
@@ -32,34 +29,18 @@ internal sealed partial class RemoteSignInEndpoint(
             ? SignOutAsync(context) : next(context);
     }
 
-    public void Dispose() => _hashing.Dispose();
-
     private async Task SignInWithPasswordAsync(HttpContext context, PasswordHash password)
     {
+        if (SignInPage.HasToken(context.Request)) FormOrigin.SetProven(context, FormOrigin.GetSent(context.Request));
         if (!DashboardWriteAuthorizer.IsOwnForm(context.Request))
         {
             await SignInPage.SendFormAsync(context, StatusCodes.Status403Forbidden, ExplainForeignForm(context));
             return;
         }
         var attempt = (await SignInPage.ReadFormAsync(context)).GetExact("password");
-        if (attempt.Length == 0)
-            await SignInPage.SendFormAsync(context, StatusCodes.Status400BadRequest, "Enter the password.");
-        else if (throttle.TryAttempt(GetClientKey(context)) is var waitMs and > 0)
-        {
-            var seconds = (waitMs + 999) / 1000;
-            context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
-            await SignInPage.SendFormAsync(
-                context, StatusCodes.Status429TooManyRequests,
-                $"Too many attempts. Try again in {DurationFormatter.Format(seconds * 1000)}, or run "
-                + "`weightswarm open` on the node for a link that signs you in now.");
-        }
-        else if (await MatchesAsync(password, attempt, context.RequestAborted))
-            await StartSessionAsync(context, password);
-        else
-        {
-            LogWrongPassword(GetClient(context));
-            await SignInPage.SendFormAsync(context, StatusCodes.Status401Unauthorized, "Wrong password.");
-        }
+        if (await checker.CheckAsync(context, password, attempt) is { } rejection)
+            await SignInPage.SendFormAsync(context, rejection.Status, rejection.Message);
+        else await StartSessionAsync(context, password);
     }
 
     // A key cannot be guessed, so it is not rate-limited, and lets the owner in while a stranger uses up the attempts.
@@ -71,8 +52,8 @@ internal sealed partial class RemoteSignInEndpoint(
 
     private Task StartSessionAsync(HttpContext context, PasswordHash password)
     {
-        var client = GetClient(context);
-        throttle.OnSignedIn(GetClientKey(context));
+        var client = PasswordChecker.GetClient(context);
+        checker.ClearAttempts(context);
         LogSignedIn(client);
         return SignInPage.SendSignedInAsync(context, sessions.Start(context, password));
     }
@@ -84,38 +65,18 @@ internal sealed partial class RemoteSignInEndpoint(
         return Task.CompletedTask;
     }
 
-    private async Task<bool> MatchesAsync(PasswordHash password, string attempt, CancellationToken cancellation)
-    {
-        await _hashing.WaitAsync(cancellation);
-        try
-        {
-            return password.Matches(attempt);
-        }
-        finally
-        {
-            _hashing.Release();
-        }
-    }
-
-    // The usual cause is a reverse proxy that is not configured yet.
+    // The usual cause is a reverse proxy that is not configured yet. The sender's origin is not suggested as the URL,
+    // because it may be a hostile site's.
     internal static string ExplainForeignForm(HttpContext context)
     {
-        var (sent, own) =
-            (context.Request.Headers.Origin.ToString(), DashboardWriteAuthorizer.GetOrigin(context.Request));
+        var (sent, own) = (context.Request.Headers.Origin.ToString(), FormOrigin.GetSeen(context.Request));
         return sent.Length == 0 || sent == own ? "Use this form to sign in."
-            : $"The form was not submitted from {own}. If you use a reverse proxy, run `{Setting.ConfigCommand} set "
-                + $"dashboard.proxies --add ADDRESS` (this request came from {GetClient(context)}), and have it send "
-                + "the Host, X-Forwarded-For and X-Forwarded-Proto headers.";
+            : $"The form was not submitted from {own}. Try again here. If that fails behind a reverse proxy, run "
+                + $"`{Setting.ConfigCommand} set dashboard.url URL` with this site's address and port, and "
+                + $"`{Setting.ConfigCommand} set dashboard.proxies --add ADDRESS` (this request came from "
+                + $"{PasswordChecker.GetClient(context)}).";
     }
-
-    private static IPAddress GetClient(HttpContext context) =>
-        LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
-
-    private IPAddress GetClientKey(HttpContext context) => lan.GetClientKey(GetClient(context));
 
     [LoggerMessage(2915, LogLevel.Information, "Dashboard sign-in from {Client}")]
     private partial void LogSignedIn(IPAddress client);
-
-    [LoggerMessage(2916, LogLevel.Warning, "Wrong dashboard password from {Client}")]
-    private partial void LogWrongPassword(IPAddress client);
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -13,6 +14,13 @@ internal static class SignInPage
 {
     public const string FormPath = "/sign-in", SignOutPath = "/sign-out";
 
+    // Other origins cannot read the page, so the token identifies its form behind any proxy. It grants no access.
+    private static readonly string _token = RandomNumberGenerator.GetHexString(32, lowercase: true);
+
+    /// <summary>Whether a request has the token of the sign-in form.</summary>
+    public static bool HasToken(HttpRequest request) => CryptographicOperations.FixedTimeEquals(
+        Encoding.UTF8.GetBytes(request.Query["form"].ToString()), Encoding.UTF8.GetBytes(_token));
+
     /// <summary>Sends the form. <paramref name="error"/> may be empty; backticks in it mark code.</summary>
     public static Task SendFormAsync(HttpContext context, int status, string error)
     {
@@ -21,7 +29,7 @@ internal static class SignInPage
         return SendAsync(context, status, "Sign in", Html.Of($"""
             <section class="answer sign-in"><h1>Sign in</h1>
             {(error.Length == 0 ? Html.None : Html.Of($"""<p role="alert">{ShellCommandMarkup.Inline(error)}</p>"""))}
-            <form method="post" action="{FormPath}">
+            <form method="post" action="{$"{FormPath}?form={_token}"}">
             <label>Password<input type="password" name="password" autocomplete="current-password" required
                 autofocus></label>
             <button>Sign in</button>

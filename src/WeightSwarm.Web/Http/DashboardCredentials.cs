@@ -16,6 +16,7 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
     public const int MinLength = 10, MaxLength = 256;
 
     private const string PasswordName = "dashboard-password.hash", TokenName = "metrics-token.hash";
+    private const string FromFileName = "dashboard-password-file.hash";
     private const int MaxFileBytes = 4096;
 
     private readonly Lock _lock = new();
@@ -32,12 +33,15 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
     /// </summary>
     public string? SetupKey => Password is null && PasswordFile.Length == 0 ? _setupKey : null;
 
-    /// <summary>The password in force; null if there is none. Every change yields a different instance.</summary>
+    /// <summary>The password in force; null if there is none. Every change yields a different hash.</summary>
     public PasswordHash? Password => PasswordFile.Length > 0 ? _fromFile : _stored;
 
     /// <summary>The configured file that overrides the stored password; empty if there is none.</summary>
     public string PasswordFile =>
         settings.Latest.GetAll<string>(SettingTable.DashboardPasswordFile).FirstOrDefault("");
+
+    /// <summary>The variable, or the line of the configuration, that sets <see cref="PasswordFile"/>.</summary>
+    public string PasswordFileSource => settings.Latest.GetValue(SettingTable.DashboardPasswordFile).Place.ToString();
 
     public bool HasToken => _tokenHash.Length == 2 * SHA256.HashSizeInBytes;
 
@@ -71,6 +75,20 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
             Write(PasswordName, hash?.ToString());
             _stored = hash;
             _setupKey = null;
+        }
+    }
+
+    /// <summary>Sets the password and returns its hash, provided that the given one is still in force.</summary>
+    /// <inheritdoc cref="SetPassword"/>
+    public PasswordHash ReplacePassword(PasswordHash? current, string password)
+    {
+        lock (_lock)
+        {
+            if (Password != current)
+                throw CommandException.Usage(
+                    ErrorCode.BadPassword, "the password has just been changed elsewhere: try again");
+            SetPassword(password);
+            return _stored!;
         }
     }
 
@@ -126,8 +144,7 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
             var password = path.Length == 0 ? null : ReadText(path);
             if (password is not null && Validate(password) is null)
             {
-                // Keeping the instance keeps the sessions.
-                if (_fromFile?.Matches(password) != true) _fromFile = PasswordHash.Create(password);
+                _fromFile = HashFilePassword(password);
                 return null;
             }
             _fromFile = null;
@@ -137,6 +154,23 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
                 : $"cannot read the password from {path} ({name}): it must be a file of one line that the daemon's "
                     + "user may read";
         }
+    }
+
+    // Sessions belong to a hash, so an unchanged password must keep its salt, also across a restart.
+    private PasswordHash HashFilePassword(string password)
+    {
+        var known = _fromFile ?? PasswordHash.Parse(Read(state, FromFileName));
+        if (known is not null && known.Matches(password)) return known;
+        var hash = PasswordHash.Create(password);
+        try
+        {
+            Write(FromFileName, hash.ToString());
+        }
+        catch (CommandException)
+        {
+            // The owner must be able to sign in while the disk is full.
+        }
+        return hash;
     }
 
     private static string? Validate(string password) =>

@@ -1,26 +1,25 @@
 using System.Security.Claims;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Web.Http;
 
 /// <summary>
-/// The sessions of the remote dashboard. A session ends after 12 hours, on sign-out, when the password changes or when
-/// the daemon stops. Its cookie is scoped to a random path (see <see cref="DashboardAuthenticator"/>), because a NAS
+/// The sessions of the remote dashboard. A session ends after 12 hours, on sign-out or when the password changes, but
+/// not at a restart. Its cookie is scoped to a random path (see <see cref="DashboardAuthenticator"/>), because a NAS
 /// runs other web servers under the same host name. Thread-safe.
 /// </summary>
-internal sealed class DashboardSessions(DashboardCredentials credentials, Clock clock)
+internal sealed class DashboardSessions(DashboardCredentials credentials, StateFolder state, Clock clock)
 {
     /// <summary>The maximum number of sessions; a new one replaces the oldest.</summary>
     public const int MaxSessions = 64;
 
     private const long LifetimeMs = 12 * 3_600_000;
 
-    private readonly List<Session> _sessions = [];
+    private readonly List<DashboardSession> _sessions = DashboardSessionFile.Read(state, clock.Now);
     private readonly Lock _lock = new();
-
-    private sealed record Session(string Scope, string Secret, PasswordHash Password, Instant Started);
 
     public int Count
     {
@@ -39,43 +38,67 @@ internal sealed class DashboardSessions(DashboardCredentials credentials, Clock 
     /// </summary>
     public string Start(HttpContext context, PasswordHash password)
     {
-        var session = new Session(
-            DashboardAuthenticator.CreateScope(), RandomNumberGenerator.GetHexString(64), password, clock.Now);
-        lock (_lock)
-        {
-            _sessions.RemoveAll(old => !IsValid(old));
-            if (_sessions.Count == MaxSessions) _sessions.RemoveAt(0);
-            _sessions.Add(session);
-        }
-        var cookie = CreateCookieOptions(context.Request, session.Scope);
-        cookie.MaxAge = TimeSpan.FromMilliseconds(LifetimeMs);
-        context.Response.Cookies.Append(GetCookieName(session.Scope), session.Secret, cookie);
-        return session.Scope;
+        var scope = DashboardAuthenticator.CreateScope();
+        Add(context, password, scope);
+        return scope;
     }
+
+    /// <summary>Keeps the user who changed the password signed in, under the same path but with a new cookie.</summary>
+    public void Renew(HttpContext context, PasswordHash password) =>
+        Add(context, password, context.Request.PathBase.Value!);
 
     /// <summary>Marks the request as signed in and returns true if it belongs to a valid session.</summary>
     public bool Authenticate(HttpContext context)
     {
-        var scope = context.Request.PathBase.Value;
-        Session? session;
-        lock (_lock) session = _sessions.Find(one => one.Scope == scope && IsValid(one));
-        if (session is null || !CryptographicOperations.FixedTimeEquals(
-            Encoding.UTF8.GetBytes(context.Request.Cookies[GetCookieName(session.Scope)] ?? ""),
-            Encoding.UTF8.GetBytes(session.Secret))) return false;
+        // The time that comparing digests takes reveals nothing about a secret.
+        var id = ReadId(context.Request);
+        DashboardSession? session;
+        lock (_lock) session = _sessions.Find(one => one.Id == id && IsValid(one));
+        if (session is null) return false;
         context.User = new ClaimsPrincipal(new ClaimsIdentity("password"));
+        FormOrigin.SetProven(context, session.Origin);
         return true;
     }
 
     /// <summary>Ends the session of a signed-in request and deletes its cookie.</summary>
     public void End(HttpContext context)
     {
-        var scope = context.Request.PathBase.Value!;
-        lock (_lock) _sessions.RemoveAll(session => session.Scope == scope);
+        var (scope, id) = (context.Request.PathBase.Value!, ReadId(context.Request));
+        lock (_lock)
+        {
+            _sessions.RemoveAll(session => session.Id == id);
+            DashboardSessionFile.Write(state, _sessions);
+        }
         context.Response.Cookies.Delete(GetCookieName(scope), CreateCookieOptions(context.Request, scope));
     }
 
+    private void Add(HttpContext context, PasswordHash password, string scope)
+    {
+        var secret = RandomNumberGenerator.GetHexString(64);
+        var origin = FormOrigin.IsOwn(context.Request) ? FormOrigin.GetSent(context.Request) : "";
+        lock (_lock)
+        {
+            _sessions.RemoveAll(old => !IsValid(old));
+            if (_sessions.Count >= MaxSessions) _sessions.RemoveAt(0);
+            _sessions.Add(new(Digest(scope + secret), Digest(password.ToString()), clock.Now, origin));
+            DashboardSessionFile.Write(state, _sessions);
+        }
+        var cookie = CreateCookieOptions(context.Request, scope);
+        cookie.MaxAge = TimeSpan.FromMilliseconds(LifetimeMs);
+        // A proxy that is not configured hides that the browser uses HTTPS.
+        cookie.Secure |= origin.StartsWith("https:", StringComparison.Ordinal);
+        context.Response.Cookies.Append(GetCookieName(scope), secret, cookie);
+    }
+
+    private static string? ReadId(HttpRequest request) => request.PathBase.Value is { Length: > 0 } scope
+        ? Digest(scope + request.Cookies[GetCookieName(scope)]) : null;
+
+    private static string Digest(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
     // The monotonic clock stops while the machine sleeps, and the wall clock can be set back.
-    private bool IsValid(Session session) => session.Password == credentials.Password
+    private bool IsValid(DashboardSession session) =>
+        credentials.Password is { } password && session.PasswordId == Digest(password.ToString())
         && clock.Now.MonotonicMs - session.Started.MonotonicMs < LifetimeMs
         && clock.Now.UnixMs - session.Started.UnixMs < LifetimeMs;
 

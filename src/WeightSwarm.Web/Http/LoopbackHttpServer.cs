@@ -36,6 +36,7 @@ internal sealed class LoopbackHttpServer(
 
     protected override void PrepareRouting(WebApplication app) => app.Use((context, next) =>
     {
+        FormOrigin.SetSite(context, host => _loopbackNames.Contains(host), url: null);
         DashboardAuthenticator.SplitScope(context.Request);
         return next(context);
     });

@@ -117,11 +117,8 @@ internal sealed partial class RemoteDashboardServer(
     // A page whose own name resolves to this machine (DNS rebinding) could otherwise try passwords.
     private Task CheckHostAsync(HttpContext context, RequestDelegate next)
     {
-        var (host, latest) = (context.Request.Host.Host.TrimEnd('.'), Settings.Latest);
-        var configured = latest.GetAll<string>(SettingTable.DashboardHosts)
-            .Concat(latest.GetAll<Uri>(SettingTable.DashboardUrl).SelectMany(url => new[] { url.Host, url.IdnHost }));
-        return LanHttpServer.IsLocalHostName(host, Dns.GetHostName())
-            || configured.Any(name => host.Equals(name.TrimEnd('.'), StringComparison.OrdinalIgnoreCase))
+        var host = context.Request.Host.Host.TrimEnd('.');
+        return IsKnownHost(host)
             ? next(context)
             : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
@@ -129,11 +126,22 @@ internal sealed partial class RemoteDashboardServer(
                 + $"'{Setting.ConfigCommand} set {SettingTable.DashboardHosts.Name} --add NAME'");
     }
 
+    private bool IsKnownHost(string text)
+    {
+        var (host, latest) = (text.TrimEnd('.'), Settings.Latest);
+        var configured = latest.GetAll<string>(SettingTable.DashboardHosts)
+            .Concat(latest.GetAll<Uri>(SettingTable.DashboardUrl).SelectMany(url => new[] { url.Host, url.IdnHost }));
+        return LanHttpServer.IsLocalHostName(host, Dns.GetHostName())
+            || configured.Any(name => host.Equals(name.TrimEnd('.'), StringComparison.OrdinalIgnoreCase));
+    }
+
     private Task AuthenticateAsync(HttpContext context, RequestDelegate next)
     {
         var password = credentials.Password;
         if (password is not null && DashboardRoutes.IsMonitoring(context.Request))
             return CheckTokenAsync(context, next);
+        FormOrigin.SetSite(
+            context, IsKnownHost, Settings.Latest.GetAll<Uri>(SettingTable.DashboardUrl).FirstOrDefault());
         DashboardAuthenticator.SplitScope(context.Request);
         return signIn.HandleAsync(context, password, next);
     }

@@ -100,6 +100,29 @@ public sealed class RemoteAccessTests
     }
 
     [Fact]
+    public async Task Forms_AskForTheUnitOfARate_AndForTheCurrentPassword()
+    {
+        const string Wanted = "another password";
+        await using var node = await RemoteDashboard.StartAsync();
+        using var user = new WebUser(node.Url);
+        using var other = new WebUser(node.Url);
+        await user.SignInAsync();
+        await other.SignInAsync();
+        var question = await user.PostAsync("/do/limits", ("up", "20 Mb/s"), ("monthly", "1TB"));
+        Assert.Contains("name=\"up\" value=\"20Mbps\"", question.Body, StringComparison.Ordinal);
+        Assert.Contains("name=\"monthly\" value=\"1TB\"", question.Body, StringComparison.Ordinal);
+
+        Assert.Equal(403, (await ChangeAsync("not the password", Wanted)).Status);
+        Assert.Equal(400, (await ChangeAsync(RemoteDashboard.Password, "a typing error")).Status);
+        user.Headers["Cookie"] = (await ChangeAsync(RemoteDashboard.Password, Wanted)).SetCookie.Split(';')[0];
+        Assert.Equal((200, 401), ((await user.GetAsync("/password")).Status, (await other.GetAsync("/")).Status));
+        Assert.Equal(200, (await other.SignInAsync(Wanted)).Status);
+
+        Task<WebReply> ChangeAsync(string current, string repeated) =>
+            user.PostAsync("/do/password", ("current", current), ("password", Wanted), ("repeated", repeated));
+    }
+
+    [Fact]
     public async Task UnlistedFolder_IsDonatedByALocalScript_ButNotByARemoteOne()
     {
         await using var node = await RemoteDashboard.StartAsync();

@@ -47,7 +47,7 @@ public sealed class ReverseProxyTests
     }
 
     [Fact]
-    public async Task UntrustedProxy_CannotSignIn_AndThePageNamesTheSetting()
+    public async Task UntrustedProxy_SignsInOnlyWithThePagesOwnForm()
     {
         await using var node = await RemoteDashboard.StartAsync($"hosts = ['{Site}']");
         using var certificate = await CreateCertificateAsync(node.Folder);
@@ -59,6 +59,13 @@ public sealed class ReverseProxyTests
         var reply = await user.SignInAsync();
         Assert.Equal((403, ""), (reply.Status, reply.SetCookie));
         Assert.Matches(@"(?s)dashboard\.proxies.*came from 127\.0\.0\.1", reply.Body);
+
+        var action = Regex.Match(reply.Body, "action=\"([^\"]+)").Groups[1].Value;
+        reply = await user.PostAsync(action, ("password", RemoteDashboard.Password));
+        Assert.Contains("; secure;", reply.SetCookie, StringComparison.Ordinal);
+        Assert.Equal(303, (await user.PostAsync("/do/pause")).Status);
+        user.Headers["Origin"] = $"https://{Site}:1";
+        Assert.Equal(403, (await user.PostAsync("/do/resume")).Status);
     }
 
     [Fact]

@@ -20,8 +20,8 @@ public sealed class DashboardCredentialsTests : IDisposable
     private readonly Dictionary<string, string> _variables = [];
     private readonly StateFolder _state;
     private readonly LiveSettings _settings;
-    private readonly DashboardCredentials _credentials;
-    private readonly DashboardSessions _sessions;
+    private DashboardCredentials _credentials;
+    private DashboardSessions _sessions;
 
     public DashboardCredentialsTests()
     {
@@ -30,7 +30,7 @@ public sealed class DashboardCredentialsTests : IDisposable
             NodeSettings.Read(DaemonConfigSources.Empty with { Environment = _variables.GetValueOrDefault }),
             new Clock(_time), NullLogger<LiveSettings>.Instance);
         _credentials = Load();
-        _sessions = new DashboardSessions(_credentials, new Clock(_time));
+        _sessions = new DashboardSessions(_credentials, _state, new Clock(_time));
     }
 
     public void Dispose()
@@ -152,6 +152,44 @@ public sealed class DashboardCredentialsTests : IDisposable
         var old = _credentials.Password;
         _credentials.SetPassword(Other);
         Assert.False(IsAccepted(SignIn(old)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Session_SurvivesRestarts_UntilItEnds(bool isFromFile)
+    {
+        if (isFromFile) _variables[SettingTable.DashboardPasswordFile.Variable] = _folder.At("secret");
+        _settings.Reload();
+        RestartWith(Password);
+        var (kept, ended) = (SignIn(), SignIn());
+        _sessions.End(
+            new DefaultHttpContext { Request = { PathBase = ended.Scope, Headers = { Cookie = ended.Cookie } } });
+        File.AppendAllText(_folder.At("dashboard-sessions.hash"), "\0\na b c d\n");
+        _time.Advance(11 * Hour);
+        Restart();
+        Assert.Equal((true, false), (IsAccepted(kept), IsAccepted(ended)));
+
+        var later = SignIn();
+        _time.Advance(Hour);
+        Restart();
+        Assert.Equal((false, true), (IsAccepted(kept), IsAccepted(later)));
+        RestartWith(Other);
+        Assert.False(IsAccepted(later));
+
+        void RestartWith(string password)
+        {
+            if (isFromFile) File.WriteAllText(_folder.At("secret"), password);
+            else _credentials.SetPassword(password);
+            Restart();
+        }
+    }
+
+    private void Restart()
+    {
+        _credentials = Load();
+        _sessions = new DashboardSessions(_credentials, _state, new Clock(_time));
+        Assert.Null(_credentials.FollowPasswordFile());
     }
 
     private DashboardCredentials Load() => new(_state, _settings);
