@@ -81,18 +81,11 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         if (current is not null && current.NetworkId != invite.Network.ToString())
             throw CreateHasNetworkError(current, $"to switch, run `weightswarm network join {invite}`");
         using var daemon = await session.ConnectAsync();
-        var request = new JoinNetworkRequest { Invite = text, At = { at, FindAtOptions(text) } };
+        var request = new JoinNetworkRequest { Invite = text, At = { at, NetworkInvite.FindAtOptions(text) } };
         var reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         if (reply.HasLocalModels && current is null)
             await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: false);
         return reply.Join;
-    }
-
-    /// <summary>Extracts the <c>--at</c> addresses from a <c>network join</c> command that the user pasted.</summary>
-    private static IEnumerable<string> FindAtOptions(string text)
-    {
-        var words = text.Split([' ', '\n', '>'], StringSplitOptions.RemoveEmptyEntries);
-        return words.Skip(1).Where((_, index) => words[index] == "--at");
     }
 
     private async Task CreateAsync(string name, bool isPrivate)

@@ -95,7 +95,9 @@ internal static class SetupCommand
         var warnings = await new DiskSpaceDonationStep(session, machine, prompt).RunAsync(options, status);
         var user = await membership.RunAsync(options.User);
         // Opening a folder to the service restarts it.
-        await AcknowledgeSingleCopyAsync(options.SingleCopy, await GetStatusAsync(session), session, prompt);
+        var current = await GetStatusAsync(session);
+        await DeclinedDonationStep.RunAsync(current, session);
+        await AcknowledgeSingleCopyAsync(options.SingleCopy, current, session, prompt);
         await SetNameAsync(options.Name, status.NodeName, session, prompt);
         var reachability = await ReachabilityCheck.RunAsync(session, join);
         if (prompt.IsInteractive) session.PrintMessage("");
