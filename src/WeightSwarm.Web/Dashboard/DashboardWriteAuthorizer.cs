@@ -53,7 +53,8 @@ internal sealed class DashboardWriteAuthorizer(
 
     // Actions that save nothing also run while the state folder cannot be written.
     private static bool IsQuery(string action) =>
-        action is "invite" or "look-up" || action.StartsWith("review-", StringComparison.Ordinal);
+        action is "invite" or "look-up" or "verify" or "reload-settings"
+        || action.StartsWith("review-", StringComparison.Ordinal);
 
     private static CommandException? FindError(HttpRequest request) =>
         HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null

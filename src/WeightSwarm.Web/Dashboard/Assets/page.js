@@ -11,12 +11,12 @@ function getKey(element) {
 }
 
 function updateAttributes(current, fresh) {
+  const isUsersChoice = name => name === "open" && current.nodeName === "DETAILS";
   for (const { name } of [...current.attributes])
-    if (!fresh.hasAttribute(name) && !(name === "open" && current.nodeName === "DETAILS"))
-      current.removeAttribute(name);
+    if (!fresh.hasAttribute(name) && !isUsersChoice(name)) current.removeAttribute(name);
   // A field that was edited ignores its value attribute.
   for (const { name, value } of fresh.attributes)
-    if (current.getAttribute(name) !== value) current.setAttribute(name, value);
+    if (current.getAttribute(name) !== value && !isUsersChoice(name)) current.setAttribute(name, value);
 }
 
 // Maps the fresh element's children to their counterparts, and removes the current children that have none.
