@@ -50,8 +50,8 @@ internal sealed class RemoteDashboard(WorkFolder folder, DaemonProcess daemon, i
     }
 }
 
-/// <summary>A response, with the cookie that it sets.</summary>
-internal sealed record WebReply(int Status, string Body, string SetCookie);
+/// <summary>A response, with the cookie that it sets and the target of its redirect, if any.</summary>
+internal sealed record WebReply(int Status, string Body, string SetCookie, string Location);
 
 /// <summary>An HTTP client with a loopback address of its own. It keeps its cookie even after sign-out.</summary>
 /// <param name="url">The site, whose host is always reached at 127.0.0.1.</param>
@@ -83,6 +83,19 @@ internal sealed class WebUser(string url, string source = "127.0.0.1", X509Certi
         return socket;
     }
 
+    /// <summary>Signs in with the link that <c>open</c> prints for the daemon on a state folder.</summary>
+    public static async Task<WebUser> SignInAsOwnerAsync(string state)
+    {
+        var opened = (await CommandLineUnderTest.RunAsync(["--state", state, "--json", "open"])).Succeeded().Json;
+        var link = new Uri(opened.GetProperty("address").GetString()!);
+        var owner = new WebUser(link.GetLeftPart(UriPartial.Authority));
+        (await owner.OpenAsync(link.PathAndQuery)).Succeeded();
+        return owner;
+    }
+
+    /// <summary>Loads a page as a browser would.</summary>
+    public Task<WebPage> OpenAsync(string path = "/") => WebPage.LoadAsync(this, path);
+
     public Task<WebReply> SignInAsync(string password = RemoteDashboard.Password) =>
         PostAsync("/sign-in", ("password", password));
 
@@ -99,7 +112,8 @@ internal sealed class WebUser(string url, string source = "127.0.0.1", X509Certi
         var cookie = response.Headers.TryGetValues("Set-Cookie", out var cookies) ? cookies.First() : "";
         if (response.Headers.TryGetValues("Refresh", out var refresh))
             (Scope, Headers["Cookie"]) = (refresh.Single()["0; url=".Length..^1], cookie.Split(';')[0]);
-        return new WebReply((int)response.StatusCode, await response.Content.ReadAsStringAsync(), cookie);
+        var location = response.Headers.Location?.OriginalString ?? "";
+        return new WebReply((int)response.StatusCode, await response.Content.ReadAsStringAsync(), cookie, location);
     }
 
     public void Dispose() => _http.Dispose();
