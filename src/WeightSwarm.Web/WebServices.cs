@@ -11,6 +11,8 @@ using WeightSwarm.Web.Dashboard.Limits;
 using WeightSwarm.Web.Dashboard.Listing;
 using WeightSwarm.Web.Dashboard.Members;
 using WeightSwarm.Web.Dashboard.Models;
+using WeightSwarm.Web.Dashboard.Networks;
+using WeightSwarm.Web.Dashboard.Remedies;
 using WeightSwarm.Web.Http;
 using WeightSwarm.Web.Publishing;
 
@@ -35,22 +37,34 @@ public static class WebServices
         .Add<DashboardAssets>()
         .Add<OverviewPage>()
         .Add<DashboardActions>()
+        .Add<OfferedRemedies>()
+        .Add<VerificationRunner>()
+        .Add<RemedyActions>()
+        .Add<SiteActions>()
+        .Add<NetworkPage>()
+        .Add<MembershipActions>()
+        .Add<OfferActions>()
+        .Add<CopyRuleActions>()
         .Add<CommitFileVerificationCache>()
         .Add<ModelPage>()
         .Add<ModelDownloadEndpoint>()
         .Add<PinAndRemoveActions>()
+        .Add<WithdrawalActions>()
         .Add<CataloguePage>()
         .Add<MembersPage>()
         .Add<MemberActions>()
         .Add<ProposalsPage>()
         .Add<RepositoryLookup>()
         .Add<AddModelPage>()
+        .Add<AddRemedyPage>()
         .Add<FollowPage>()
         .Add<HistoryPage>()
         .Add<DonatableFolderFinder>()
         .Add<DonatePage>()
+        .Add<HandoverActions>()
         .Add<LimitsPage>()
         .Add<SettingsPage>()
+        .Add<PasswordPage>()
         .Add<FirstPasswordEndpoint>()
         .Add<RiskMetrics>()
         .Add<TrafficMetrics>()
@@ -59,6 +73,7 @@ public static class WebServices
         .Add<DashboardCredentials>()
         .Add<DashboardSessions>()
         .Add<SignInThrottle>()
+        .Add<PasswordChecker>()
         .Add<LanAddressClassifier>()
         .Add<ExternalUrlFinder>()
         .Add<DashboardAuthenticator>()

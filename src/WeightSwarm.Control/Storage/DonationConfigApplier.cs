@@ -85,11 +85,16 @@ internal sealed partial class DonationConfigApplier(
 
     private RemedyList SuggestRemedy(string path, string problem)
     {
+        var folder = GetFolder(path);
         if (problem != AwaitedDisk)
-            return RemedyAction.ReloadSettings.Suggest(
+        {
+            var retry = RemedyAction.ReloadSettings.Suggest(
                 command => $"The daemon retries every five minutes and on {command}",
                 "The daemon also retries every five minutes");
-        var folder = GetFolder(path);
+            if (SurvivingDonation.FindAt([folder]) is not [var found]) return retry;
+            var takeOver = DonationActions.TakeOver(found.Marker.QuotaBytes, folder);
+            return retry.Or(takeOver.AsButton("Only if the node that used it is gone"));
+        }
         var donate = new RemedyAction(
             RemedyActionKind.Donate, $"donate SIZE {ShellQuoting.Quote(folder)}", "Donate this folder")
         {
