@@ -57,7 +57,10 @@ internal sealed record WebReply(int Status, string Body, string SetCookie, strin
 /// <param name="url">The site, whose host is always reached at 127.0.0.1.</param>
 /// <param name="source">The client's own address.</param>
 /// <param name="trusted">The only server certificate to accept.</param>
-internal sealed class WebUser(string url, string source = "127.0.0.1", X509Certificate2? trusted = null) : IDisposable
+/// <param name="networkNamespace">The machine that the client runs on; null for this one.</param>
+internal sealed class WebUser(
+    string url, string source = "127.0.0.1", X509Certificate2? trusted = null, string? networkNamespace = null)
+    : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
@@ -65,8 +68,8 @@ internal sealed class WebUser(string url, string source = "127.0.0.1", X509Certi
         UseCookies = false,
         AllowAutoRedirect = false,
         SslOptions = { RemoteCertificateValidationCallback = (_, shown, _, _) => trusted?.Equals(shown) == true },
-        ConnectCallback = async (context, cancellation) =>
-            new NetworkStream(await ConnectAsync(source, context.DnsEndPoint.Port, cancellation), ownsSocket: true),
+        ConnectCallback = async (context, cancellation) => new NetworkStream(
+            await ConnectAsync(source, context.DnsEndPoint.Port, networkNamespace, cancellation), ownsSocket: true),
     });
 
     /// <summary>The headers of every request.</summary>
@@ -75,20 +78,21 @@ internal sealed class WebUser(string url, string source = "127.0.0.1", X509Certi
     /// <summary>The session's path, which prefixes every request path; empty before signing in.</summary>
     public string Scope { get; private set; } = "";
 
-    public static async Task<Socket> ConnectAsync(string source, int port, CancellationToken cancellation = default)
+    public static async Task<Socket> ConnectAsync(
+        string source, int port, string? networkNamespace = null, CancellationToken cancellation = default)
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        var socket = NamespaceSocket.Create(networkNamespace);
         socket.Bind(new IPEndPoint(IPAddress.Parse(source), 0));
         await socket.ConnectAsync(IPAddress.Loopback, port, cancellation);
         return socket;
     }
 
     /// <summary>Signs in with the link that <c>open</c> prints for the daemon on a state folder.</summary>
-    public static async Task<WebUser> SignInAsOwnerAsync(string state)
+    public static async Task<WebUser> SignInAsOwnerAsync(string state, string? networkNamespace = null)
     {
         var opened = (await CommandLineUnderTest.RunAsync(["--state", state, "--json", "open"])).Succeeded().Json;
         var link = new Uri(opened.GetProperty("address").GetString()!);
-        var owner = new WebUser(link.GetLeftPart(UriPartial.Authority));
+        var owner = new WebUser(link.GetLeftPart(UriPartial.Authority), networkNamespace: networkNamespace);
         (await owner.OpenAsync(link.PathAndQuery)).Succeeded();
         return owner;
     }

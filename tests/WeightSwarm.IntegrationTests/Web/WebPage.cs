@@ -15,6 +15,9 @@ internal sealed class WebPage(WebUser user, string path, int status, XElement co
 
     public string Text => content.GetText();
 
+    /// <summary>The value of a field that <see cref="Find"/> returned.</summary>
+    public string Value => content.GetAttribute("value") ?? "";
+
     /// <summary>Loads a page, or posts a form to it, and follows redirects.</summary>
     public static async Task<WebPage> LoadAsync(WebUser user, string path, HttpContent? form = null)
     {

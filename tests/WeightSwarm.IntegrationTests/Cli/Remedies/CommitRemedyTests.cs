@@ -1,5 +1,6 @@
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -7,8 +8,8 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 /// <summary>Runs the remedies for attached commits that have too few copies.</summary>
 public sealed class CommitRemedyTests
 {
-    [RemedyFact("commit-at-risk")]
-    public async Task CommitThatAPausedHolderLacks_IsNotSafe_AndHoldsUpADrain_UntilResume()
+    [RemedyTheory("commit-at-risk"), EachSurface]
+    public async Task CommitThatAPausedHolderLacks_IsNotSafe_AndHoldsUpADrain_UntilResume(Surface surface)
     {
         await using var rig = await RemedyRig.StartWithDiskAsync();
         await using var hub = await HubUnderTest.StartAsync();
@@ -22,7 +23,8 @@ public sealed class CommitRemedyTests
                 .Contains($"confirm the commit {commit.Commit[..12]}", StringComparison.Ordinal),
             "the drain to wait for the commit");
 
-        await rig.RunAsync(problem.Command);
+        if (surface == Surface.Terminal) await rig.RunAsync(problem.Command);
+        else await rig.Browser.PressAsync(await rig.WaitForAsync("paused"), RemedyActionKind.Resume);
 
         await rig.WaitUntilClearedAsync(problem);
         await rig.Swarm.UntilAsync(
@@ -34,18 +36,18 @@ public sealed class CommitRemedyTests
         await rig.Node.AssertRestoresAsync(LabUnderTest.Model, commit.Folder);
     }
 
-    [RemedyFact("commit-lost")]
-    public async Task CommitWhoseOnlyHolderHasLeft_IsLost_UntilAdd()
+    [RemedyTheory("commit-lost"), EachSurface]
+    public async Task CommitWhoseOnlyHolderHasLeft_IsLost_UntilAdd(Surface surface)
     {
-        await using var rig = await RemedyRig.StartWithDiskAsync();
         await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
         var commit = await EditWhilePausedAsync(rig, hub);
         await rig.Swarm[0].AskAsync("network", "leave", "--yes");
         await rig.Node.AskAsync("resume");
         var problem = await rig.WaitForAsync("commit-lost");
         await WaitForRiskAsync(rig, rig.Node, "lost");
 
-        await rig.RunAsync($"{problem.Command} --hub {hub.Url}");
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Add, $"{problem.Command} --hub {hub.Url}");
 
         await rig.WaitUntilClearedAsync(problem);
         await WaitForRiskAsync(rig, rig.Node, "critical");

@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
@@ -20,9 +21,9 @@ public sealed class ContainerRemedyTests
         Assert.DoesNotContain(await DiagnoseAsync(container), found => found.Name == problem.Name);
     }
 
-    [RemedyFact("not-on-volume")]
+    [RemedyTheory("not-on-volume"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NotOnVolume_Donation_TakeItBack()
+    public async Task NotOnVolume_Donation_TakeItBack(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(copies: 2);
         await using var container = new SimulatedContainer();
@@ -43,7 +44,7 @@ public sealed class ContainerRemedyTests
         (await container.Node.RunAsync("donate", "60MB", anonymous)).Failed(5, "not-on-volume", "anonymous volume");
 
         await container.Node.AskAsync("donate", "50MB", container.Data);
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.StopDonating);
 
         await rig.WaitUntilClearedAsync(problem);
         container.Volumes.Remove(anonymous);
@@ -81,9 +82,9 @@ public sealed class ContainerRemedyTests
             ReportedProblem.ReadAll(await container.AskAsync("status")).Any(found => found.Name == "behind-proxy");
     }
 
-    [RemedyFact("invite-not-used")]
+    [RemedyTheory("invite-not-used"), EachSurface]
     [Trait("takes", "long")]
-    public async Task InviteNotUsed_OtherNetwork_Join()
+    public async Task InviteNotUsed_OtherNetwork_Join(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         await using var other = await Swarm.StartAsync(nodes: 1);
@@ -94,7 +95,14 @@ public sealed class ContainerRemedyTests
         await rig.Swarm.WaitUntilHeldAsync(rig.Node, RemedyRig.Model);
 
         // Without a terminal, --yes answers the question whether to leave.
-        await rig.RunAsync($"{problem.Command} --yes", ("INVITE", invite));
+        if (surface == Surface.Terminal) await rig.RunAsync($"{problem.Command} --yes", ("INVITE", invite));
+        else
+        {
+            var page = await rig.Browser.PressAsync(problem, RemedyActionKind.ChangeNetwork);
+            var preview = await page.PressAsync("^Join$", ("invite", invite));
+            Assert.NotNull(await rig.Browser.FindAsync(problem));
+            (await preview.ConfirmAsync()).Succeeded();
+        }
 
         await rig.WaitUntilClearedAsync(problem);
         await other.WaitForPeersAsync(other[0], 1);

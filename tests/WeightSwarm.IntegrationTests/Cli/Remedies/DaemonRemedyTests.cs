@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.IntegrationTests.Node.Notifications;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -109,9 +110,9 @@ public sealed class DaemonRemedyTests
         await rig.Node.AssertRestoresAsync(RemedyRig.Model, rig.Original);
     }
 
-    [RemedyFact("not-told")]
+    [RemedyTheory("not-told"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NotTold_NotifyTest()
+    public async Task NotTold_NotifyTest(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         await using var chat = await WebhookSink.StartAsync();
@@ -120,14 +121,14 @@ public sealed class DaemonRemedyTests
         var problem = await rig.WaitForAsync("not-told");
 
         chat.Status = StatusCodes.Status200OK;
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.TestNotifications);
 
         Assert.NotEmpty(chat.Received);
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("configuration-refused")]
-    public async Task ConfigurationRefused_CheckAndReload()
+    [RemedyTheory("configuration-refused"), EachSurface]
+    public async Task ConfigurationRefused_CheckAndReload(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var file = await ConfigureAsync(rig, "");
@@ -138,14 +139,14 @@ public sealed class DaemonRemedyTests
         var check = await rig.Machine.RunAsync(problem.Command);
         Assert.Contains($"{file}:2", check.Output + check.Error, StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, "[limits]\nupload = \"7 MB/s\"\n");
-        await rig.RunAsync(problem.FindCommand("reload"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.ReloadSettings, problem.FindCommand("reload"));
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("donation-not-made")]
+    [RemedyTheory("donation-not-made"), EachSurface]
     [Trait("takes", "long")]
-    public async Task DonationNotMade_Reload()
+    public async Task DonationNotMade_Reload(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var folder = rig.Swarm.At("late disk");
@@ -153,7 +154,7 @@ public sealed class DaemonRemedyTests
         var problem = await rig.WaitForAsync("donation-not-made");
 
         Directory.CreateDirectory(folder);
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.ReloadSettings);
 
         await rig.AssertResolvedAsync(problem);
         Assert.Single((await rig.Node.AskAsync("donations")).GetProperty("donations").EnumerateArray());

@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -18,15 +19,15 @@ public sealed class DiskRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("donation-away")]
+    [RemedyTheory("donation-away"), EachSurface]
     [Trait("takes", "long")]
-    public async Task DonationAway_Forget_DeletesNothingWhenTheDiskReturns()
+    public async Task DonationAway_Forget_DeletesNothingWhenTheDiskReturns(Surface surface)
     {
         await using var rig = await StartWithLastCopyAsync();
         await rig.Machine.MustAsync("umount", "--lazy", rig.Disk);
         var problem = await rig.WaitForAsync("donation-away");
 
-        await rig.RunAsync(problem.FindCommand("donate 0"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.StopDonating, problem.FindCommand("donate 0"));
 
         await rig.WaitUntilClearedAsync(problem);
         Assert.Empty((await rig.Node.AskAsync("donations")).GetProperty("donations").EnumerateArray());
@@ -95,9 +96,9 @@ public sealed class DiskRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("reverifying")]
+    [RemedyTheory("reverifying"), EachSurface]
     [Trait("takes", "long")]
-    public async Task Reverifying_Verify()
+    public async Task Reverifying_Verify(Surface surface)
     {
         await using var rig = await StartWithLastCopyAsync();
         // The pause stops the scrub, so that only the command can clear the problem.
@@ -111,23 +112,24 @@ public sealed class DiskRemedyTests
         });
         var problem = await rig.WaitForAsync("reverifying");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Verify);
 
         await rig.WaitUntilClearedAsync(problem);
         await rig.Node.AskAsync("resume");
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("disk-full")]
+    [RemedyTheory("disk-full"), EachSurface]
     [Trait("takes", "long")]
-    public async Task DiskFull_DonateLess()
+    public async Task DiskFull_DonateLess(Surface surface)
     {
         await using var rig = await StartWithLastCopyAsync();
         var filling = await rig.Machine.RunAsync($"cat /dev/zero >{ShellQuoting.Quote(rig.Disk)}/photos");
         Assert.NotEqual(0, filling.ExitCode);
         var problem = await rig.WaitForAsync("disk-full");
 
-        await rig.RunAsync(problem.Command, ("SIZE", "2MB"));
+        if (surface == Surface.Terminal) await rig.RunAsync(problem.Command, ("SIZE", "2MB"));
+        else await rig.Browser.PressAsync(problem, RemedyActionKind.Donate, ("size", "2MB"));
 
         await rig.AssertResolvedAsync(problem);
     }

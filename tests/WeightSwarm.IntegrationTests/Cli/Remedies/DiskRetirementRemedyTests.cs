@@ -1,6 +1,7 @@
 using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Node.FileSystems;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
@@ -9,9 +10,9 @@ public sealed class DiskRetirementRemedyTests
 {
     private const string Withdrawn = "org/withdrawn";
 
-    [RemedyFact("disk-fails")]
+    [RemedyTheory("disk-fails"), EachSurface]
     [Trait("takes", "long")]
-    public async Task DiskFails_TakeBack()
+    public async Task DiskFails_TakeBack(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(copies: 2);
         await using var faulty = await JoinAsync(rig, TimeProvider.System);
@@ -21,14 +22,14 @@ public sealed class DiskRetirementRemedyTests
         Assert.Equal(6, (await faulty.RunAsync("verify")).ExitCode);
         var problem = await rig.WaitForAsync("disk-fails");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.StopDonating);
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("disk-slow")]
+    [RemedyTheory("disk-slow"), EachSurface]
     [Trait("takes", "long")]
-    public async Task DiskSlow_Verify()
+    public async Task DiskSlow_Verify(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var time = new SkippingTimeProvider();
@@ -40,14 +41,14 @@ public sealed class DiskRetirementRemedyTests
         var problem = await rig.WaitForAsync("disk-slow");
 
         slow.Faults.OnRead = null;
-        await rig.RunAsync(problem.FindCommand("verify"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Verify, problem.FindCommand("verify"));
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("disk-unsuited")]
+    [RemedyTheory("disk-unsuited"), EachSurface]
     [Trait("takes", "long")]
-    public async Task DiskUnsuited_TakeBack()
+    public async Task DiskUnsuited_TakeBack(Surface surface)
     {
         await using var disk = await UsbDisk.CreateAsync(64 * ModelFolder.MiB);
         await using var rig = await RemedyRig.StartAsync();
@@ -57,20 +58,21 @@ public sealed class DiskRetirementRemedyTests
             "sed", "-i", "s/\"cut_files\": true/\"cut_files\": false/", disk.At("donation", ".weightswarm-donation")));
         var problem = await rig.WaitForAsync("disk-unsuited");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.StopDonating);
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("files-left-behind")]
+    [RemedyTheory("files-left-behind"), EachSurface]
     [Trait("takes", "long")]
-    public async Task FilesLeftBehind_DonateAgain()
+    public async Task FilesLeftBehind_DonateAgain(Surface surface)
     {
         await using var rig = await RemedyRig.StartWithDiskAsync();
         var problem = await LeaveFilesBehindAsync(rig);
 
         Assert.Contains(Withdrawn, (await rig.RunAsync(problem.Command)).Output, StringComparison.Ordinal);
-        await rig.RunAsync(problem.FindCommand("donate SIZE"), ("SIZE", "50MB"));
+        if (surface == Surface.Terminal) await rig.RunAsync(problem.FindCommand("donate SIZE"), ("SIZE", "50MB"));
+        else await rig.Browser.PressAsync(problem, RemedyActionKind.Donate, ("size", "50MB"));
 
         await rig.AssertResolvedAsync(problem, holder: rig.Swarm[0]);
         await rig.Node.RestartAsync();

@@ -1,5 +1,6 @@
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -7,41 +8,43 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 /// <summary>Runs the remedies for problems with follow rules.</summary>
 public sealed class FollowRemedyTests
 {
-    [RemedyFact("follow-limited")]
+    [RemedyTheory("follow-limited"), EachSurface]
     [Trait("takes", "long")]
-    public async Task UsedBudget_Raise()
+    public async Task UsedBudget_Raise(Surface surface)
     {
-        await using var rig = await RemedyRig.StartWithDiskAsync();
-        await using var hub = await FollowAsync(rig, "--budget", "100kB");
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await FollowAsync(rig, hub, "--budget", "100kB");
         var problem = await rig.WaitForAsync("follow-limited");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.SetRuleBudget);
 
         await rig.AssertResolvedAsync(problem);
-        await rig.Swarm.UntilAsync(
-            async () => (await rig.Node.RunAsync("show", "lab/model")).ExitCode == 0, "the model to be added");
+        await WaitUntilAddedAsync(rig, "lab/model");
     }
 
-    [RemedyFact("follow-missed")]
-    public async Task UnfamiliarLicence_Add()
+    [RemedyTheory("follow-missed"), EachSurface]
+    public async Task UnfamiliarLicence_Add(Surface surface)
     {
-        await using var rig = await RemedyRig.StartWithDiskAsync();
-        await using var hub = await FollowAsync(rig);
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await FollowAsync(rig, hub);
         var folder = ModelFolder.Create(rig.Swarm.At("next"), seed: 8, shards: 2, 100_000);
         hub.Add(new HubRepository("lab/more", folder) { Licence = "llama3.1" });
         var problem = await rig.WaitForAsync("follow-missed");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Add);
 
         await rig.AssertResolvedAsync(problem);
-        (await rig.Node.RunAsync("show", "lab/more")).Succeeded();
+        await WaitUntilAddedAsync(rig, "lab/more");
     }
 
-    [RemedyFact("dependency-missing")]
-    public async Task SkippedDependency_Add()
+    [RemedyTheory("dependency-missing"), EachSurface]
+    public async Task SkippedDependency_Add(Surface surface)
     {
-        await using var rig = await RemedyRig.StartWithDiskAsync();
-        await using var hub = await FollowAsync(rig, "--exclude", "other/*");
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await FollowAsync(rig, hub, "--exclude", "other/*");
         var folder = rig.Swarm.At("adapter");
         ModelFolder.Write(folder, "adapter_model.bin", 20_000, seed: 4);
         await File.WriteAllTextAsync(
@@ -50,18 +53,18 @@ public sealed class FollowRemedyTests
         hub.Add(new HubRepository("lab/my-adapter", folder));
         var problem = await rig.WaitForAsync("dependency-missing");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Add);
 
         await rig.WaitUntilClearedAsync(problem);
-        (await rig.Node.RunAsync("show", "other/base")).Succeeded();
+        await WaitUntilAddedAsync(rig, "other/base");
     }
 
-    [RemedyFact("commit-missing")]
-    public async Task MissingCommit_FallsBackOnTheEarlierOne_UntilAdd()
+    [RemedyTheory("commit-missing"), EachSurface]
+    public async Task MissingCommit_FallsBackOnTheEarlierOne_UntilAdd(Surface surface)
     {
-        await using var rig = await RemedyRig.StartWithDiskAsync();
-        await rig.Swarm.DonateAsync(0, "50MB");
         await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await rig.Swarm.DonateAsync(0, "50MB");
         var lab = new LabUnderTest(rig.Swarm, hub);
         var first = await lab.ReleaseAsync((LabUnderTest.Weights, 50_000));
         await rig.Swarm.WaitUntilHeldAsync(rig.Node, LabUnderTest.Model);
@@ -72,18 +75,19 @@ public sealed class FollowRemedyTests
         var problem = await rig.WaitForAsync("commit-missing");
         await rig.Node.AssertRestoresAsync(LabUnderTest.Model, first.Folder);
 
-        await rig.RunAsync($"{problem.Command} --hub {hub.Url}");
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Add, $"{problem.Command} --hub {hub.Url}");
 
         await rig.WaitUntilClearedAsync(problem);
         await rig.Node.AssertRestoresAsync(LabUnderTest.Model, lab.Commits[^1].Folder);
     }
 
-    [RemedyFact("follow-failing")]
+    [RemedyTheory("follow-failing"), EachSurface]
     [Trait("takes", "long")]
-    public async Task FailingHub_Retry()
+    public async Task FailingHub_Retry(Surface surface)
     {
-        await using var rig = await RemedyRig.StartWithDiskAsync();
-        await using var hub = await FollowAsync(rig, "--min-likes", "1");
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await FollowAsync(rig, hub, "--min-likes", "1");
         var behave = hub.Misbehave;
         hub.Misbehave = request =>
         {
@@ -93,18 +97,19 @@ public sealed class FollowRemedyTests
         var problem = await rig.WaitForAsync("follow-failing");
         hub.Misbehave = behave;
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.CheckRules);
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    private static async Task<HubUnderTest> FollowAsync(RemedyRig rig, params string[] options)
+    private static Task WaitUntilAddedAsync(RemedyRig rig, string model) => rig.Swarm.UntilAsync(
+        async () => (await rig.Node.RunAsync("show", model)).ExitCode == 0, $"{model} to be added");
+
+    private static async Task FollowAsync(RemedyRig rig, HubUnderTest hub, params string[] options)
     {
         await rig.Swarm[0].AskAsync("network", "curator", "add", rig.Node.Id);
         await rig.Node.WaitUntilCuratorAsync();
-        var hub = await HubUnderTest.StartAsync(
-            new HubRepository("lab/model", ModelFolder.Create(rig.Swarm.At("lab"), seed: 7, shards: 2, 100_000)));
+        hub.Add(new HubRepository("lab/model", ModelFolder.Create(rig.Swarm.At("lab"), seed: 7, shards: 2, 100_000)));
         await rig.Node.AskAsync(["follow", "lab/m*", "--hub", hub.Url, .. options]);
-        return hub;
     }
 }

@@ -1,12 +1,13 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
 /// <summary>Runs the remedy for a machine that has left its home.</summary>
 public sealed class HomeRemedyTests
 {
-    [RemedyFact("shared-home")]
-    public async Task MovedNas_CountsWithItsFormerHome_UntilItIsSeparated()
+    [RemedyTheory("shared-home"), EachSurface]
+    public async Task MovedNas_CountsWithItsFormerHome_UntilItIsSeparated(Surface surface)
     {
         await using var friends = new FriendsNetwork();
         var (internet, swarm) = (friends.Internet, friends.Swarm);
@@ -28,7 +29,14 @@ public sealed class HomeRemedyTests
 
         ReportedProblem? note = null;
         await swarm.UntilAsync(async () => (note = await FindNoteAsync()) is not null, "the note");
-        await friends[2].AskAsync([.. note!.Command.Split(' ').SkipWhile(word => word != "network")]);
+        if (surface == Surface.Terminal)
+            await friends[2].AskAsync([.. note!.Command.Split(' ').SkipWhile(word => word != "network")]);
+        else
+        {
+            using var browser = new OwnerBrowser(
+                swarm, friends[2].State, internet.GetNamespace(NatInternet.GetHost(2)));
+            await browser.PressAsync(note!, RemedyActionKind.Separate);
+        }
 
         foreach (var node in swarm.Nodes) await swarm.WaitForCopiesAsync(node, FriendsNetwork.Model, 2);
         Assert.Null(await FindNoteAsync());

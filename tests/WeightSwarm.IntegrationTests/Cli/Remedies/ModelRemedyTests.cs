@@ -4,6 +4,7 @@ using WeightSwarm.IntegrationTests.Node.Clocks;
 using WeightSwarm.IntegrationTests.Node.FileSystems;
 using WeightSwarm.IntegrationTests.Node.Upgrades;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -13,9 +14,9 @@ public sealed class ModelRemedyTests
 {
     private const string Other = "org/other";
 
-    [RemedyFact("model-not-added")]
+    [RemedyTheory("model-not-added"), EachSurface]
     [Trait("takes", "long")]
-    public async Task ModelNotAdded_CancelJob()
+    public async Task ModelNotAdded_CancelJob(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var folder = ModelFolder.Create(rig.Swarm.At("hub"), seed: 2, shards: 2, 2 * ModelFolder.MiB);
@@ -26,7 +27,22 @@ public sealed class ModelRemedyTests
         var problem = await rig.WaitForAsync("model-not-added");
 
         Assert.Contains(Other, (await rig.RunAsync(problem.Command)).Output, StringComparison.Ordinal);
-        await rig.RunAsync(problem.FindCommand("jobs cancel"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.CancelJob, problem.FindCommand("jobs cancel"));
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyTheory("models-withdrawn"), EachSurface]
+    [Trait("takes", "long")]
+    public async Task ModelsWithdrawn_Delete(Surface surface)
+    {
+        await using var rig = await RemedyRig.StartWithDiskAsync();
+        await rig.Swarm.AddAsync(0, ModelFolder.Create(rig.Swarm.At("wrong"), seed: 2, shards: 1, 5000), Other);
+        await rig.Swarm.WaitUntilHeldAsync(rig.Node, Other);
+        await rig.Swarm[0].AskAsync("withdraw", Other);
+        var problem = await rig.WaitForAsync("models-withdrawn");
+
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Remove, $"{problem.FindCommand("unshare")} --yes");
 
         await rig.AssertResolvedAsync(problem);
     }
@@ -48,15 +64,16 @@ public sealed class ModelRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("files-omitted")]
+    [RemedyTheory("files-omitted"), EachSurface]
     [Trait("takes", "long")]
-    public async Task FilesOmitted_ByVersion02_AddAgain()
+    public async Task FilesOmitted_ByVersion02_AddAgain(Surface surface)
     {
-        await using var rig = await RemedyRig.StartAsync();
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartAsync(hub: hub.Url);
         var folders = Enumerable.Range(2, 4).ToDictionary(
             seed => $"org/m{seed}", seed => ModelFolder.Create(rig.Swarm.At($"model {seed}"), seed, shards: 2, 5000));
         foreach (var folder in folders.Values) ModelFolder.Write(folder, "notes/.metadata", 100, seed: 1);
-        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m2", folders["org/m2"]));
+        hub.Add(new HubRepository("org/m2", folders["org/m2"]));
         await rig.Swarm.DonateAsync(0, "50MB");
         await rig.RestartAsync(start: rig.Start with { Program = ReleasedProgram.Find("7ae0314e") });
         var old = (await rig.Node.AskAsync("add", "org/m2", "--hub", hub.Url)).GetProperty("model");
@@ -70,7 +87,12 @@ public sealed class ModelRemedyTests
         for (var left = folders.Count; left > 0; left--)
         {
             problem = await rig.WaitForAsync("files-omitted");
-            await rig.RunAsync($"export HF_ENDPOINT={hub.Url}; {problem.Command}");
+            // The dashboard cannot add a local folder.
+            var isFromHub = problem.Command.Contains("org/m2@", StringComparison.Ordinal);
+            var command = $"export HF_ENDPOINT={hub.Url}; {problem.Command}";
+            await rig.ApplyAsync(isFromHub ? surface : Surface.Terminal, problem, RemedyActionKind.Add, command);
+            await rig.Swarm.UntilAsync(
+                async () => !(await rig.DiagnoseAsync()).Contains(problem), $"{problem} to clear");
         }
 
         await rig.AssertResolvedAsync(problem);
@@ -94,9 +116,9 @@ public sealed class ModelRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("folder-changed")]
+    [RemedyTheory("folder-changed"), EachSurface]
     [Trait("takes", "long")]
-    public async Task FolderChanged_FolderDeleted_Unshare()
+    public async Task FolderChanged_FolderDeleted_Unshare(Surface surface)
     {
         await using var rig = await RemedyRig.StartWithDiskAsync();
         rig.State = rig.Swarm[0].State;
@@ -104,7 +126,7 @@ public sealed class ModelRemedyTests
         Directory.Move(rig.Shared, rig.Swarm.At("bin"));
         var problem = await rig.WaitForAsync("folder-changed");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Remove);
 
         await rig.AssertResolvedAsync(problem);
     }
@@ -133,9 +155,9 @@ public sealed class ModelRemedyTests
         await owner.AssertRestoresAsync(Other, restored);
     }
 
-    [RemedyFact("not-checked")]
+    [RemedyTheory("not-checked"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NotChecked_Verify()
+    public async Task NotChecked_Verify(Surface surface)
     {
         using var calendar = new ShiftedWallClock();
         await using var rig = await RemedyRig.StartAsync();
@@ -145,7 +167,7 @@ public sealed class ModelRemedyTests
         await rig.RestartAsync(start: new DaemonStart { Wrapper = [.. rig.Start.Wrapper, .. calendar.Start.Wrapper] });
         var problem = await rig.WaitForAsync("not-checked");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Verify);
 
         await rig.WaitUntilClearedAsync(problem);
         await rig.Node.AskAsync("resume");

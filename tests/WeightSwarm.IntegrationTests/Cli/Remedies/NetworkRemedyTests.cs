@@ -1,20 +1,27 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
 /// <summary>Runs the remedies for problems with a node's role in its network.</summary>
 public sealed class NetworkRemedyTests
 {
-    [RemedyFact("no-network")]
+    [RemedyTheory("no-network"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NoNetwork_Join()
+    public async Task NoNetwork_Join(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var newcomer = await rig.AddNodeAsync();
         rig.State = newcomer.State;
         var problem = await rig.WaitForAsync("no-network");
 
-        await rig.RunAsync(problem.FindCommand("network join"), ("INVITE", await rig.Swarm.InviteAsync()));
+        if (surface == Surface.Terminal)
+            await rig.RunAsync(problem.FindCommand("network join"), ("INVITE", await rig.Swarm.InviteAsync()));
+        else
+        {
+            var page = await rig.Browser.OpenOverviewAsync();
+            (await page.PressAsync("^Join$", ("invite", await rig.Swarm.InviteAsync()))).Succeeded();
+        }
 
         await rig.Swarm.WaitForPeersAsync(newcomer, 1);
         await rig.AssertResolvedAsync(problem);
@@ -31,88 +38,118 @@ public sealed class NetworkRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("no-donation")]
+    [RemedyTheory("no-donation"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NoDonation_Donate()
+    public async Task NoDonation_Donate(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2);
         rig.State = rig.Swarm[1].State;
         var problem = await rig.WaitForAsync("no-donation");
 
-        await rig.RunAsync(problem.Command);
+        if (surface == Surface.Terminal) await rig.RunAsync(problem.Command);
+        else
+        {
+            var page = await rig.Browser.PressAsync(problem, RemedyActionKind.Donate);
+            var folder = page.Find("name", "path")!.Value;
+            (await page.ConfirmAsync(("path", folder), ("size", "50MB"))).Succeeded();
+        }
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("not-counted")]
+    [RemedyTheory("members-wait"), EachSurface]
+    public async Task WaitingFriend_IsNamedInsteadOfAnInvite_UntilApproved(Surface surface)
+    {
+        await using var rig = await RemedyRig.StartAsync(copies: 2);
+        await rig.Node.AskAsync("network", "set", "--approval", "on");
+        var friend = await rig.AddNodeAsync();
+        await friend.AskAsync("labels", "set", "--name", "attic");
+        await rig.Swarm.DonateAsync(1, "50MB");
+        await rig.Node.InviteAsync(friend);
+        await rig.Swarm.UntilAsync(
+            async () => (await rig.WaitForAsync("members-wait")).Text.Contains("attic", StringComparison.Ordinal),
+            "the problem to name the friend");
+        var problem = await rig.WaitForAsync("members-wait");
+        Assert.Equal(problem.Command, (await rig.WaitForAsync("model-at-risk")).Command);
+        Assert.All(await rig.DiagnoseAsync(), found => Assert.DoesNotMatch(" invite`", found.Remedy));
+
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Approve);
+
+        await rig.AssertResolvedAsync(problem, holder: friend);
+    }
+
+    [RemedyTheory("not-counted"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NotCounted_FounderApproves()
+    public async Task NotCounted_FounderApproves(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
         await rig.Node.AskAsync("network", "set", "--approval", "on");
         await rig.Swarm.DonateAsync(1, "50MB");
         var waiting = await rig.WaitForAsync("members-wait");
-        await rig.RunAsync(waiting.Command);
         rig.State = rig.Swarm[1].State;
         var problem = await rig.WaitForAsync("not-counted");
 
         rig.State = rig.Node.State;
-        await rig.Node.AskAsync(problem.Remedy.Split('"')[1].Split(' ')[1..]);
+        if (surface == Surface.Terminal) await rig.Node.AskAsync(problem.Remedy.Split('"')[1].Split(' ')[1..]);
+        else await rig.Browser.PressAsync(waiting, RemedyActionKind.Approve);
 
         await rig.WaitUntilClearedAsync(waiting);
         rig.State = rig.Swarm[1].State;
         await rig.AssertResolvedAsync(problem, holder: rig.Swarm[1]);
     }
 
-    [RemedyFact("no-spare-node")]
+    [RemedyTheory("no-spare-node"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NoSpareNode_Invite()
+    public async Task NoSpareNode_Invite(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var problem = await rig.WaitForAsync("no-spare-node");
 
-        await AcceptInviteAsync(rig, await rig.RunAsync(problem.Command));
+        await AcceptInviteAsync(rig, surface, problem);
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("model-at-risk")]
+    [RemedyTheory("model-at-risk"), EachSurface]
     [Trait("takes", "long")]
-    public async Task ModelAtRisk_Invite()
+    public async Task ModelAtRisk_Invite(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(copies: 2);
         var problem = await rig.WaitForAsync("model-at-risk");
 
-        var guest = await AcceptInviteAsync(rig, await rig.RunAsync(problem.Command));
+        var guest = await AcceptInviteAsync(rig, surface, problem);
 
         await rig.AssertResolvedAsync(problem, holder: guest);
     }
 
-    [RemedyFact("single-copy")]
-    public async Task SingleCopy_AcknowledgeAndUndo()
+    [RemedyTheory("single-copy"), EachSurface]
+    public async Task SingleCopy_AcknowledgeAndUndo(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(copies: 2);
         var problem = await rig.WaitForAsync("model-at-risk");
 
-        await rig.RunAsync(problem.FindCommand("acknowledge"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.AcceptSingleCopy, problem.FindCommand("acknowledge"));
 
         await rig.AssertResolvedAsync(problem);
-        await rig.RunAsync((await rig.WaitForAsync("single-copy")).FindCommand("--undo"));
+        var note = await rig.WaitForAsync("single-copy");
+        await rig.ApplyAsync(surface, note, RemedyActionKind.AcceptSingleCopy, note.FindCommand("--undo"));
         await rig.WaitForAsync("model-at-risk");
     }
 
-    [RemedyFact("few-copies")]
+    [RemedyTheory("few-copies"), EachSurface]
     [Trait("takes", "long")]
-    public async Task FewCopies_AcknowledgeAndUndo_AndALossIsReportedAgain()
+    public async Task FewCopies_AcknowledgeAndUndo_AndALossIsReportedAgain(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 5);
         await rig.Swarm.DonateAsync(1, "50MB");
         await rig.Swarm.WaitForCopiesAsync(rig.Node, RemedyRig.Model, 2);
         var problem = await rig.WaitForAsync("no-spare-node");
 
-        await rig.RunAsync(problem.FindCommand("acknowledge"));
-        await rig.RunAsync((await rig.WaitForAsync("few-copies")).FindCommand("--undo"));
-        await rig.RunAsync((await rig.WaitForAsync("no-spare-node")).FindCommand("acknowledge"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.AcceptFewCopies, problem.FindCommand("acknowledge"));
+        var note = await rig.WaitForAsync("few-copies");
+        await rig.ApplyAsync(surface, note, RemedyActionKind.AcceptFewCopies, note.FindCommand("--undo"));
+        problem = await rig.WaitForAsync("no-spare-node");
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.AcceptFewCopies, problem.FindCommand("acknowledge"));
 
         await rig.Swarm.UntilAsync(async () => (await rig.Node.RunAsync("doctor")).ExitCode == 0, "no problems");
         await rig.AssertResolvedAsync(problem);
@@ -120,9 +157,9 @@ public sealed class NetworkRemedyTests
         await rig.WaitForAsync("no-spare-node");
     }
 
-    [RemedyFact("nobody-online")]
+    [RemedyTheory("nobody-online"), EachSurface]
     [Trait("takes", "long")]
-    public async Task NobodyOnline_JoinWithNewInvite()
+    public async Task NobodyOnline_JoinWithNewInvite(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2);
         // Both get new ports, so neither can find the other.
@@ -132,14 +169,20 @@ public sealed class NetworkRemedyTests
         var problem = await rig.WaitForAsync("nobody-online");
 
         await rig.RunAsync(problem.Command);
-        await rig.RunAsync(problem.FindCommand("network join"), ("INVITE", await rig.Swarm.InviteAsync()));
+        if (surface == Surface.Terminal)
+            await rig.RunAsync(problem.FindCommand("network join"), ("INVITE", await rig.Swarm.InviteAsync()));
+        else
+        {
+            var page = await rig.Browser.PressAsync(problem, RemedyActionKind.ChangeNetwork);
+            (await page.PressAsync("^Join$", ("invite", await rig.Swarm.InviteAsync()))).Succeeded();
+        }
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("shared-subnet")]
+    [RemedyTheory("shared-subnet"), EachSurface]
     [Trait("takes", "long")]
-    public async Task SharedSubnet_CountEachNode()
+    public async Task SharedSubnet_CountEachNode(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
         await rig.Node.AskAsync("network", "set", "--domains", "subnet");
@@ -152,10 +195,12 @@ public sealed class NetworkRemedyTests
         var health = ReportedProblem.ReadAll((await rig.Node.RunAsync("health")).Json);
         Assert.Equal(problem.Command, Assert.Single(health).Command);
         rig.State = member.State;
-        Assert.Empty((await rig.WaitForAsync("shared-subnet")).Command);
+        Assert.DoesNotMatch("--domains node`", (await rig.WaitForAsync("shared-subnet")).Remedy);
 
-        await rig.RunAsync(problem.Command);
-        await rig.RunAsync(problem.FindCommand("--domains"));
+        rig.State = rig.Node.State;
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.ShowMembers);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.CountEachNode, problem.FindCommand("--domains"));
+        rig.State = member.State;
 
         await rig.AssertResolvedAsync(problem, holder: member);
     }
@@ -185,9 +230,9 @@ public sealed class NetworkRemedyTests
         foreach (var node in swarm.Nodes) await swarm.WaitForCopiesAsync(node, FriendsNetwork.Model, 2);
     }
 
-    [RemedyFact("paused")]
+    [RemedyTheory("paused"), EachSurface]
     [Trait("takes", "long")]
-    public async Task MonthlyCap_Raise()
+    public async Task MonthlyCap_Raise(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
         await rig.Swarm.DonateAsync(1, "50MB");
@@ -195,14 +240,19 @@ public sealed class NetworkRemedyTests
         await rig.Node.AskAsync("limits", "set", "--monthly", "1MB");
         var problem = await rig.WaitForAsync("paused");
 
-        await rig.RunAsync(problem.Command);
+        if (surface == Surface.Terminal) await rig.RunAsync(problem.Command);
+        else
+        {
+            var page = await rig.Browser.PressAsync(problem, RemedyActionKind.ShowLimits);
+            (await page.PressAsync("^Save$", ("monthly", "1 TB"))).Succeeded();
+        }
 
         await rig.AssertResolvedAsync(problem, holder: rig.Swarm[1]);
     }
 
-    [RemedyFact("proposals-wait")]
+    [RemedyTheory("proposals-wait"), EachSurface]
     [Trait("takes", "long")]
-    public async Task ProposalsWait_Accept()
+    public async Task ProposalsWait_Accept(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2);
         var proposed = ModelFolder.Create(rig.Swarm.At("proposed"), seed: 2, shards: 1, 5000);
@@ -210,42 +260,52 @@ public sealed class NetworkRemedyTests
         var problem = await rig.WaitForAsync("proposals-wait");
 
         Assert.Contains("org/proposed", (await rig.RunAsync(problem.Command)).Output, StringComparison.Ordinal);
-        await rig.RunAsync(problem.FindCommand("accept"));
+        if (surface == Surface.Terminal) await rig.RunAsync(problem.FindCommand("accept"));
+        else
+        {
+            var list = await rig.Browser.PressAsync(problem, RemedyActionKind.ShowProposals);
+            var review = await list.PressAsync("^Review$");
+            Assert.NotNull(await rig.Browser.FindAsync(problem));
+            (await review.PressAsync("^Accept$")).Succeeded();
+        }
 
         await rig.Node.AssertRestoresAsync("org/proposed", proposed);
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("paused")]
-    public async Task Paused_Resume()
+    [RemedyTheory("paused"), EachSurface]
+    public async Task Paused_Resume(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         await rig.Node.AskAsync("pause");
         var problem = await rig.WaitForAsync("paused");
 
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Resume);
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyFact("draining")]
+    [RemedyTheory("draining"), EachSurface]
     [Trait("takes", "long")]
-    public async Task Draining_Cancel()
+    public async Task Draining_Cancel(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         await rig.Node.AskAsync("drain");
         var problem = await rig.WaitForAsync("draining");
 
-        await rig.RunAsync(problem.FindCommand("drain cancel"));
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.CancelHandover, problem.FindCommand("drain cancel"));
 
         await rig.AssertResolvedAsync(problem);
     }
 
-    /// <summary>Starts a node that joins with the printed invite and donates space.</summary>
-    private static async Task<DaemonProcess> AcceptInviteAsync(RemedyRig rig, RunResult printed)
+    /// <summary>Starts a node that joins with the remedy's invite and donates space.</summary>
+    private static async Task<DaemonProcess> AcceptInviteAsync(RemedyRig rig, Surface surface, ReportedProblem problem)
     {
+        var invite = surface == Surface.Terminal
+            ? (await rig.RunAsync(problem.Command)).Output.Split().MaxBy(word => word.Length)!
+            : (await rig.Browser.PressAsync(problem, RemedyActionKind.Invite)).Find("class", "invite")!.Text;
         var guest = await rig.AddNodeAsync();
-        await guest.AskAsync("network", "join", printed.Output.Split().MaxBy(word => word.Length)!);
+        await guest.AskAsync("network", "join", invite);
         await guest.AskAsync("donate", "50MB", rig.Swarm.At("guest"));
         return guest;
     }

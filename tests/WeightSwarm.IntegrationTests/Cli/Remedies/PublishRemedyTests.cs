@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -6,9 +7,9 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 /// <summary>Runs the remedies for the problems of a published site.</summary>
 public sealed class PublishRemedyTests
 {
-    [RemedyFact("publish-failing")]
+    [RemedyTheory("publish-failing"), EachSurface]
     [Trait("takes", "long")]
-    public async Task FullDisk_LeavesTheOldSite_UntilTheRetry()
+    public async Task FullDisk_LeavesTheOldSite_UntilTheRetry(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync();
         var disk = await rig.Machine.AddDiskAsync(mebibytes: 1);
@@ -21,7 +22,8 @@ public sealed class PublishRemedyTests
         await rig.Machine.MustAsync("diff", "-r", $"{disk}/site", rig.Swarm.At("before"));
 
         await rig.Machine.MustAsync("rm", $"{disk}/filler");
-        await rig.RunAsync(problem.Command);
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.RetryPublishing);
+        await rig.WaitUntilClearedAsync(problem);
         await rig.Machine.MustAsync("grep", "-q", "seed.example.org.*org/new", $"{disk}/site/catalogue.json");
         await rig.AssertResolvedAsync(problem);
     }

@@ -1,27 +1,30 @@
 using System.Reflection;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
 /// <summary>Checks that the remedy of every kind of problem is executed, unless there is a stated reason.</summary>
 public sealed class RemedyCoverageTests
 {
+    private static readonly Dictionary<string, string> _withoutFix = new()
+    {
+        ["private-leaks"] = "other people must upgrade",
+        ["checking"] = "it ends by itself",
+        ["machine-busy"] = "it ends by itself",
+        ["task-failing"] = "the node retries, and the fix depends on the error",
+        ["daemon-starting"] = "it ends by itself",
+        ["many-nodes-gone"] = "it ends by itself",
+        ["origin-unusable"] = "other sources are used",
+        ["origin-changed"] = "`health` only explains, and the network makes extra copies",
+        ["audits-failed"] = "`why` only explains, and other nodes replace the copies",
+        ["key-waiting"] = "it ends by itself once another node is online",
+    };
+
     private static readonly Dictionary<string, string> _notExecuted = new()
     {
         ["key-shared"] = "no command: the owner must choose which of the two machines to stop",
-        ["private-leaks"] = "no command: other people must upgrade",
-        ["checking"] = "no command: it ends by itself",
-        ["machine-busy"] = "no command: it ends by itself",
-        ["task-failing"] = "no command: the node retries, and the fix depends on the error",
-        ["daemon-starting"] = "no command: it ends by itself",
-        ["many-nodes-gone"] = "no command: it ends by itself",
-        ["origin-unusable"] = "no command: other sources are used",
-        ["origin-changed"] = "no fixing command: `health` only explains, and the network makes extra copies",
-        ["audits-failed"] = "no fixing command: `why` only explains, and other nodes replace the copies",
-        ["members-wait"] = "no fixing command: `network members` only lists, and a curator decides whom to approve",
-        ["key-waiting"] = "no fixing command: it ends by itself once another node is online",
         ["founder-absent"] = "needs a shifted clock: FounderSuccessionTests runs the printed command",
-        ["models-withdrawn"] = "the command is for another node: UndoWithdrawalTests runs it there",
         ["not-findable"] = "needs a DHT to show its effect: FindableConsentTests runs the printed command",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",
@@ -32,22 +35,41 @@ public sealed class RemedyCoverageTests
         ["not-enabled"] = "needs systemd: tests/packaging/service runs the printed command",
     };
 
-    [Fact]
-    public void EveryKind_IsEitherExecutedOrListedWithAReason()
-    {
-        var kinds = typeof(DiagnosticKinds).GetFields(BindingFlags.Public | BindingFlags.Static)
-            .Select(field => ((DiagnosticKind)field.GetValue(null)!).Name).ToList();
-        var executed = typeof(RemedyCoverageTests).Assembly.GetTypes()
-            .Where(type => type.Namespace == typeof(RemedyCoverageTests).Namespace)
-            .SelectMany(type => type.GetMethods())
-            .SelectMany(method => method.GetCustomAttributes<RemedyFactAttribute>()).Select(fact => fact.Problem)
-            .ToList();
+    private static IEnumerable<string> Kinds =>
+        typeof(DiagnosticKinds).GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(kind => ((DiagnosticKind)kind.GetValue(null)!).Name);
 
-        var uncovered = kinds.Except(executed).Except(_notExecuted.Keys).ToList();
-        Assert.True(
-            uncovered.Count == 0,
-            $"add a [RemedyFact] for {string.Join(", ", uncovered)}, or list here why none is possible");
-        Assert.Empty(executed.Intersect(_notExecuted.Keys));
-        Assert.Empty(executed.Concat(_notExecuted.Keys).Except(kinds));
+    private static IEnumerable<string> Pressed => ListTests<RemedyTheoryAttribute>().Select(test => test.Problem);
+
+    [Fact]
+    public void EveryKind_IsEitherExecutedOrListedWithAReason() => AssertEachKindOnce(
+        [.. ListTests<RemedyFactAttribute>().Select(test => test.Problem).Union(Pressed), .. _notExecuted.Keys],
+        "add a [RemedyTheory] or a [RemedyFact], or list here why none is possible");
+
+    [Fact]
+    public void EveryKind_IsEitherClearedByAButtonOrListedInTheManualAsNeedingAShell()
+    {
+        var rows = RepositoryFiles.Lines("docs/reference/health.md")
+            .SkipWhile(line => line != "## Problems that need a shell").SkipWhile(line => !line.StartsWith('|'))
+            .TakeWhile(line => line.StartsWith('|')).Skip(2)
+            .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
+            .Select(cells => (Problems: cells[1].Split(", "), Reason: cells[2])).ToList();
+
+        Assert.All(rows, row => Assert.NotEmpty(row.Reason));
+        AssertEachKindOnce(
+            [.. Pressed.Distinct(), .. rows.SelectMany(row => row.Problems).Select(name => name.Trim('`'))],
+            "add a [RemedyTheory], or say in docs/reference/health.md why it needs a shell");
     }
+
+    private static void AssertEachKindOnce(List<string> covered, string advice)
+    {
+        covered.AddRange(_withoutFix.Keys);
+        RepositoryFiles.AssertNone(advice, Kinds.Except(covered));
+        Assert.Distinct(covered);
+        Assert.Empty(covered.Except(Kinds));
+    }
+
+    private static IEnumerable<T> ListTests<T>() where T : Attribute => typeof(RemedyCoverageTests).Assembly.GetTypes()
+        .Where(type => type.Namespace == typeof(RemedyCoverageTests).Namespace)
+        .SelectMany(type => type.GetMethods()).SelectMany(method => method.GetCustomAttributes<T>());
 }

@@ -1,14 +1,16 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
 /// <summary>Daemons on an <see cref="OwnerMachine"/> that store one model, and the steps of a remedy test.</summary>
-internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
+internal sealed partial class RemedyRig(OwnerMachine machine, string dashboardHub) : IAsyncDisposable
 {
     public const string Model = "org/model", Shard = "model-00001-of-00002.bin";
 
+    private readonly Dictionary<string, OwnerBrowser> _browsers = [];
     private string? _state;
 
     public OwnerMachine Machine => machine;
@@ -26,7 +28,14 @@ internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
     }
 
     /// <summary>Options for a daemon on the owner's machine.</summary>
-    public DaemonStart Start => new() { Wrapper = machine.UserWrapper };
+    public DaemonStart Start => new()
+    {
+        Wrapper = dashboardHub.Length == 0 ? machine.UserWrapper
+            : [.. machine.UserWrapper, "env", $"WEIGHTSWARM_DASHBOARD_HUB={dashboardHub}"],
+    };
+
+    /// <summary>The dashboard of the daemon on <see cref="State"/>, which must not be restarted afterwards.</summary>
+    public OwnerBrowser Browser => _browsers[State] = _browsers.GetValueOrDefault(State) ?? new(Swarm, State);
 
     /// <summary>The folder from which the first node serves the model in place.</summary>
     public string Shared => Swarm.At("owner's models", "model");
@@ -41,9 +50,11 @@ internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
     public string Donation => Path.Combine(Disk, "donation");
 
     /// <summary>Starts a network whose first node, which is <see cref="Node"/>, serves the model in place.</summary>
-    public static async Task<RemedyRig> StartAsync(int nodes = 1, int copies = 1, bool isOffline = false)
+    /// <remarks>A test whose button adds a model must name its own <paramref name="hub"/>.</remarks>
+    public static async Task<RemedyRig> StartAsync(
+        int nodes = 1, int copies = 1, bool isOffline = false, string hub = "")
     {
-        var rig = new RemedyRig(await OwnerMachine.StartAsync(isOffline));
+        var rig = new RemedyRig(await OwnerMachine.StartAsync(isOffline), hub);
         return await rig.PrepareAsync(async () =>
         {
             var swarm = await Swarm.StartAsync(nodes, copies, start: rig.Start);
@@ -56,9 +67,9 @@ internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
     }
 
     /// <summary>Starts a network whose second node, which is <see cref="Node"/>, has the model on a disk.</summary>
-    public static async Task<RemedyRig> StartWithDiskAsync()
+    public static async Task<RemedyRig> StartWithDiskAsync(string hub = "")
     {
-        var rig = await StartAsync(nodes: 2, copies: 2);
+        var rig = await StartAsync(nodes: 2, copies: 2, hub: hub);
         return await rig.PrepareAsync(async () =>
         {
             (rig.Node, rig.Disk) = (rig.Swarm[1], await rig.Machine.AddDiskAsync(mebibytes: 64));
@@ -106,6 +117,14 @@ internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
         return (await machine.RunAsync(command)).Succeeded();
     }
 
+    /// <summary>Presses a problem's button, or runs the command, which is by default its first.</summary>
+    public async Task ApplyAsync(
+        Surface surface, ReportedProblem problem, RemedyActionKind button, string? command = null)
+    {
+        if (surface == Surface.Terminal) await RunAsync(command ?? problem.Command);
+        else await Browser.PressAsync(problem, button);
+    }
+
     /// <summary>Waits until <c>doctor</c> reports no problem of this kind.</summary>
     public Task WaitUntilClearedAsync(ReportedProblem problem) => Swarm.UntilAsync(
         async () => (await DiagnoseAsync()).All(other => other.Name != problem.Name), $"{problem} to clear");
@@ -125,11 +144,13 @@ internal sealed partial class RemedyRig(OwnerMachine machine) : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        foreach (var browser in _browsers.Values) browser.Dispose();
         await Swarm.DisposeAsync();
         await machine.DisposeAsync();
     }
 
-    private async Task<IReadOnlyList<ReportedProblem>> DiagnoseAsync() =>
+    /// <summary>Returns the problems that <c>doctor</c> reports.</summary>
+    public async Task<IReadOnlyList<ReportedProblem>> DiagnoseAsync() =>
         ReportedProblem.ReadAll((await CommandLineUnderTest.RunAsync(["--state", State, "--json", "doctor"])).Json);
 
     private async Task<RemedyRig> PrepareAsync(Func<Task> prepare)
