@@ -47,7 +47,8 @@ public sealed class InboundVerdictTests
         else Assert.Contains(doctor, $"{note}", StringComparison.Ordinal);
         Assert.Empty(Alert.FromDiagnostics(note is null ? [] : [note]));
 
-        var invite = InvitePage.Render(new InviteReply { Invite = "invite", Warning = verdict.InviteWarning });
+        var invite = InvitePage.Render(
+            new InviteReply { Invite = "invite", Warning = verdict.InviteWarning }, typed: "");
         Assert.Equal(warnsOfInvite, invite.Main.ToString().Contains("needs open ports", StringComparison.Ordinal));
     }
 
