@@ -29,7 +29,7 @@ public static class ControlServices
         .Add<OfferHandler>()
         .Add<CommitProofMapper>()
         .Add<ConfigCommandHandler>()
-        .AddSingleton<ISettingsReloader>(s => s.GetRequiredService<ConfigCommandHandler>())
+        .Add<SettingsReloader>()
         .Add<DeclineDonationHandler>()
         .Add<CuratorCommandHandler>()
         .Add<DaemonRuntimeInfo>()

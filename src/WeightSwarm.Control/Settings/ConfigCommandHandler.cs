@@ -9,8 +9,8 @@ namespace WeightSwarm.Control.Settings;
 
 /// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class ConfigCommandHandler(
-    LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, SupersededLimitRemover superseded,
-    DonationConfigApplier donations, IEnumerable<ISettingsListener> listeners) : IControlHandler, ISettingsReloader
+    LiveSettings settings, BandwidthLimiter bandwidth, MonthlyTrafficCounter monthly, SettingsReloader reloader,
+    DonationConfigApplier donations, IEnumerable<ISettingsListener> listeners) : IControlHandler
 {
     private static readonly SettingLocation _limits = new(SettingSource.Command, "weightswarm limits set");
     private static readonly SettingLocation _donate = new(SettingSource.Command, "weightswarm donate");
@@ -19,11 +19,7 @@ internal sealed class ConfigCommandHandler(
 
     public async Task<SettingsReply> ReloadAsync(CancellationToken cancellation)
     {
-        if (settings.Reload())
-        {
-            await superseded.RemoveAsync(cancellation);
-            await bandwidth.ApplyAsync(cancellation);
-        }
+        await reloader.ReloadAsync(cancellation);
         foreach (var listener in listeners) await listener.ApplySettingsAsync();
         return Show();
     }

@@ -8,7 +8,7 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Dashboard.Remedies;
 
 /// <summary>Handles the buttons of remedies that have no page of their own.</summary>
-internal sealed class RemedyActions(OfferedRemedies offered, ISettingsReloader config, VerificationRunner verification)
+internal sealed class RemedyActions(OfferedRemedies offered, SettingsReloader config, VerificationRunner verification)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app)
@@ -27,7 +27,7 @@ internal sealed class RemedyActions(OfferedRemedies offered, ISettingsReloader c
     private async Task<DashboardActionResult> ReloadAsync(FormValues form, CancellationToken cancellation)
     {
         await offered.RequireAsync(RemedyActionKind.ReloadSettings, form, cancellation);
-        if ((await config.ReloadAsync(cancellation)).Faults.Count == 0) return DashboardActionResult.Overview;
+        if (await config.ReloadAsync(cancellation)) return DashboardActionResult.Overview;
         throw new CommandException(
             CommandExitCode.Failure, ErrorCode.Failure, "the configuration still has errors, which the overview shows");
     }
