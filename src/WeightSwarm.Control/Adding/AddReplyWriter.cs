@@ -72,7 +72,8 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
     }
 
     internal async Task<ModelDependencyMapper> ReadDependenciesAsync(CancellationToken cancellation) => new(
-        await swarm.GetViewAsync(cancellation), await swarm.ListProposalsAsync(cancellation), jobs.Fetching, clock.Now);
+        (await swarm.GetSnapshotAsync(cancellation))?.GetReachability(clock.Now),
+        await swarm.ListProposalsAsync(cancellation), jobs.Fetching);
 
     /// <summary>Maps a finished download or, without a job, the model that the network already preserves.</summary>
     internal async Task<AddResult> MapDownloadAsync(
@@ -99,7 +100,7 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
         var isHolder = !isPreserved || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
         var isOnline = isHolder && !(isPreserved && (snapshot.View?.Find(commit.ModelId)?.Holders ?? [])
             .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty));
-        var dependencies = new ModelDependencyMapper(snapshot.View, proposals, jobs.Fetching, clock.Now);
+        var dependencies = new ModelDependencyMapper(snapshot.GetReachability(clock.Now), proposals, jobs.Fetching);
         var isProposedCommit = commit.IsAttached
             && snapshot.View?.Find(commit.ModelId)?.Entry.FindCommit(commit.Model, commit.Revision) is null;
         var reply = new AddResult

@@ -26,7 +26,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
 
     private static WhatIfReply Map(SwarmSnapshot snapshot, WhatIfScenario question, ulong seed, Instant now)
     {
-        var view = snapshot.View!;
+        var view = snapshot.GetReachability(now)!.View;
         var (report, assumption) = Evaluate(view, snapshot, question, seed, now);
         return new WhatIfReply
         {

@@ -34,5 +34,5 @@ public sealed class ModelReportReader(SwarmHandle swarm, DownloadJobManager jobs
         cancellation);
 
     internal ModelDependencyMapper FindDependencies(ModelReportSnapshot report) =>
-        new(report.View, report.Proposals, jobs.Fetching, report.Reach.Now);
+        new(report.Reach, report.Proposals, jobs.Fetching);
 }

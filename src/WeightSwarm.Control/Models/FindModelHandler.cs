@@ -85,7 +85,8 @@ internal sealed class FindModelHandler(
     {
         var models = found.Select(item => snapshot.View!.Find(item.Commit.ModelId)!)
             .OrderBy(model => model.Entry.ModelId);
-        var healths = ModelHealthReport.FromView(snapshot.View! with { Models = [.. models] }, clock.Now).Models
+        var reach = snapshot.GetReachability(clock.Now)!;
+        var healths = ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = [.. models] }))
             .ToDictionary(health => health.Entry.ModelId);
         var reply = new FindReply { By = by, Unread = (uint)unread };
         var byName = snapshot.View!.Models.Select(model => model.Entry.FirstCommit)

@@ -9,15 +9,15 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 namespace WeightSwarm.Control.Replies;
 
 /// <summary>
-/// Maps the state of a model's dependencies to control API replies. <c>view</c> is null until the network rules arrive.
-/// <c>fetching</c> names (ORG/MODEL) the models that this node is downloading.
+/// Maps the state of a model's dependencies to control API replies. <c>reach</c> is null until the network rules
+/// arrive. <c>fetching</c> names (ORG/MODEL) the models that this node is downloading.
 /// </summary>
 internal sealed class ModelDependencyMapper(
-    SwarmView? view, IEnumerable<CatalogueProposal> proposals, IEnumerable<string> fetching, Instant now)
+    PeerReachability? reach, IEnumerable<CatalogueProposal> proposals, IEnumerable<string> fetching)
 {
     private readonly Dictionary<string, string> _states = [];
 
-    public DependencyCatalogue Catalogue => field ??= new(view?.Models ?? []);
+    public DependencyCatalogue Catalogue => field ??= new(reach?.View.Models ?? []);
 
     private DependencyCatalogue Proposed => field ??= new(
         [.. proposals.Where(one => one.RejectionReason is null).Select(one => new ModelView(one.Entry, [], []))]);
@@ -52,9 +52,10 @@ internal sealed class ModelDependencyMapper(
     private string FindState(string reference)
     {
         var models = Catalogue.Resolve(reference).Matches.ListEntries().OrderBy(entry => entry.ModelId)
-            .Select(entry => view?.Find(entry.ModelId)).OfType<ModelView>().ToImmutableArray();
-        var best = view is null || models.IsEmpty ? null
-            : ModelHealthReport.FromView(view with { Models = models }, now).Models.Select(RateUse).MinBy(GetRank);
+            .Select(entry => reach?.View.Find(entry.ModelId)).OfType<ModelView>().ToImmutableArray();
+        var best = reach is null || models.IsEmpty ? null
+            : ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = models }))
+                .Select(RateUse).MinBy(GetRank);
         if (best is { Risk: not ModelLossRisk.Lost })
             return IsPartial(best) ? DependencyState.Partial.ToName() : best.Risk.ToName();
         if (models.Any(model => !model.IsWatched)) return DependencyState.Unwatched.ToName();
