@@ -26,10 +26,11 @@ internal sealed class ModelDiagnostics(
     {
         if (snapshot?.Reach is not { } reach) return [];
         reach = reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger));
+        var moved = new Lazy<IReadOnlySet<Hash256>>(store.Membership.ListRecentlyMoved);
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),
             isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self), store.Unshared.List(),
-            model => store.Membership.ListRecentlyMoved().Contains(model), AdviceContext.Curates(snapshot, reach.Now));
+            model => moved.Value.Contains(model), AdviceContext.Curates(snapshot, reach.Now));
     }
 
     /// <summary>

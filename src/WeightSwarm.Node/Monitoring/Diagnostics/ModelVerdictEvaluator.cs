@@ -34,7 +34,9 @@ public sealed class ModelVerdictEvaluator(
         if (!lacksTaker && !isScarce) return verdict;
 
         var slice = failure is null ? health.WorstSlice : failedSlice;
-        List<MemberObstacle> obstacles = [.. _placement.ListHolderObstacles(model, slice, includesCounted: isScarce)];
+        // The absence of a member that holds only other parts is not why a model is lost.
+        var includesCounted = isScarce && condition != ModelCondition.Lost;
+        List<MemberObstacle> obstacles = [.. _placement.ListHolderObstacles(model, slice, includesCounted)];
         if (lacksTaker) obstacles.AddRange(_placement.ListTakerObstacles(model, slice));
         obstacles = [.. obstacles.DistinctBy(obstacle => obstacle.Node.Id)];
         return verdict with
