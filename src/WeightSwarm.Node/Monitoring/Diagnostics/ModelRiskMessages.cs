@@ -6,6 +6,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Words the problem of some models that are all in the same state.</summary>
 internal static class ModelRiskMessages
 {
+    public static DiagnosticKind Lost { get; } = GetKind(ModelCondition.Lost, 1);
+
     /// <summary>Returns the kind. Its name is the same for every state, because programs watch for it.</summary>
     public static DiagnosticKind GetKind(ModelCondition condition, int count) => DiagnosticKinds.ModelAtRisk with
     {

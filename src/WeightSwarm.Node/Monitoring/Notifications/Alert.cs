@@ -19,8 +19,12 @@ public sealed record Alert(Diagnostic Diagnostic, string About)
     /// The alert's description. If the problem lists affected folders, models or nodes, the text names only the one
     /// that this alert is about.
     /// </summary>
-    internal string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text
-        : $"{About}: {Diagnostic.Kind.ItemBrief ?? Diagnostic.Kind.Brief}";
+    internal string Text => Diagnostic.Items.Count == 0 ? Diagnostic.Text : DescribeItem(Diagnostic.Kind);
+
+    /// <summary>Whether the problem is at its worst stage, which gets an alert of its own.</summary>
+    internal bool IsEscalated => Diagnostic.Kind.EscalationTitle is not null;
+
+    internal string DescribeItem(DiagnosticKind kind) => $"{About}: {kind.ItemBrief ?? kind.Brief}";
 
     /// <summary>
     /// Returns the distinct alerts for diagnostics, in the same order. Skips a diagnostic of the lowest severity unless

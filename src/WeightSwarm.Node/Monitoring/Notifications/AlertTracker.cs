@@ -6,8 +6,10 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// </summary>
 internal sealed class AlertTracker
 {
-    private readonly Dictionary<(string Name, string About), (long FirstMs, long LastMs)> _seen = [];
+    private readonly Dictionary<(string Name, string About), Sighting> _seen = [];
     private long? _firstCheckMs;
+
+    private readonly record struct Sighting(long FirstMs, long LastMs, bool IsEscalated, long StageSinceMs);
 
     /// <summary>
     /// Records the current alerts that are not deferred, at the given monotonic time. An alert that recurs after
@@ -17,9 +19,17 @@ internal sealed class AlertTracker
     {
         _firstCheckMs ??= nowMs;
         foreach (var alert in present.Where(alert => !alert.IsDeferred))
-            _seen[alert.Key] = _seen.TryGetValue(alert.Key, out var seen) && nowMs - seen.LastMs < quietMs
-                ? (seen.FirstMs, nowMs) : (nowMs, nowMs);
+        {
+            var continues = _seen.TryGetValue(alert.Key, out var seen) && nowMs - seen.LastMs < quietMs;
+            var isSameStage = continues && seen.IsEscalated == alert.IsEscalated;
+            _seen[alert.Key] = new Sighting(
+                continues ? seen.FirstMs : nowMs, nowMs, alert.IsEscalated, isSameStage ? seen.StageSinceMs : nowMs);
+        }
     }
+
+    /// <summary>Returns the milliseconds for which <see cref="Alert.IsEscalated"/> has not changed.</summary>
+    public long GetStageDurationMs((string Name, string About) alert, long nowMs) =>
+        _seen.TryGetValue(alert, out var seen) ? nowMs - seen.StageSinceMs : 0;
 
     public long GetDurationMs((string Name, string About) alert, long nowMs) =>
         _seen.TryGetValue(alert, out var seen) ? nowMs - seen.FirstMs : 0;

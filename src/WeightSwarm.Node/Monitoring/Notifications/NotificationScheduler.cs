@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 
@@ -21,8 +22,11 @@ internal static class NotificationScheduler
     {
         var before = history.Diagnostics.ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
         var due = present.Where(alert => !alert.IsDeferred).ToList();
+        bool HasNewStage(Alert alert) => before.TryGetValue(alert.Key, out var sent) && HasChangedStage(alert, sent)
+            && tracker.GetStageDurationMs(alert.Key, monotonicMs) >= timings.SettleMs;
         var raised = due.Where(alert => tracker.GetDurationMs(alert.Key, monotonicMs) >= timings.SettleMs
-            && ShouldRaise(alert, before.GetValueOrDefault(alert.Key), timings, nowMs)).ToList();
+            && (HasNewStage(alert) || ShouldRaise(alert, before.GetValueOrDefault(alert.Key), timings, nowMs)))
+            .ToList();
         var presentKeys = present.Select(alert => alert.Key).ToHashSet();
         var resolved = history.Diagnostics.Where(
             diagnostic => diagnostic.ResolvedMs == 0 && !presentKeys.Contains((diagnostic.Name, diagnostic.About))
@@ -58,12 +62,13 @@ internal static class NotificationScheduler
 
     private static bool ShouldRaise(
         Alert alert, ProblemNotification? before, NotificationTimings timings, long nowMs) =>
-        before is null || before.ResolvedMs > 0 || HasEscalated(alert, before)
+        before is null || before.ResolvedMs > 0
             || (alert.Diagnostic.Kind.Severity == Severity.Danger
                 && Math.Abs(nowMs - before.NotifiedMs) >= timings.WeekMs);
 
-    private static bool HasEscalated(Alert alert, ProblemNotification before) =>
-        alert.Diagnostic.Kind.EscalationTitle is not null && before.Text != alert.Text;
+    // The recovery of a lost model is sent too, so that the last message is true and a second loss is news.
+    private static bool HasChangedStage(Alert alert, ProblemNotification sent) =>
+        alert.IsEscalated ? sent.Text != alert.Text : sent.Text == alert.DescribeItem(ModelRiskMessages.Lost);
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
     private static long GetQuietPeriodMs(int timesSent, NotificationTimings timings) =>

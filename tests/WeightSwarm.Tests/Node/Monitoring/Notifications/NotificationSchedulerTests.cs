@@ -109,6 +109,24 @@ public sealed class NotificationSchedulerTests
     }
 
     [Fact]
+    public void SecondLoss_NotifiesAgain_EvenAfterARestart()
+    {
+        var lost = AtRisk("org/a") with { Kind = ModelRiskMessages.Lost };
+        Assert.Single(Run(2 * Hour, _ => [lost]));
+        Assert.Equal(["+model-at-risk"], Run(2 * Hour, _ => [AtRisk("org/a")]));
+        _tracker = new AlertTracker();
+        Assert.Equal(["+model-at-risk"], Run(2 * Hour, _ => [lost]));
+    }
+
+    [Fact]
+    public void TransientLoss_DoesNotNotify()
+    {
+        var lost = AtRisk("org/a") with { Kind = ModelRiskMessages.Lost };
+        Run(Hour, _ => [AtRisk("org/a")]);
+        Assert.Empty(Run(Hour, minute => [minute < 3 ? lost : AtRisk("org/a")]));
+    }
+
+    [Fact]
     public void OnlyDanger_IsRepeatedWeekly() => Assert.Equal(
         ["+model-at-risk+donation-away", "+model-at-risk", "+model-at-risk"],
         Run(15 * 24 * Hour, _ => [AtRisk("org/a"), Unavailable("/a")]));
