@@ -127,11 +127,9 @@ internal sealed partial class SliceTrashBin(
             // Let a fetch of the same model finish first, unless the space is needed now.
             var expired = items.Where(item => !replica.IsBusy && IsDue(item));
             var erased = await EraseAsync(replica, folder, needed.Union(ToSet(expired)), stopping);
-            // The owner wants the folder back now. Only what no other node proves stays until it expires.
-            var left = ToSet(items).Except(erased);
-            if (overdue.Contains(folder.Donation.Value) && CanErase(replica, folder, left))
-                erased = erased.Union(
-                    await cleaner.EraseAsync(replica, folder, left, ErasureReason.CopiesElsewhere, stopping));
+            if (overdue.Contains(folder.Donation.Value))
+                erased = erased.Union(await EraseOverdueAsync(
+                    replica, folder, items.Where(item => !erased.Contains(item.Slice)), stopping));
             shortage[folder.Donation.Value] -= erased.Slices.Sum(replica.Entry.GetSliceBytes);
             items.RemoveAll(item => erased.Contains(item.Slice));
             await RestoreLastCopiesAsync(replica, folder, items, needed, network, stopping);
@@ -215,6 +213,18 @@ internal sealed partial class SliceTrashBin(
             erased = erased.Union(await cleaner.EraseAsync(replica, folder, left, reason, stopping));
         }
         return erased;
+    }
+
+    /// <summary>
+    /// Erases what a deadline has released from a folder that the owner wants back, if another node proves its copy
+    /// now. The rest stays until it expires, so that the owner can still cancel.
+    /// </summary>
+    private async Task<SliceSet> EraseOverdueAsync(
+        LocalReplica replica, ReplicaFolder folder, IEnumerable<TrashedSlice> items, CancellationToken stopping)
+    {
+        var released = ToSet(items.Where(item => item.Unproven));
+        if (replica.IsBusy || !CanErase(replica, folder, released)) return SliceSet.Empty;
+        return await cleaner.EraseAsync(replica, folder, released, ErasureReason.CopiesElsewhere, stopping);
     }
 
     /// <summary>

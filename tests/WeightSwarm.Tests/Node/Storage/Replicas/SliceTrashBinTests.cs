@@ -142,6 +142,45 @@ public sealed class SliceTrashBinTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(donatesAgain, File.Exists(_rig.GetFilePath("b")));
     }
 
+    [Theory]
+    [InlineData(PeerCopy.Good, false, true)]
+    [InlineData(PeerCopy.Good, true, false)]
+    [InlineData(PeerCopy.Draining, false, false)]
+    [InlineData(PeerCopy.Releasing, false, false)]
+    [InlineData(PeerCopy.Trashed, false, false)]
+    public async Task OverdueFolder_IsEmptiedEarly_OnlyIfAStayingCopyIsProved(
+        PeerCopy copy, bool hasBadPieces, bool isErased)
+    {
+        _rig.AddPeer(copy);
+        _rig.PeersHaveBadPieces = hasBadPieces;
+        _rig.Get<DonationLedger>().Donate(0, _rig.Donation.Path, _rig.Store.Deadlines.StartTimer());
+        _rig.ReleaseUnproven(1, ReleaseReason.Drain);
+
+        await UpdateAsync(_settled with { TrashMs = TimingProfile.Real.TrashMs });
+
+        Assert.Equal(isErased, !File.Exists(_rig.GetFilePath("b")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task OverdueFolder_KeepsTrash_ThatItsDeadlineDoesNotCover(bool donatesAgain)
+    {
+        var ledger = _rig.Get<DonationLedger>();
+        _rig.AddPeer();
+        ledger.Donate(0, _rig.Donation.Path, _rig.Store.Deadlines.StartTimer());
+        if (donatesAgain)
+        {
+            ledger.Donate(10_000_000, _rig.Donation.Path);
+            _rig.ReleaseUnproven(1, ReleaseReason.Drain);
+        }
+        else _rig.Release(1);
+
+        await UpdateAsync(_settled with { TrashMs = TimingProfile.Real.TrashMs });
+
+        _rig.AssertIntact();
+    }
+
     [Fact]
     public async Task InterruptedErasure_OfWhatIsNowTheLastCopy_IsUndone()
     {
