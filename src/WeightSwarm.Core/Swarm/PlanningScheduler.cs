@@ -30,7 +30,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
 
     private bool _hasNewSource, _hasNewDemand;
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
-    private long _earliestPassMs = long.MinValue;
+    private long _earliestPassMs = long.MinValue, _plannedUnixMs;
 
     // When a new model is planned even if no holding has followed its entry.
     private long? _newModelDueMs;
@@ -137,9 +137,17 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     {
         var hasRecovered = _wasDegraded && !parts.Health.IsDegraded(now);
         var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch || hasRecovered;
-        var wantedMs = mayStartFetch || _hasNewDemand ? long.MinValue : _newModelDueMs;
+        var wantedMs = mayStartFetch || _hasNewDemand || HasDeadlineJustPassed(now) ? long.MinValue : _newModelDueMs;
         return wantedMs is { } fromMs && parts.FetchGate.IsOpen(now)
             ? Math.Max(fromMs, _earliestPassMs) : long.MaxValue;
+    }
+
+    // Waiting releases advance only in a pass, and the owner may be watching.
+    private bool HasDeadlineJustPassed(Instant now)
+    {
+        foreach (var demand in _demands)
+            if (demand.DeadlineUnixMs > _plannedUnixMs && demand.DeadlineUnixMs <= now.UnixMs) return true;
+        return false;
     }
 
     private bool MayDiffer(Instant now) =>
@@ -155,7 +163,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         (_ownChanged, _wasQuiet, _wasDegraded) = (false, parts.Health.IsRecovering(now), parts.Health.IsDegraded(now));
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
         (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
-        (_hasNewDemand, _newModelDueMs) = (false, null);
+        (_hasNewDemand, _newModelDueMs, _plannedUnixMs) = (false, null, now.UnixMs);
         ReviewCache(view, now);
         parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
         _earliestPassMs = now.MonotonicMs + PlannerCpuThrottle.GetMinGapMs(view, parts.Replication.Plan);

@@ -132,6 +132,21 @@ public sealed class FetchTimingTests
     }
 
     [Fact]
+    public void OwnersDeadline_DoesNotWaitForTheRegularPass()
+    {
+        StartWithModel(slices: 1);
+        FinishFetches();
+        _bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
+            "/donation", ReleaseReason.Drain, long.MaxValue, _bench.Now.UnixMs + 10 * Second, _bench.Core.Held)]));
+        Advance(8 * Second);
+        Assert.Contains(_bench.Core.Held.Values, slices => !slices.IsEmpty);
+
+        Advance(8 * Second);
+
+        Assert.DoesNotContain(_bench.Core.Held.Values, slices => !slices.IsEmpty);
+    }
+
+    [Fact]
     public void NewModel_WhoseHoldingArrivesAfterItsEntry_IsFetchedWithinSeconds()
     {
         _bench.Handle(new CoreInput.StartupLoadCompleted());
