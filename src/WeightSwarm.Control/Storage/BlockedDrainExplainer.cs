@@ -14,10 +14,10 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Explains why replicas cannot be handed over to other nodes, until when, and how to end the wait.</summary>
 /// <param name="view">The network.</param>
 /// <param name="now">The current time.</param>
-/// <param name="isFounder">Whether this node has the founder's key.</param>
+/// <param name="context">Decides which remedies the owner can use; null for an ordinary member.</param>
 /// <param name="table">This node's replicas, of which the view lacks those outside the catalogue.</param>
 internal sealed class BlockedDrainExplainer(
-    SwarmView view, Instant now, bool isFounder = false, IReadOnlyReplicaTable? table = null)
+    SwarmView view, Instant now, AdviceContext? context = null, IReadOnlyReplicaTable? table = null)
 {
     /// <summary>Returns advice on a drain, started or not; empty if other nodes can take over all replicas.</summary>
     public List<string> ExplainDrain(NodeDrainRequest? drain)
@@ -74,7 +74,7 @@ internal sealed class BlockedDrainExplainer(
     }
 
     private RemedyList SuggestHelp(Hash256 model) =>
-        HandoverHelpFinder.Suggest(view, view.Find(model)!, now, new AdviceContext(isFounder));
+        HandoverHelpFinder.Suggest(view, view.Find(model)!, now, context ?? new AdviceContext());
 
     // A deadline erases these too, and no other copy of them is known.
     private bool HoldsUncatalogued() => table is not null && table.All.Any(

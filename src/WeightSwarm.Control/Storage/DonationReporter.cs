@@ -2,6 +2,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -16,7 +17,8 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
 public sealed class DonationReporter(
     SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store,
-    IReplicaOperations operations, NetworkMembershipService network) : IControlHandler, IStatusSource
+    IReplicaOperations operations, NetworkMembershipService network, PortForwardingAdvice ports)
+    : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
@@ -67,7 +69,11 @@ public sealed class DonationReporter(
         };
     }
 
-    internal BlockedDrainExplainer CreateExplainer(SwarmView view) => new(view, clock.Now, network.IsFounder, table);
+    internal BlockedDrainExplainer CreateExplainer(SwarmView view)
+    {
+        var isCurator = swarm.Current is { } status && AdviceContext.Curates(status, clock.Now);
+        return new(view, clock.Now, new AdviceContext(network.IsFounder, ports.Text, isCurator), table);
+    }
 
     private IEnumerable<TrashInfo> ListTrash()
     {

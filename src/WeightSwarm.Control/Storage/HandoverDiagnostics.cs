@@ -13,13 +13,18 @@ public sealed class HandoverDiagnostics(
     SwarmHandle swarm, NodeStore store, DonationReporter reporter, IReplicaOperations operations,
     IReadOnlyReplicaTable table) : IDiagnosticSource
 {
+    // A check visits every waiting slice, so its result is reused for a second for each this many.
+    private const int SlicesPerSecond = 500;
+
+    private volatile CheckResult? _last;
+
     /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (snapshot?.Reach is not { } reach) return [];
         // Until the node has heard from the others, every handover looks blocked.
         var isStarting = reach.AwakeMs < swarm.Timings.StartupQuietMs;
-        return List(reach.View).OfType<Diagnostic>()
+        return ListRecent(reach.View, reach.Now)
             .Select(found => isStarting ? found with { Deferred = [found.About] } : found);
     }
 
@@ -27,6 +32,24 @@ public sealed class HandoverDiagnostics(
     public async Task<Diagnostic?> FindAsync(string folder, CancellationToken cancellation) =>
         await swarm.GetViewAsync(cancellation) is not { } view ? null
             : List(view).FirstOrDefault(found => found?.About == folder);
+
+    private List<Diagnostic> ListRecent(SwarmView view, Instant now)
+    {
+        var (drain, unshared) = (store.Values.Drain.Get(), store.Unshared.List());
+        var slices = drain is not null ? table.All.Where(replica => !replica.InPlace).Sum(replica => replica.Held.Count)
+            : operations.Handovers.Length + unshared.Sum(model => table.Find(model)?.Held.Count ?? 0);
+        if (slices == 0) return [];
+
+        // A new or cancelled order must show at once.
+        List<object?> orders = [drain, operations.Handovers.IsEmpty, .. unshared, .. store.Donations.List()];
+        if (_last is { } last && now.MonotonicMs < last.ExpiresMs && last.Orders.SequenceEqual(orders))
+            return last.Problems;
+
+        var problems = List(view).OfType<Diagnostic>().ToList();
+        var lifetimeMs = Math.Min(slices / SlicesPerSecond * 1000L, swarm.Timings.PlanMs);
+        _last = lifetimeMs == 0 ? null : new CheckResult(orders, now.MonotonicMs + lifetimeMs, problems);
+        return problems;
+    }
 
     private IEnumerable<Diagnostic?> List(SwarmView view)
     {
@@ -71,4 +94,6 @@ public sealed class HandoverDiagnostics(
             DiagnosticKinds.HandoverBlocked, about, string.Join(". ", obstacles),
             advice.Aggregate(RemedyList.None, (all, each) => all.Or(each.Remedies)));
     }
+
+    private sealed record CheckResult(List<object?> Orders, long ExpiresMs, List<Diagnostic> Problems);
 }
