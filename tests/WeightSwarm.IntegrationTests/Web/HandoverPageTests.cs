@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
-/// <summary>An owner who has only the dashboard stops donating in a network of two.</summary>
+/// <summary>An owner who has only the dashboard stops donating, or loses a disk.</summary>
 public sealed class HandoverPageTests
 {
     private const string Model = "org/model";
@@ -34,5 +34,34 @@ public sealed class HandoverPageTests
 
         (await refused.ConfirmAsync()).Succeeded();
         await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 0, "the handover to end", Model);
+    }
+
+    [Fact]
+    public async Task Folder_IsTakenOverWithItsModel_AndForgottenOnlyWhileItIsMissing()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
+        await swarm.DonateAsync(1, "100MB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
+        await swarm[0].KillAsync();
+        await swarm[1].TerminateAsync(TimeSpan.FromMinutes(1));
+        File.Delete(Path.Combine(swarm.GetDonation(1), ".weightswarm-donation"));
+        await swarm[1].RestartAsync();
+        using var owner = await WebUser.SignInAsOwnerAsync(swarm[1].State);
+
+        var forget = await PressAsync("Forget this disk");
+        (await (await PressAsync("Take over")).ConfirmAsync()).Succeeded();
+        await swarm.WaitUntilHeldAsync(swarm[1], Model);
+        Assert.Contains("that disk is back", (await forget.ConfirmAsync()).Text, StringComparison.Ordinal);
+
+        Directory.Move(swarm.GetDonation(1), swarm.At("drawer"));
+        (await (await PressAsync("Forget this disk")).ConfirmAsync()).Succeeded();
+        Assert.Empty((await swarm[1].AskAsync("donations")).GetProperty("donations").EnumerateArray());
+
+        async Task<WebPage> PressAsync(string label)
+        {
+            await swarm.UntilAsync(async () => (await owner.OpenAsync()).HasButton(label), $"the button '{label}'");
+            return await (await owner.OpenAsync()).PressAsync(label);
+        }
     }
 }

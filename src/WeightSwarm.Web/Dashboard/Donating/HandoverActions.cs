@@ -38,6 +38,8 @@ internal sealed class HandoverActions(
         else
         {
             var donation = GetDonation(subject);
+            // An old page must not put a disk that has since failed back into use.
+            if (Handover.From(donation)?.Cancel is null) throw CreateEndedError();
             var quota = DonationActions.GetKeptQuota((long)donation.QuotaBytes, (long)donation.UsedBytes);
             await donations.DonateAsync(new DonateRequest { Path = subject, Bytes = (ulong)quota }, cancellation);
         }
@@ -88,8 +90,9 @@ internal sealed class HandoverActions(
         return DonationReviewPage.Render(
             "Finish the handover now?", "force-handover", RiskyRemedy.ForceLabel, Html.Of($"""
             {DashboardActionControls.Hidden(RemedyMarkup.SubjectField, handover.Folder)}
-            <p>This sets the handover's deadline to now. Within a few minutes, this node gives up the copies that are
-            waiting in <bdi>{place}</bdi>, even if no other node has replaced them.</p>
+            <p>This sets the handover's deadline to now. This node then gives up the copies that are waiting in
+            <bdi>{place}</bdi>, even if no other node has replaced them. They may stay in the trash, and use space, for
+            up to seven days.</p>
             {Html.Each(effects.Warnings, warning => Html.Of($"<p>{warning}.</p>"))}
             {consent}
             """));
