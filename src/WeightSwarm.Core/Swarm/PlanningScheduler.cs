@@ -137,17 +137,20 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     {
         var hasRecovered = _wasDegraded && !parts.Health.IsDegraded(now);
         var mayStartFetch = _hasNewSource || parts.Replication.HasNewCapacity || !_couldFetch || hasRecovered;
-        var wantedMs = mayStartFetch || _hasNewDemand || HasDeadlineJustPassed(now) ? long.MinValue : _newModelDueMs;
-        return wantedMs is { } fromMs && parts.FetchGate.IsOpen(now)
-            ? Math.Max(fromMs, _earliestPassMs) : long.MaxValue;
+        var wantedMs = mayStartFetch || _hasNewDemand ? long.MinValue
+            : Math.Min(_newModelDueMs ?? long.MaxValue, GetNextDeadlineMs(now));
+        return wantedMs != long.MaxValue && parts.FetchGate.IsOpen(now)
+            ? Math.Max(wantedMs, _earliestPassMs) : long.MaxValue;
     }
 
-    // Waiting releases advance only in a pass, and the owner may be watching.
-    private bool HasDeadlineJustPassed(Instant now)
+    // Waiting releases advance only in a pass, so each of the owner's deadlines needs one.
+    private long GetNextDeadlineMs(Instant now)
     {
+        var nextMs = long.MaxValue;
         foreach (var demand in _demands)
-            if (demand.DeadlineUnixMs > _plannedUnixMs && demand.DeadlineUnixMs <= now.UnixMs) return true;
-        return false;
+            if (demand.DeadlineUnixMs is { } deadlineMs && deadlineMs > _plannedUnixMs)
+                nextMs = Math.Min(nextMs, now.MonotonicMs + deadlineMs - now.UnixMs);
+        return nextMs;
     }
 
     private bool MayDiffer(Instant now) =>
