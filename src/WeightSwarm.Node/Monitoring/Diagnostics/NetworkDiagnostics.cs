@@ -5,6 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 public sealed class NetworkDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    CopyCountAcknowledgement acknowledgement, DaemonOptions options) : IDiagnosticSource
+    CopyCountAcknowledgement acknowledgement, DaemonOptions options, NodeStore store) : IDiagnosticSource
 {
     internal static RemedyList DonateRemedy { get; } =
         new RemedyAction(RemedyActionKind.Donate, "donate 100GB", "Donate space") { Value = "100GB" }
@@ -31,8 +32,13 @@ public sealed class NetworkDiagnostics(
         var isCurator = AdviceContext.Curates(snapshot, reach.Now);
         return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text, isCurator)
             .Where(found => found.Kind != DiagnosticKinds.NoDonation || options.GatewayPort == 0)
+            .Select(ApplyDeclinedDonation)
             .Concat(SharedHomeCheck.Check(reach, snapshot.LanPeers));
     }
+
+    private Diagnostic ApplyDeclinedDonation(Diagnostic found) =>
+        found.Kind == DiagnosticKinds.NoDonation && store.Values.DonationDeclined.Get()
+            ? found with { Kind = found.Kind with { Severity = Severity.Note } } : found;
 
     /// <summary>
     /// Returns the network problems of a node that has received its network's rules. A lasting one is still reported
