@@ -43,7 +43,7 @@ internal sealed class SettingsPage(
         return DashboardActionResult.Redirect(PagePath);
     }
 
-    public static uint ParseCopies(string text) =>
+    private static uint ParseCopies(string text) =>
         uint.TryParse(text, out var copies) && copies > 0 ? copies : throw CommandException.Usage(
             ErrorCode.BadCopies, $"'{text}' is not a number of copies: use 1 to 64");
 

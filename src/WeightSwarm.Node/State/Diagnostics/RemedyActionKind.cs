@@ -18,9 +18,6 @@ public enum RemedyActionKind
     /// <summary>Counts every node as a location.</summary>
     CountEachNode,
 
-    /// <summary>Sets the target of the subjects (model ids), or else the default, to the value.</summary>
-    SetCopies,
-
     /// <summary>Accepts a single copy; the value "undo" withdraws that.</summary>
     AcceptSingleCopy,
 

@@ -13,7 +13,6 @@ public static class RiskyRemedy
     public const string ForceLabel = "Force it to finish now";
 
     private const int IdLength = 12, MaxNamedCommits = 10;
-    private const string FewerCopiesLabel = "Accept fewer copies";
 
     /// <summary>Suggests deleting this node's copy of a model.</summary>
     /// <param name="model">The model's full id in hex, or its quoted name.</param>
@@ -81,44 +80,18 @@ public static class RiskyRemedy
     }
 
     /// <summary>Suggests lowering the targets of some models, given their quoted names or ids in hex.</summary>
-    /// <remarks>The buttons need the <paramref name="models"/>, in the order of the targets.</remarks>
-    public static RemedyList LowerTargets(
-        IReadOnlyList<(string Model, int Copies)> targets, IReadOnlyList<CatalogueEntry>? models = null)
+    public static RemedyList LowerTargets(IReadOnlyList<(string Model, int Copies)> targets)
     {
-        var commands = string.Join(" and ", targets.Select(target => $"`weightswarm {FormatArguments(target)}`"));
-        var text = $"To accept fewer copies, the founder can run {commands}. " +
+        var commands = targets.Select(
+            target => $"`weightswarm network set --model {Shorten(target.Model)} --copies {target.Copies}`");
+        return $"To accept fewer copies, the founder can run {string.Join(" and ", commands)}. " +
             DescribeTarget(targets.Count == 1 ? "that model" : "those models", targets.Min(target => target.Copies));
-        if (models is null) return text;
-
-        var remedies = RemedyList.None;
-        foreach (var group in targets.Zip(models).GroupBy(pair => pair.First.Copies))
-        {
-            var action = new RemedyAction(
-                RemedyActionKind.SetCopies, FormatArguments(group.First().First), FewerCopiesLabel)
-            {
-                Subjects = [.. group.Select(pair => $"{pair.Second.ModelId}")],
-                Value = $"{group.Key}",
-            };
-            var cost = DescribeTarget(JoinNames(group.Select(pair => pair.Second)), group.Key);
-            remedies = remedies.Or(remedies.Choices.IsEmpty ? action.Suggest(_ => text, cost) : action.AsButton(cost));
-        }
-        return remedies;
-
-        static string FormatArguments((string Model, int Copies) target) =>
-            $"network set --model {Shorten(target.Model)} --copies {target.Copies}";
     }
 
     /// <summary>Suggests lowering the network's default target.</summary>
-    public static RemedyList LowerDefaultTarget(int copies)
-    {
-        var cost = DescribeTarget("every model without its own target, including those added later", copies);
-        var action = new RemedyAction(RemedyActionKind.SetCopies, $"network set --copies {copies}", FewerCopiesLabel)
-        {
-            Value = $"{copies}",
-        };
-        return action.Suggest(
-            command => $"To accept fewer copies of all models, the founder can run {command}. {cost}", cost);
-    }
+    public static RemedyList LowerDefaultTarget(int copies) =>
+        $"To accept fewer copies of all models, the founder can run `weightswarm network set --copies {copies}`. " +
+        DescribeTarget("every model without its own target, including those added later", copies);
 
     /// <summary>Suggests removing a model from the catalogue, given its id in hex.</summary>
     /// <remarks>A node that may not withdraw the model gets no button.</remarks>

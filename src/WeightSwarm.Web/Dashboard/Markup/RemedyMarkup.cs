@@ -32,7 +32,6 @@ internal static class RemedyMarkup
             RemedyActionKind.Approve => Post("review-approval"),
             RemedyActionKind.Separate => Post("review-separation"),
             RemedyActionKind.CountEachNode => Post("review-locations"),
-            RemedyActionKind.SetCopies => Post("review-copies"),
             RemedyActionKind.AcceptSingleCopy => Post("single-copy"),
             RemedyActionKind.AcceptFewCopies => Post("few-copies"),
             RemedyActionKind.Resume => Post("resume"),
