@@ -115,19 +115,21 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         var reply = await SendAsync(ToRequest(form, isSaved, isPreview: form["terms"] != terms), cancellation);
         if (reply.Preview is null) return DashboardActionResult.Redirect(Path);
         var (rule, route) = (reply.Rules[0], isSaved ? "change-rule" : "follow");
-        return DashboardActionResult.Show(new DashboardPage($"Follow {rule.Source}", Html.Of($"""
-            <h1 class="title">Follow {rule.Source}?</h1>
+        var (title, label) = isSaved ? ($"Change the rule for {rule.Source}", "Save the rule and publish")
+            : ($"Follow {rule.Source}", "Follow and publish");
+        return DashboardActionResult.Show(new DashboardPage(title, Html.Of($"""
+            <h1 class="title">{title}?</h1>
             <div class="stack"><section class="card" aria-label="Summary">
             <p class="small">From {rule.Hub}; {FollowFormatter.FormatOptions(rule)}</p>
             <p>{ShellCommandMarkup.Plain(FollowFormatter.FormatPreview(rule, reply.Preview))}</p>
             {RenderNotes(reply.Notes)}
             <p>{PrePublishNotices.DescribeAudience(reply.Preview.PrivateNetwork)}</p>
-            {DashboardActionControls.Owner.Form(route, "Follow and publish", "", Html.Of($"""
+            {DashboardActionControls.Owner.Form(route, label, "", Html.Of($"""
                 {Html.Each(_options, one => DashboardActionControls.Hidden(one.Name, form[one.Name]))}
                 {DashboardActionControls.Hidden("source", form["source"])}
                 {DashboardActionControls.Hidden("terms", terms)}
                 """))}
-            <p><a href="{Path}">Do not follow it</a></p>
+            <p><a href="{Path}">{(isSaved ? "Leave it unchanged" : "Do not follow it")}</a></p>
             </section>
             {Html.Card("repositories", "Repositories", "", $"{RenderModels(rule)}")}</div>
             """)));
