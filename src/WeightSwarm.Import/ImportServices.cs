@@ -65,6 +65,7 @@ public static class ImportServices
             .AddSingleton<LostModelTracker>()
             .AddSingleton<FollowDownloads>()
             .AddSingleton<FollowService>()
+            .AddSingleton<ModelHubFinder>()
             .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
             .AddSingleton<IDownloadSource, TorrentDownloader>()
             .AddSingleton<IDownloadSource, CataloguedModelDownloader>()

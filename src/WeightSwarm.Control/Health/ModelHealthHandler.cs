@@ -8,6 +8,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
@@ -26,7 +27,8 @@ namespace WeightSwarm.Control.Health;
 public sealed class ModelHealthHandler(
     ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
     TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
-    PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement, CheckProgress checks) : IControlHandler
+    PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement, CheckProgress checks,
+    ModelHubFinder hubs) : IControlHandler
 {
     private const string Basis =
         "counted: the node has hashed every piece and signed a statement that it has the copy, and no audit by " +
@@ -115,7 +117,7 @@ public sealed class ModelHealthHandler(
             if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
                 && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
-            info.Needed.AddRange(needed.MapCurrent(model.Entry));
+            info.Needed.AddRange(needed.MapCurrent(model.Entry).WithHub(hubs, model.Entry.Model));
             // The estimate is about the weights, so it would understate the risk of a commit with fewer copies.
             if (loss is not null && health.Risk != ModelLossRisk.Checking && health.Risk == health.WeightsRisk)
                 info.LossWithinAYear = loss.Compute(model);

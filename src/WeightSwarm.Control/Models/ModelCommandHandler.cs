@@ -5,6 +5,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Control.Models;
 /// <summary>Handles <c>ls</c>, and describes a model for <c>show</c> and the dashboard.</summary>
 public sealed class ModelCommandHandler(
     ModelLookup lookup, ModelFileLookup files, ModelReportReader reports, ScrubStatusMapper scrubs,
-    LinkSourceFinder sources, CommitProofMapper proofs) : IControlHandler
+    LinkSourceFinder sources, CommitProofMapper proofs, ModelHubFinder hubs) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync)];
@@ -77,6 +78,6 @@ public sealed class ModelCommandHandler(
             reply.Notes.Add($"warning: only the first commit is kept on {Plural.Format(old, "node")} older than 0.5");
         reply.Notes.AddRange(CommitMessages.Explain(report.Reach, model).Select(note => $"warning: {note}"));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
-        reply.Needed.AddRange(reports.FindDependencies(report).Map(commit.Related));
+        reply.Needed.AddRange(reports.FindDependencies(report).Map(commit.Related).WithHub(hubs, commit.Model));
     }
 }

@@ -2,11 +2,12 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.ToolCaches;
+using WeightSwarm.Import.Follow;
 
 namespace WeightSwarm.Control.Restoring;
 
 /// <summary>Describes the name, snapshots and references that a download would leave in a client's cache.</summary>
-internal sealed class HubDownloadDescriber(ServedModelLibrary library)
+internal sealed class HubDownloadDescriber(ServedModelLibrary library, ModelHubFinder hubs)
 {
     /// <summary>
     /// Describes a download of the located files. <paramref name="whole"/> is <paramref name="name"/> without its
@@ -22,6 +23,7 @@ internal sealed class HubDownloadDescriber(ServedModelLibrary library)
         var download = new V1.HubDownloadInfo { Repository = GetRepository(typed.Name, name), Snapshots = { real } };
         if (name.Commit!.Related is { } related)
             download.Needed.AddRange(related.Required.Select(needed => needed.Reference));
+        if (download.Needed.Count > 0) download.Hub = hubs.FindOption(name.Commit!.Model);
 
         var (revision, requested) = (whole.Revision!, real);
         if (revision.Commit != real.Commit)

@@ -6,6 +6,7 @@ using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -20,7 +21,7 @@ namespace WeightSwarm.Control.Restoring;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
+    ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library, ModelHubFinder hubs,
     IStoredModelSource models, ContentAddressedStore store, StateFolder state, CommitProofProvider proofs)
     : IControlHandler
 {
@@ -47,7 +48,8 @@ internal sealed class LocateModelFilesHandler(
         if (request.AsDownload)
         {
             var whole = globs.IsEmpty ? name : await FindWholeAsync(name, cancellation);
-            reply.Download = await new HubDownloadDescriber(library).DescribeAsync(name, whole, reply, cancellation);
+            reply.Download = await new HubDownloadDescriber(library, hubs)
+                .DescribeAsync(name, whole, reply, cancellation);
             foreach (var other in whole.Covered.Where(one => one != commit && name.Tag.Length == 0))
                 if (await TryAddOtherAsync(reply, other, globs, cancellation))
                     name = name with { Others = name.Others.RemoveAll(one => one.Commit == other) };

@@ -11,7 +11,7 @@ using WeightSwarm.Platform.Linux;
 namespace WeightSwarm.Import.Diagnostics;
 
 /// <summary>Notes the models that cannot load, because the catalogue lacks what their current commit needs.</summary>
-internal sealed class MissingDependencyDiagnostics(FollowStore rules, DownloadJobManager jobs) : IDiagnosticSource
+internal sealed class MissingDependencyDiagnostics(ModelHubFinder hubs, DownloadJobManager jobs) : IDiagnosticSource
 {
     private const int MaxDescribed = 5;
 
@@ -73,9 +73,7 @@ internal sealed class MissingDependencyDiagnostics(FollowStore rules, DownloadJo
     // A dependency is on the hub that the model came from.
     private string? FindHub(ModelCommit user, SwarmView view)
     {
-        var hub = rules.All.FirstOrDefault(one => one.State.Repositories.ContainsKey(user.Model))?.Rule.Hub
-            ?? jobs.List().Select(job => job.Stored).OfType<HubDownloadJob>()
-                .LastOrDefault(job => job.Model == user.Model)?.Source;
+        var hub = hubs.Find(user.Model);
         if (hub is null && OriginLocation.FromCommit(user, view.Policy)?.Hub is { } origin)
             hub = $"{new HuggingFaceServerUrl(origin.Root)}";
         return hub;

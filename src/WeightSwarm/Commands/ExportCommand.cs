@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Exporting;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Platform.Linux;
@@ -99,16 +100,17 @@ internal static class ExportCommand
             Notes = { result.Notes },
         };
         if (layout.Download is { } download)
-            await ExportDependenciesAsync(options, new Queue<string>(download.Needed), output, daemon, session);
+            await ExportDependenciesAsync(options, download, output, daemon, session);
         Print(session, output, result, target.FormatUsage);
         return ExitCode.Ok;
     }
 
     /// <summary>Exports dependencies and theirs. A failure is a warning, since the cache may have the model.</summary>
     private static async Task ExportDependenciesAsync(
-        Options options, Queue<string> pending, ExportOutput output, DaemonConnection daemon, CliSession session)
+        Options options, HubDownloadInfo download, ExportOutput output, DaemonConnection daemon, CliSession session)
     {
         HashSet<string> seen = [options.Model];
+        var pending = new Queue<string>(download.Needed);
         while (pending.TryDequeue(out var name))
         {
             if (!seen.Add(name)) continue;
@@ -127,10 +129,10 @@ internal static class ExportCommand
                 when (!session.Cancellation.IsCancellationRequested && DaemonErrorMapper.TryFrom(e) is { } error)
             {
                 output.MissingDependencies.Add(name);
-                var quoted = ShellQuoting.Quote(name);
+                var (quoted, add) = (ShellQuoting.Quote(name), DependencyRemedy.FormatCommand(name, download.Hub));
                 var remedy = error.Code switch
                 {
-                    ErrorCode.NoSuchModel => $"it is not in the network; run `weightswarm add {quoted}` first",
+                    ErrorCode.NoSuchModel => $"it is not in the network; run `{add}` first",
                     ErrorCode.NotHere => $"this node does not have all of it; run `weightswarm pin {quoted}` first",
                     _ => error.Message,
                 };

@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -25,5 +24,5 @@ internal static class ModelDependencyFormatter
 
     /// <summary>Describes a missing dependency and the command that adds it.</summary>
     public static string FormatRemedy(NeededInfo needed) =>
-        $"{FormatState(needed)}. Add it: 'weightswarm add {ShellQuoting.Quote(needed.GetReference())}'";
+        $"{FormatState(needed)}. Add it: '{DependencyRemedy.FormatCommand(needed.GetReference(), needed.Hub)}'";
 }

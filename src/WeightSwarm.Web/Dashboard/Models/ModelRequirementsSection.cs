@@ -1,6 +1,5 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -21,7 +20,8 @@ internal static class ModelRequirementsSection
     private static Html Render(NeededInfo needed) => Html.Of($"""
         <li><bdi>{needed.GetReference()}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed)}</span>
         {(needed.IsMissing()
-            ? ShellCommandMarkup.Line($"weightswarm add {ShellQuoting.Quote(needed.GetReference())}") : Html.None)}</li>
+            ? ShellCommandMarkup.Line(DependencyRemedy.FormatCommand(needed.GetReference(), needed.Hub))
+            : Html.None)}</li>
         """);
 
     private static string FormatParts(NeededInfo needed) =>
