@@ -39,6 +39,23 @@ public sealed class FollowRemedyTests
         await WaitUntilAddedAsync(rig, "lab/more");
     }
 
+    [RemedyTheory("follow-missed"), EachSurface]
+    [Trait("takes", "long")]
+    public async Task UnfamiliarLicence_Exclude(Surface surface)
+    {
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await FollowAsync(rig, hub, "--exclude", "*-GGUF");
+        var folder = ModelFolder.Create(rig.Swarm.At("next"), seed: 8, shards: 2, 100_000);
+        hub.Add(new HubRepository("lab/more", folder) { Licence = "llama3.1" });
+        var problem = await rig.WaitForAsync("follow-missed");
+
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.ExcludeFromRule, problem.FindCommand("--exclude"));
+
+        await rig.WaitUntilClearedAsync(problem);
+        Assert.Contains("*-GGUF", $"{await rig.Node.AskAsync("follow")}", StringComparison.OrdinalIgnoreCase);
+    }
+
     [RemedyTheory("dependency-missing"), EachSurface]
     public async Task SkippedDependency_Add(Surface surface)
     {
@@ -52,6 +69,8 @@ public sealed class FollowRemedyTests
         hub.Add(new HubRepository("other/base", ModelFolder.Create(rig.Swarm.At("base"), seed: 8, shards: 1, 100_000)));
         hub.Add(new HubRepository("lab/my-adapter", folder));
         var problem = await rig.WaitForAsync("dependency-missing");
+        var shown = await rig.RunAsync($"{problem.Command.Split(" add ")[0]} show lab/my-adapter");
+        Assert.Contains("--hub", shown.Output, StringComparison.Ordinal);
 
         await rig.ApplyAsync(surface, problem, RemedyActionKind.Add);
 
@@ -98,6 +117,25 @@ public sealed class FollowRemedyTests
         hub.Misbehave = behave;
 
         await rig.ApplyAsync(surface, problem, RemedyActionKind.CheckRules);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyTheory("follow-failing"), EachSurface]
+    [Trait("takes", "long")]
+    public async Task FailingHub_Unfollow(Surface surface)
+    {
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var rig = await RemedyRig.StartWithDiskAsync(hub.Url);
+        await FollowAsync(rig, hub, "--min-likes", "1");
+        hub.Misbehave = request =>
+        {
+            request.Response.StatusCode = 403;
+            return Task.FromResult(true);
+        };
+        var problem = await rig.WaitForAsync("follow-failing");
+
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Unfollow, problem.FindCommand("unfollow"));
 
         await rig.AssertResolvedAsync(problem);
     }

@@ -47,6 +47,42 @@ public sealed class ModelRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
+    [RemedyTheory("models-withdrawn"), EachSurface]
+    [Trait("takes", "long")]
+    public async Task ModelsWithdrawn_ByACurator_Relist(Surface surface)
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
+        var curator = rig.Swarm[1];
+        await rig.Node.AskAsync("network", "curator", "add", curator.Id);
+        await curator.WaitUntilCuratorAsync();
+        await rig.Swarm.DonateAsync(0, "50MB");
+        await rig.Swarm.AddAsync(1, ModelFolder.Create(rig.Swarm.At("other"), seed: 2, shards: 1, 5000), Other);
+        await rig.Swarm.WaitUntilHeldAsync(rig.Node, Other);
+        await curator.AskAsync("withdraw", Other);
+        var problem = await rig.WaitForAsync("models-withdrawn");
+
+        await rig.ApplyAsync(surface, problem, RemedyActionKind.Relist);
+
+        await rig.AssertResolvedAsync(problem);
+    }
+
+    [RemedyTheory("model-at-risk"), EachSurface]
+    [Trait("takes", "long")]
+    public async Task ModelAtRisk_RemovedOnPurpose_Withdraw(Surface surface)
+    {
+        await using var rig = await RemedyRig.StartAsync();
+        await rig.Node.AskAsync("unshare", RemedyRig.Model, "--now", "--yes");
+        ReportedProblem? problem = null;
+        await rig.Swarm.UntilAsync(
+            async () => (problem = (await rig.DiagnoseAsync()).FirstOrDefault(
+                one => one.Command.Contains(" withdraw ", StringComparison.Ordinal))) is not null,
+            "doctor to suggest the withdrawal");
+
+        await rig.ApplyAsync(surface, problem!, RemedyActionKind.Withdraw);
+
+        await rig.WaitUntilClearedAsync(problem!);
+    }
+
     [RemedyFact("model-incomplete")]
     public async Task ModelIncomplete_AddAgain()
     {
