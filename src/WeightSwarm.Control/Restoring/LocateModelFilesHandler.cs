@@ -21,9 +21,9 @@ namespace WeightSwarm.Control.Restoring;
 
 /// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateModelFilesHandler(
-    ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library, ModelHubFinder hubs,
-    IStoredModelSource models, ContentAddressedStore store, StateFolder state, CommitProofProvider proofs)
-    : IControlHandler
+    ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
+    IStoredModelSource models, ContentAddressedStore store, StateFolder state, CommitProofProvider proofs,
+    ModelHubFinder hubs) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
 
