@@ -108,7 +108,12 @@ public sealed class RemoteAccessTests
         using var other = new WebUser(node.Url);
         await user.SignInAsync();
         await other.SignInAsync();
-        var question = await user.PostAsync("/do/limits", ("up", "20 Mb/s"), ("monthly", "1TB"));
+        // A script does not send the form's hidden field, and keeps the documented meaning.
+        await user.PostAsync("/do/limits", ("down", "30 Mb/s"));
+        var saved = (await user.GetAsync("/limits")).Body;
+        Assert.Matches(@"name=""down"" value=""30(\.0+)? MB", saved);
+        Assert.Contains("name=\"ask-unit\"", saved, StringComparison.Ordinal);
+        var question = await user.PostAsync("/do/limits", ("up", "20 Mb/s"), ("monthly", "1TB"), ("ask-unit", "on"));
         Assert.Contains("name=\"up\" value=\"20Mbps\"", question.Body, StringComparison.Ordinal);
         Assert.Contains("name=\"monthly\" value=\"1TB\"", question.Body, StringComparison.Ordinal);
 

@@ -20,6 +20,9 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
 
     private const string Path = "/limits", Unlimited = "unlimited";
 
+    // Only this page's forms send the field. A remote script has a session and an Origin header, as a browser does.
+    private const string AskField = "ask-unit";
+
     public void Map(WebApplication app)
     {
         app.MapPage(Path, (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
@@ -41,7 +44,7 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
         foreach (var name in _rateFields)
         {
             if (AmbiguousRate.Find(form[name]) is not { } rate) continue;
-            if (!form.IsFromLocalScript)
+            if (form.Has(AskField))
                 return DashboardActionResult.Show(RateUnitPage.Render(action, form, name, rate));
             LogAmbiguousRate(rate.Warning);
         }
@@ -77,6 +80,7 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
             <p class="in-force">{TransferActivitySection.DescribeLimits(current.InForce, clock.Time.GetLocalNow())}
             This month: {TrafficFormatter.FormatMonth(current.InForce.Monthly)}.</p>
             {controls.Form("limits", "Save", "weightswarm limits set --up 5MB --monthly 1TB", Html.Of($"""
+                {DashboardActionControls.Hidden(AskField, "on")}
                 <div class="fields">{RenderField("up", "Upload, such as 5 MB/s", up)}
                 {RenderField("down", "Download, such as 20 MB/s", down)}
                 {RenderField("monthly", "Traffic per month, such as 1 TB", monthly)}</div>
@@ -95,6 +99,7 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
         {controls.Form(
             "schedule", "Add to the schedule", "weightswarm limits set --up 500kB --when 'mon-fri 08:00-18:00'",
             Html.Of($"""
+            {DashboardActionControls.Hidden(AskField, "on")}
             <div class="fields">{DashboardActionControls.Field("when", "Times", form["when"], "mon-fri 08:00-18:00")}
             {DashboardActionControls.OptionalField("up", "Upload at these times", form["up"], "unchanged")}
             {DashboardActionControls.OptionalField("down", "Download at these times", form["down"], "unchanged")}</div>

@@ -38,6 +38,23 @@ public sealed class ConfigSetTests : IDisposable
         Assert.Equal(after, Encoding.UTF8.GetString(await File.ReadAllBytesAsync(FilePath)));
     }
 
+    [Theory]
+    [InlineData("limits.upload 20 Mb/s", true)]
+    [InlineData("relay.rate 20mb", true)]
+    [InlineData("limits.upload 20MB/s", false)]
+    public async Task RateThatMayMeanBits_IsSaved_AndEachCommandWarns(string change, bool warns)
+    {
+        await File.WriteAllTextAsync(FilePath, "");
+        CliResult[] results =
+        [
+            await RunAsync($"set {change}"),
+            await RunAsync("show"),
+            await CliRun.ExecuteAsync(["--state", _folder, "config", "check", FilePath]),
+        ];
+        foreach (var result in results)
+            Assert.Equal((0, warns), (result.Code, result.Error.Contains("20Mbps", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task EverySetting_CanBeSetAndUnset_InTheSampleFile()
     {
