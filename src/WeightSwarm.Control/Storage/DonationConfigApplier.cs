@@ -95,13 +95,18 @@ internal sealed partial class DonationConfigApplier(
             var takeOver = DonationActions.TakeOver(found.Marker.QuotaBytes, folder);
             return retry.Or(takeOver.AsButton("Only if the node that used it is gone"));
         }
+        var size = settings.Latest.GetItems(SettingTable.DonationSize.Section)
+            .Where(section => GetPath(section) == path)
+            .Select(section => GetSize(section).Text.Replace(" ", "", StringComparison.Ordinal)).FirstOrDefault();
         var donate = new RemedyAction(
-            RemedyActionKind.Donate, $"donate SIZE {ShellQuoting.Quote(folder)}", "Donate this folder")
+            RemedyActionKind.Donate, $"donate {size ?? "SIZE"} {ShellQuoting.Quote(folder)}", "Donate this folder")
         {
             Subjects = [folder],
+            Value = size ?? "",
         };
         return RemedyList.FromString("Mount the disk, or remove the folder from the configuration")
-            .Or(donate.Suggest(command => $"If the disk is new, run {command}", "If the disk is new"));
+            .Or(donate.Suggest(
+                command => $"If the disk is new, run {command}, or change the configured size", "If the disk is new"));
     }
 
     private string GetFolder(string path) => path.Length == 0 ? ledger.DefaultPath : path;
@@ -192,7 +197,9 @@ internal sealed partial class DonationConfigApplier(
         }
         catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
-            if (GetProblem(path) != e.Message) LogProblem(path, e.Message);
+            // Retrying cannot accept a new disk, and a container's owner may see only the log.
+            var advice = e.Message == AwaitedDisk ? $". {SuggestRemedy(path, AwaitedDisk)}" : "";
+            if (GetProblem(path) != e.Message) LogProblem(path, e.Message + advice);
             _problems[path] = e.Message;
         }
     }

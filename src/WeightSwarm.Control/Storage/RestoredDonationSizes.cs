@@ -21,8 +21,9 @@ internal sealed class RestoredDonationSizes(StoredValues values, Func<string, Do
             var isAsBackedUp = earlier is null && HasQuota(path, quota);
             if (isAsBackedUp) continue;
 
-            var isPastUnknown = backedUp is null && applied is null;
-            var awaitsDisk = quota > 0 || isPastUnknown || earlier is { AwaitsDisk: true };
+            // The default folder is lost with the state folder, so no disk will bring it back.
+            var mayHaveHadDisk = backedUp is null && applied is null && path.Length > 0;
+            var awaitsDisk = quota > 0 || mayHaveHadDisk || earlier is { AwaitsDisk: true };
             values.SizeAtRestore(path).Save(new RestoredFolderSize(Format(size), awaitsDisk));
             // With this record, a missing disk would look as if the owner had taken it back.
             if (awaitsDisk) values.ConfiguredQuota(path).Save(null);

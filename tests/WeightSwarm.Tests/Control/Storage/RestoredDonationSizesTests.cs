@@ -40,4 +40,35 @@ public sealed class RestoredDonationSizesTests
             sizes.ForgetIfChanged("/disk", bytes);
         }
     }
+
+    [Fact]
+    public void Percentage_AwaitsItsDiskUntilItChanges_ExceptInTheDefaultFolder()
+    {
+        using var folder = new TempFolder();
+        using var store = StoreFiles.Open(folder);
+        var sizes = new RestoredDonationSizes(store.Values, _ => null);
+        store.Values.DonationsRestored.Save(true);
+
+        sizes.Record([("/disk", 50u), ("", 50u)]);
+        sizes.ForgetIfChanged("/disk", 50u);
+        Assert.Equal((true, false), (sizes.AwaitsDisk("/disk"), sizes.AwaitsDisk("")));
+        sizes.ForgetIfChanged("/disk", 60u);
+        Assert.Equal((false, false), (sizes.AwaitsDisk("/disk"), sizes.YieldsToDisk("/disk")));
+    }
+
+    [Fact]
+    public void FolderThatWasBeingEmptied_StaysRecordedAsTakenBack()
+    {
+        using var folder = new TempFolder();
+        using var store = StoreFiles.Open(folder);
+        var (values, applied) = (store.Values, new ConfiguredFolderQuota(Guid.NewGuid(), 5));
+        var sizes = new RestoredDonationSizes(values, _ => null);
+        values.ConfiguredQuota("/disk").Save(applied);
+        values.BackedUpQuotas.Save([]);
+        values.DonationsRestored.Save(true);
+
+        sizes.Record([("/disk", 5L)]);
+        Assert.False(sizes.AwaitsDisk("/disk"));
+        Assert.Equal(applied, values.ConfiguredQuota("/disk").Get());
+    }
 }
