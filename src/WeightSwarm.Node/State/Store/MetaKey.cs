@@ -20,12 +20,14 @@ internal sealed class MetaKey
     public static readonly MetaKey DonationDeclined = Key("donation_declined", Kept.AsSetting);
     public static readonly MetaKey Pinned = Prefix("pinned:", Kept.AsSetting);
     public static readonly MetaKey DeclinedHash = Prefix("declined-hash:", Kept.AsSetting);
-    public static readonly MetaKey Unshared = Prefix("unshared:", Kept.AsSetting);
     public static readonly MetaKey PausedUntil = Key("paused_until_ms", Kept.AsDecision);
     public static readonly MetaKey PausedFor = Key("paused_for_ms", Kept.AsDecision);
     public static readonly MetaKey FindableNode = Key("findable_node", Kept.AsDecision);
     public static readonly MetaKey Housemates = Key("housemates", Kept.AsDecision);
     public static readonly MetaKey HostNames = Prefix("host_names.", Kept.AsDecision);
+
+    // On an intact node, an old list would share a model again, or give up copies that were added since.
+    public static readonly MetaKey Unshared = Prefix("unshared:", Kept.AsDecision);
 
     // The configuration that has been applied, and must not undo a later command.
     public static readonly MetaKey ConfiguredInvite = Prefix("configured-invite:", Kept.AsDecision);
