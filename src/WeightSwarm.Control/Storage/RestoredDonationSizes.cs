@@ -1,4 +1,5 @@
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Control.Storage;
 
@@ -21,8 +22,9 @@ internal sealed class RestoredDonationSizes(StoredValues values, Func<string, Do
             var isAsBackedUp = earlier is null && HasQuota(path, quota);
             if (isAsBackedUp) continue;
 
-            // The default folder is lost with the state folder, so no disk will bring it back.
-            var mayHaveHadDisk = backedUp is null && applied is null && path.Length > 0;
+            // The default folder is lost with the state folder, except in a container, where it is another volume.
+            var isInStateFolder = path.Length == 0 && !ContainerEnvironment.IsCurrent;
+            var mayHaveHadDisk = backedUp is null && applied is null && !isInStateFolder;
             var awaitsDisk = quota > 0 || mayHaveHadDisk || earlier is { AwaitsDisk: true };
             values.SizeAtRestore(path).Save(new RestoredFolderSize(Format(size), awaitsDisk));
             // With this record, a missing disk would look as if the owner had taken it back.
