@@ -62,7 +62,11 @@ public sealed class SwarmSnapshot(SwarmCore core) : SwarmStatus(core)
         {
             RelayedPeers = Peers.Where(peer => peer.IsRelayed).Select(peer => peer.Peer),
         };
-        return new PeerReachability(view, connectivity, now) { AwakeMs = awakeMs };
+        return new PeerReachability(view, connectivity, now)
+        {
+            AwakeMs = awakeMs,
+            HaveOthersStopped = Peers.IsEmpty && view.Nodes.Keys.All(id => id == Self || _stopped.ContainsKey(id)),
+        };
     }
 
     private SwarmView MarkStoppedNodesAbsent(SwarmView view)

@@ -28,6 +28,8 @@ public sealed class CleanStopTests : IDisposable
             Stop(stopped);
             _world.RunFor(3 * Second);
             Assert.Equal(0, CountShowingOnline(stopped));
+            var observer = _world.Nodes[0];
+            Assert.Equal(nodes == 2, observer.Core.GetReachability(observer.Now)!.HaveOthersStopped);
 
             _world.Start(stopped, 0);
             _world.RunFor(5 * Second);

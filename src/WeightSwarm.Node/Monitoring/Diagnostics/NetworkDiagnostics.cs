@@ -220,6 +220,9 @@ public sealed class NetworkDiagnostics(
                 "", "No other node can be reached, but their machines are often off for this long",
                 "No action is needed");
         var isPartial = reach.Connectivity.HasPeers && others.Exists(node => reach.IsOnline(node.Id));
+        RemedyList check = reach.HaveOthersStopped
+            ? $"WeightSwarm was stopped on {ObstacleFormatter.FormatNames(reach.View, others)}: have it started again"
+            : "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off";
         return new Diagnostic(
             isPartial ? DiagnosticKinds.NobodyOnline with { Brief = "no node with open ports is online" }
                 : DiagnosticKinds.NobodyOnline, "",
@@ -227,8 +230,7 @@ public sealed class NetworkDiagnostics(
             : others.Count == 1 ? "The other node cannot be reached"
             : $"None of the {others.Count} other nodes can be reached")
             + FormatMembers("Offline", reach.View, others.Select(node => node.Id).Where(id => !reach.IsOnline(id))),
-            RemedyList.FromString(
-                    "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off")
+            check
                 .Or(Rejoin.Suggest(
                     command => $"or ask someone for a new invite and run {command}",
                     "If their addresses changed"), "; ")

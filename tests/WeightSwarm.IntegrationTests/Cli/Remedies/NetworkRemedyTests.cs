@@ -162,8 +162,9 @@ public sealed class NetworkRemedyTests
     public async Task NobodyOnline_JoinWithNewInvite(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2);
-        // Both get new ports, so neither can find the other.
-        await Task.WhenAll(rig.Swarm.Nodes.Select(node => node.StopAsync()));
+        // Both get new ports, so neither can find the other. The member stops first, and so gets no stop notice.
+        await rig.Swarm[1].StopAsync();
+        await rig.Swarm[0].StopAsync();
         await Task.WhenAll(rig.Swarm.Nodes.Select(node => node.RestartAsync()));
         rig.State = rig.Swarm[1].State;
         var problem = await rig.WaitForAsync("nobody-online");

@@ -44,6 +44,9 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     /// <summary>How long this node has been running since it last started or woke up, in milliseconds.</summary>
     public long AwakeMs { get; init; } = long.MaxValue;
 
+    /// <summary>Whether every other member has recently announced its own shutdown.</summary>
+    public bool HaveOthersStopped { get; init; }
+
     /// <summary>Whether this node can use a relay that is online.</summary>
     public bool IsRelayAvailable => connectivity.GetPaths(view.Self).HasFlag(ConnectivityFlags.Relayed);
 
@@ -55,12 +58,13 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         new(view, new NodeConnectivity(view, [], view.Nodes.Keys), now);
 
     /// <summary>Returns the same snapshot with an amended view, such as one with fewer models.</summary>
-    public PeerReachability WithView(SwarmView amended) => new(amended, connectivity, now) { AwakeMs = AwakeMs };
+    public PeerReachability WithView(SwarmView amended) =>
+        new(amended, connectivity, now) { AwakeMs = AwakeMs, HaveOthersStopped = HaveOthersStopped };
 
     /// <inheritdoc cref="NodeConnectivity.ForModel"/>
     internal PeerReachability ForModel(CatalogueEntry model) =>
         connectivity.ForModel(model) is var own && own == connectivity ? this
-        : new(view, own, now) { AwakeMs = AwakeMs };
+        : new(view, own, now) { AwakeMs = AwakeMs, HaveOthersStopped = HaveOthersStopped };
 
     /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
     public PeerReachability WithReturned(Func<NodeView, bool> isBack)
