@@ -24,4 +24,16 @@ public static class DiagnosticGrouper
             else items.Add([diagnostic]);
         return items;
     }
+
+    /// <summary>Returns a sentence for each problem of a group. A shared cause is given only the first time.</summary>
+    public static IEnumerable<string> Describe(IEnumerable<TroubleInfo> group)
+    {
+        HashSet<string> causes = [];
+        foreach (var text in group.Select(problem => problem.Text))
+        {
+            var start = text.IndexOf(", because ", StringComparison.Ordinal);
+            var isRepeated = start >= 0 && !causes.Add(text[start..]);
+            yield return $"{(isRepeated ? text[..start] : text)}.";
+        }
+    }
 }

@@ -1,3 +1,5 @@
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Replies;
@@ -12,9 +14,9 @@ public static class LocalHoldingFormatter
     /// <summary>Says in full sentences how many models a node keeps alive, and how many it cannot.</summary>
     public static string Summarise(StatusReply node, bool showsSize)
     {
+        if (node.ModelsHeld == 0) return DescribeEmpty(node);
         var unusable = node.Unusable ?? new UnusableHoldings();
-        var alive = node.ModelsHeld - Math.Min(node.ModelsHeld, unusable.Unavailable + unusable.Lost);
-        var bytes = node.BytesHeld - Math.Min(node.BytesHeld, unusable.Bytes);
+        var (alive, bytes) = CountUsable(node);
         var size = showsSize ? $", {ByteSize.FormatCompact(bytes)}" : "";
         List<string> sentences = [];
         if (alive > 0) sentences.Add($"You keep {Plural.Format(alive, "model")} alive{size}.");
@@ -24,5 +26,28 @@ public static class LocalHoldingFormatter
         // The numbers of last copies include the remains of unusable models.
         if (alive == node.ModelsHeld) sentences.Add(LastReplicaWarningFormatter.Format(node));
         return string.Join(' ', sentences).TrimEnd();
+    }
+
+    /// <summary>Counts the models that a node holds, except those that are lost or on a missing disk.</summary>
+    public static (uint Models, ulong Bytes) CountUsable(StatusReply node)
+    {
+        var unusable = node.Unusable ?? new UnusableHoldings();
+        return (node.ModelsHeld - Math.Min(node.ModelsHeld, unusable.Unavailable + unusable.Lost),
+            node.BytesHeld - Math.Min(node.BytesHeld, unusable.Bytes));
+    }
+
+    /// <summary>Whether the node has donated folders, and can read none of them.</summary>
+    public static bool AreAllDisksMissing(StatusReply node) =>
+        node.Donations.Count > 0 && node.Donations.All(donation => donation.GetState() == DonationState.Away);
+
+    private static string DescribeEmpty(StatusReply node)
+    {
+        var state = node.Unlisted.Count == 0 ? "This node stores no models." : "This node stores no catalogued models.";
+        var hasSpace = node.Donations.Any(donation => donation.GetState() == DonationState.Present
+            && donation.UsedBytes < donation.QuotaBytes && donation.VolumeFreeBytes > donation.ReserveBytes);
+        var isCounted = node.Network is { CharterKnown: true }
+            && !node.Troubles.Any(problem => problem.Name == DiagnosticKinds.NotCounted.Name);
+        var canFetch = hasSpace && isCounted && node.Paused.Count == 0;
+        return canFetch ? $"{state} It fetches copies automatically when the network needs them." : state;
     }
 }

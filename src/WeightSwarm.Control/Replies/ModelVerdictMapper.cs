@@ -27,6 +27,8 @@ public static class ModelVerdictMapper
     {
         var (condition, obstacle) = (model.GetCondition(), model.GetObstacle());
         if (obstacle.Length == 0 || condition == ModelCondition.Checking) return null;
+        // The sentence about a model that cannot be restored already names its holders.
+        if (model.SlicesUnreachable > 0 && model.WantedByNobody.Length == 0) return null;
         if (model.WantedByNobody.Length == 0)
             return condition == ModelCondition.AtTarget ? null : $"Copies are missing: {obstacle}";
         return model.NextCopy is null ? $"No node is making another copy: {obstacle}"

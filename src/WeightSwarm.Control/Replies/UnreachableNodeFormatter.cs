@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using ModelHealth = WeightSwarm.V1.ModelHealth;
@@ -37,6 +38,8 @@ public static class UnreachableNodeFormatter
     public static string? ExplainUnrestorable(ModelHealth model)
     {
         if (model.SlicesUnreachable == 0) return null;
+        if (model.GetCondition() == ModelCondition.DiskMissing && model.GetObstacle() is { Length: > 0 } obstacle)
+            return $"cannot be restored here now, because {obstacle}";
         var parts = model.SlicesUnreachable == model.Slices ? ""
             : $" for {model.SlicesUnreachable} of its {model.Slices} parts";
         var holders = model.UnreachableHolders.Select(holder => $"{Describe(holder)}: " + holder.Reason switch
@@ -49,6 +52,10 @@ public static class UnreachableNodeFormatter
         return $"cannot be restored here now, because no copy can be reached{parts} " +
             $"({SentenceFormatter.JoinFirst([.. holders])})";
     }
+
+    /// <summary>Returns the ids of the holders that are online, but have the model on a missing disk.</summary>
+    public static IReadOnlyList<string> ListWithMissingDisk(ModelHealth model) =>
+        [.. model.UnreachableHolders.Where(holder => holder.Reason == DiskMissing).Select(holder => holder.NodeId)];
 
     internal static UnreachableHolder Map((NodeId Node, UnreachableReason Reason) holder, SwarmView view) => new()
     {

@@ -58,13 +58,14 @@ internal sealed class OverviewPage(
     {
         var (node, now) = (data.Node, data.Now);
         var models = new HealthReply { Models = { data.Models.Select(row => row.Health).OfType<ModelHealth>() } };
+        var hasModel = data.Models.Any(row => ModelList.IsCatalogued(row.Model));
         // The status lists jobs among the fetches.
         var jobs = data.Jobs.Where(job => job.EndedMs == 0).Select(job => (job.Model, job.Revision));
         var fetches = node.Fetches.Where(fetch => !jobs.Contains((fetch.Name, fetch.Revision))).ToList();
         return new DashboardPage(OverviewHeadlineSection.GetTitle(node), Html.Of($"""
             {(node.Network is null ? Html.None : QuickControlsSection.Render(node, controls))}
             {OverviewHeadlineSection.Render(node, controls, now)}
-            {GettingStartedSection.Render(node, data.IsDonationUndecided, controls)}
+            {GettingStartedSection.Render(node, data.IsDonationUndecided, hasModel, controls)}
             {(node.Network is null ? Html.None : Html.Of($"""
                 <div class="columns">
                 {RenderModels(data, controls)}
@@ -80,7 +81,7 @@ internal sealed class OverviewPage(
                 </div>
                 <div class="cards" id="reports">
                 {RenderContribution(node, data.Uploaded, now)}
-                {VerificationSection.Render(models, node.Reads, data.IsTestRestoreRunning, controls, now)}
+                {VerificationSection.Render(models, node, data.IsTestRestoreRunning, controls, now)}
                 </div>
                 """))}{RenderUnlisted(node.Unlisted, node.Network is not null, controls, now)}
             """))
@@ -124,10 +125,12 @@ internal sealed class OverviewPage(
     private static Html RenderContribution(StatusReply node, UploadTotal uploaded, DateTimeOffset now)
     {
         var since = DateTimeOffset.FromUnixTimeMilliseconds(uploaded.SinceMs).ToOffset(now.Offset);
+        var (models, bytes) = LocalHoldingFormatter.CountUsable(node);
         return Html.Card("given", "Your contribution", "given", $"""
             <p class="figure">{ByteSize.Format((ulong)Math.Max(0, uploaded.Bytes))} <span>uploaded</span></p>
-            <p>You hold {Plural.Format(node.ModelsHeld, "model")} for the network
-            ({ByteSize.Format(node.BytesHeld)}).</p>
+            {(models == 0 ? Html.None : Html.Of($"""
+                <p>You hold {Plural.Format(models, "model")} for the network ({ByteSize.Format(bytes)}).</p>
+                """))}
             <p class="small">Counted since {since.ToString("d MMMM yyyy", CultureInfo.InvariantCulture)}.</p>
             """);
     }

@@ -76,7 +76,7 @@ internal static class DiagnosticReport
             text.Hanging(start, Capitalise(group[0].Brief));
             start = indent;
         }
-        text.Hanging(start, string.Join(' ', group.Select(diagnostic => $"{diagnostic.Text}.")));
+        text.Hanging(start, string.Join(' ', DiagnosticGrouper.Describe(group)));
         if (group[0].Remedy.Length > 0) text.Hanging(indent, $"{group[0].Remedy}.");
         if (now is null) return;
         foreach (var diagnostic in group)

@@ -20,7 +20,8 @@ internal static class StatusSummaryPrinter
         DiagnosticReport.WriteActionable(text, diagnostics, now: null);
         text.Line();
         var check = reply.DescribeCheck();
-        if (check is null || reply.ModelsHeld > 0) text.Hanging("", FormatStored(reply));
+        if (check is null || reply.ModelsHeld > 0)
+            text.Hanging("", LocalHoldingFormatter.Summarise(reply, showsSize: true));
         if (check is not null) text.Hanging("", $"{check}.");
         if (reply.Unlisted.Count > 0) text.Hanging("", UncataloguedModelHints.Summarise((uint)reply.Unlisted.Count));
         text.Line();
@@ -86,15 +87,6 @@ internal static class StatusSummaryPrinter
             $"received since startup (DHT {dht}, messages and checks {gossip})";
     }
 
-    private static string FormatStored(StatusReply reply)
-    {
-        if (reply.ModelsHeld == 0)
-            return (reply.Unlisted.Count == 0
-                ? "This node stores no models yet." : "This node stores no catalogued models.")
-                + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
-        return LocalHoldingFormatter.Summarise(reply, showsSize: true);
-    }
-
     private static string FormatDisk(StatusReply reply)
     {
         if (reply is { Donations.Count: 0, ModelsHeld: 0, Gateway: not null }) return "a gateway needs no donation";
@@ -103,6 +95,8 @@ internal static class StatusSummaryPrinter
                 : "nothing donated; only your own files are shared";
         var donated = Sum(donation => donation.QuotaBytes);
         var used = Sum(donation => donation.UsedBytes);
+        if (LocalHoldingFormatter.AreAllDisksMissing(reply))
+            return $"{ByteSize.FormatCompact(donated)} donated, currently unavailable";
         var unavailable = reply.Donations.Count(donation => donation.GetState() != DonationState.Present);
         if (unavailable == reply.Donations.Count)
             return $"{ByteSize.FormatCompact(donated)} donated, currently not accepting new data";

@@ -20,7 +20,7 @@ internal static class ModelRiskMessages
     {
         const string NoRepair = "and no node is making another";
         const string NoCopy = "no node has a copy that can be relied on";
-        var names = SentenceFormatter.JoinFirst([.. models.Select(model => model.Entry.Model)]);
+        var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => model.Entry.Model)]);
         var (isOne, state) = (models.Count == 1, $"{names} {DescribeState(condition, models.Count)}");
         var left = models.All(model => model.Leaving == model.Counted) ? "none" : "too few";
         return condition switch

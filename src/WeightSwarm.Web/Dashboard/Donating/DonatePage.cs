@@ -1,9 +1,11 @@
 using Microsoft.AspNetCore.Builder;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -15,7 +17,7 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 /// <summary>Serves /donate, and handles the forms that donate disk space or take it back.</summary>
 internal sealed class DonatePage(
     DonatedSpaceHandler donations, DonationLedger ledger, DonatableFolderFinder folders, HandoverDiagnostics handovers,
-    DiagnosticCollector diagnostics) : IHttpRouteProvider
+    DiagnosticCollector diagnostics, SwarmHandle swarm) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
@@ -27,8 +29,7 @@ internal sealed class DonatePage(
             Task.FromResult(DonationReviewPage.RenderTakeOver(form.GetExact("path"), form["size"])));
         MapReview(app, "review-donation", DonationReviewPage.RenderDonation);
         MapReview(app, "review-take-over", DonationReviewPage.RenderTakeOver);
-        MapReview(app, "review-take-back", (path, _) =>
-            IsAway(path) ? DonationReviewPage.RenderForget(path) : DonationReviewPage.RenderStop(path));
+        app.MapAction("review-take-back", ReviewTakeBackAsync);
     }
 
     /// <summary>Registers a page about a remedy's folder and size. Without a folder, the owner chooses one.</summary>
@@ -101,12 +102,35 @@ internal sealed class DonatePage(
     private Task<DashboardActionResult> TakeOverAsync(FormValues form, CancellationToken cancellation) =>
         ChangeAsync(form, new DonateRequest(ReadRequest(form)) { TakeOver = true }, cancellation);
 
+    private async Task<DashboardActionResult> ReviewTakeBackAsync(FormValues form, CancellationToken cancellation)
+    {
+        var path = form.GetExact(RemedyMarkup.SubjectField);
+        if (path.Length == 0) return DashboardActionResult.Redirect("/donate");
+        return IsAway(path) ? await ReviewForgetAsync(path, cancellation)
+            : DashboardActionResult.Show(DonationReviewPage.RenderStop(path));
+    }
+
+    private async Task<DashboardActionResult> ReviewForgetAsync(string path, CancellationToken cancellation)
+    {
+        List<string> lost = [];
+        // The view does not say which of several missing disks a slice is on.
+        var isOnlyMissingDisk = ledger.GetStatus().Count(status => status.State == DonationState.Away) == 1;
+        if (isOnlyMissingDisk && await swarm.GetSnapshotAsync(cancellation) is { View: { } view })
+            lost.AddRange(view.Models.Where(model => NeedsMissingDisk(model, view.Self))
+                .Select(model => model.Entry.Model).Distinct().Order(StringComparer.Ordinal));
+        return DashboardActionResult.Show(DonationReviewPage.RenderForget(path, lost));
+    }
+
+    private static bool NeedsMissingDisk(ModelView model, NodeId self) =>
+        model.Holders.Where(holder => holder.Node == self).SelectMany(holder => holder.Unavailable.Slices)
+            .Any(slice => !model.Holders.Any(holder => holder.Node != self && holder.Verified.Contains(slice)));
+
     private Task<DashboardActionResult> TakeBackAsync(FormValues form, CancellationToken cancellation)
     {
         var path = form.GetExact("path");
         // The same request forgets a missing disk, which the owner has not been asked about.
         return IsAway(path) && !form.IsFromLocalScript
-            ? Task.FromResult(DashboardActionResult.Show(DonationReviewPage.RenderForget(path)))
+            ? ReviewForgetAsync(path, cancellation)
             : ChangeAsync(form, new DonateRequest { Path = path }, cancellation);
     }
 

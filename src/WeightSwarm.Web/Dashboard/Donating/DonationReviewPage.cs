@@ -1,3 +1,4 @@
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Web.Dashboard.Markup;
 
 namespace WeightSwarm.Web.Dashboard.Donating;
@@ -5,6 +6,8 @@ namespace WeightSwarm.Web.Dashboard.Donating;
 /// <summary>Renders the pages that ask before a donated folder is changed.</summary>
 internal static class DonationReviewPage
 {
+    private const int MaxNamed = 20;
+
     /// <summary>Renders a question with one form, which posts <paramref name="body"/> to the route.</summary>
     public static DashboardPage Render(string question, string route, string label, Html body) =>
         new(label, Html.Of($"""
@@ -34,9 +37,12 @@ internal static class DonationReviewPage
             been checked. If nobody can take them, they stay, and you choose what to do.</p>
             """));
 
-    public static DashboardPage RenderForget(string path) =>
+    public static DashboardPage RenderForget(string path, IReadOnlyList<string> lost) =>
         Render("Forget this disk?", "forget-disk", "Forget this disk", Html.Of($"""
             {RenderFolder(path)}
+            {(lost.Count == 0 ? Html.None : Html.Of($"""
+                <p class="loss"><bdi>{SentenceFormatter.JoinWithAnd(lost, MaxNamed)}</bdi> would then be lost.</p>
+                """))}
             <p>The copies on it stop counting, and a model that has no other copy is reported as lost. No file is
             deleted: if the disk comes back, donate the folder again to serve its models.</p>
             """));

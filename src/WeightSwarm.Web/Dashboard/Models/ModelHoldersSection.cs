@@ -16,7 +16,7 @@ internal static class ModelHoldersSection
         Html.Card("holders", "Who holds which part", "holders", $"""
         {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceFormatter.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
             <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
-            <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self))}</ul>
+            <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self, health))}</ul>
             {RenderTotal(why)}{RenderUnreachable(health)}
             {RenderLegend()}
             """))}
@@ -36,31 +36,35 @@ internal static class ModelHoldersSection
         }
     }
 
-    private static Html Render(FailureDomainNodeGroup place, WhyReply why, ShowReply show, string self) => Html.Of($"""
+    private static Html Render(
+        FailureDomainNodeGroup place, WhyReply why, ShowReply show, string self, ModelHealth? health) => Html.Of($"""
         <li data-key="{place.Nodes[0].ToString()}"><h3><bdi>{place.Name}</bdi></h3><ul>{Html.Each(place.Nodes, node =>
         {
             var id = node.ToString();
             var row = ModelSliceStateBar.FromWhyReply(why, id, id == self);
             var holder = show.Holders.FirstOrDefault(holder => holder.NodeId == id);
             var name = why.Slices.SelectMany(slice => slice.Copies).FirstOrDefault(copy => copy.NodeId == id)?.NodeName;
-            var who = id == self ? "this node" : NodeName.Format(name ?? "", node.ShortId);
+            var who = id == self ? "this node" : NodeName.Format(name ?? "", id);
             return Html.Of($"""
                 <li class="holder" data-key="{id}"><span class="who">{who}</span>
                 {RenderStrip(row, row.Describe())}
-                <span class="small">{DescribeHolder(row, holder, why, id)}</span></li>
+                <span class="small">{DescribeHolder(row, holder, why, id, health)}</span></li>
                 """);
         })}</ul></li>
         """);
 
-    private static string DescribeHolder(ModelSliceStateBar row, HolderInfo? holder, WhyReply why, string node)
+    private static string DescribeHolder(
+        ModelSliceStateBar row, HolderInfo? holder, WhyReply why, string node, ModelHealth? health)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"
             : $"{row.Held} of {Plural.Format(row.Kinds.Length, "part")}";
         var reason = why.Slices.SelectMany(slice => slice.Copies)
             .FirstOrDefault(copy => copy.NodeId == node && copy is { Counted: false, Claim: false })?.Reason;
+        var counted = reason is null ? "still counted" : "no longer counted";
+        if (health is not null && UnreachableNodeFormatter.ListWithMissingDisk(health).Contains(node))
+            return $"{has}; disk missing, {counted}";
         if (holder is { Online: false })
-            return $"{has}; offline for {DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
-                + (reason is null ? "still counted" : "no longer counted");
+            return $"{has}; offline for {DurationFormatter.Format(TimeSpan.FromSeconds(holder.AbsentS))}, {counted}";
         return reason is null ? has : $"{has}; not counted: {reason}";
     }
 

@@ -5,6 +5,7 @@ using WeightSwarm.Control.Models;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -44,6 +45,10 @@ internal sealed class ModelPage(
         var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
+        var isLost = copies?.GetCondition() == ModelCondition.Lost;
+        var hasSource = !isLost && copies?.GetCondition() != ModelCondition.DiskMissing;
+        // Some files of a lost model may be within the parts that are left.
+        var linksFiles = controls.IsOwner && (hasSource || show.Holders.Any(holder => holder.Online));
         var withdrawal = controls.IsOwner ? await withdrawals.RenderCardAsync(shown, cancellation) : Html.None;
         return new DashboardPage(name, Html.Of($"""
             <link rel="stylesheet" href="{DashboardAssets.GetUrl("model.css")}">
@@ -51,14 +56,14 @@ internal sealed class ModelPage(
             {Html.Each(ModelWarnings.ListOthers(named), other => Html.Of($"<p>Note: {other}.</p>"))}
             {ModelHoldersSection.Render(why, show, places, view.Self.ToString(), copies)}
             <div class="cards">
-            {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), controls)}
-            {RenderDownload(show, link == id ? handle : link, link, controls)}
-            {RenderFiles(show, link, controls)}
+            {RenderLocalCopy(show.Model, handle, stopSharing.FindRule(found.Entry), hasSource, controls)}
+            {(hasSource ? RenderDownload(show, link == id ? handle : link, link, controls) : Html.None)}
+            {RenderFiles(show, link, linksFiles)}
             {(copies is null ? Html.None : ReplicaCountHistorySection.Render(
                 [.. store.CopyHistory.GetHistory(found.Entry.ModelId)
                     .Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
-            {ModelRequirementsSection.Render(show)}
+            {(isLost ? Html.None : ModelRequirementsSection.Render(show))}
             {ModelProvenanceSection.Render(
                 show, show.ProofKept ? proofs.GetOrStartCheck(commit) : null, copies?.Origin, now)}
             {withdrawal}
@@ -71,8 +76,10 @@ internal sealed class ModelPage(
     /// <paramref name="removalRule"/> is the number of the rule that stops this node from fetching it again.
     /// </summary>
     private static Html RenderLocalCopy(
-        ModelInfo model, string name, int? removalRule, DashboardActionControls controls)
+        ModelInfo model, string name, int? removalRule, bool canPin, DashboardActionControls controls)
     {
+        var canRemove = model.SlicesHeld > 0 || model.Pinned;
+        if (!canPin && !canRemove && removalRule is null) return Html.None;
         var id = DashboardActionControls.Hidden("model", model.InfoHashV2);
         return Html.Card("local", "On this node", "local", $"""
             {(removalRule is { } rule ? Html.Of($"""
@@ -82,11 +89,11 @@ internal sealed class ModelPage(
                 """) : model.Pinned ? Html.Of($"""
                 <p>Pinned: this node keeps a complete copy. Unpinning deletes nothing.</p>
                 {controls.Form("unpin", "Unpin", $"weightswarm unpin {ShellQuoting.Quote(name)}", id)}
-                """) : Html.Of($"""
+                """) : !canPin ? Html.None : Html.Of($"""
                 <p>Pin it to keep a whole copy here, however many other nodes have one.</p>
                 {controls.Form("pin", "Pin", $"weightswarm pin {ShellQuoting.Quote(name)}", id)}
                 """))}
-            {(model.SlicesHeld > 0 || model.Pinned ? ModelList.RenderRemoveButton(model, controls) : Html.None)}
+            {(canRemove ? ModelList.RenderRemoveButton(model, controls) : Html.None)}
             """);
     }
 
@@ -105,7 +112,7 @@ internal sealed class ModelPage(
             """))}
         """);
 
-    private static Html RenderFiles(ShowReply show, string link, DashboardActionControls controls) =>
+    private static Html RenderFiles(ShowReply show, string link, bool linksFiles) =>
         Html.Card("files", "Files", "", $"""
         <p class="small">{Plural.Format(show.Model.Files, "file")}, {ByteSize.Format(show.Model.Bytes)}</p>
         {(show.Files.Count == 0 ? Html.Of($"<p>No reachable node currently has the file list.</p>") : Html.Of($"""
@@ -113,7 +120,7 @@ internal sealed class ModelPage(
             <table><thead><tr><th scope="col">File</th><th scope="col">Size</th></tr></thead><tbody>{Html.Each(
                 show.Files.OrderByDescending(file => file.Bytes).Take(MaxFiles),
                 file => Html.Of($"""
-                    <tr><td><bdi>{(!controls.IsOwner ? Html.Of($"{file.Path}") : Html.Of($"""
+                    <tr><td><bdi>{(!linksFiles ? Html.Of($"{file.Path}") : Html.Of($"""
                         <a href="{ModelDownloadEndpoint.GetFileUrl(link, file.Path)}">{file.Path}</a>
                         """))}</bdi></td><td>{ByteSize.Format(file.Bytes)}</td></tr>
                     """))}</tbody></table>

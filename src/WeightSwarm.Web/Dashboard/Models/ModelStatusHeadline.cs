@@ -31,7 +31,8 @@ internal static class ModelStatusHeadline
                 : Html.Of($"<p>{ShellCommandMarkup.Inline(string.Join(". ", health.CommitNotes))}.</p>"))}
             {RenderRemedy(health, controls)}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
-                health is { Counted: > 0 } ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
+                health is { Counted: > 0, SlicesUnreachable: 0 }
+                    ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
             </section>
             """);
     }
@@ -50,6 +51,8 @@ internal static class ModelStatusHeadline
 
     private static string DescribeHealth(ModelHealth health)
     {
+        var unrestorable = UnreachableNodeFormatter.ExplainUnrestorable(health);
+        if (health.GetCondition() == ModelCondition.DiskMissing) return $"This model {unrestorable}.";
         var (counted, wanted) = (health.Counted, health.TargetCopies);
         var state = health.GetCondition() switch
         {
@@ -57,14 +60,13 @@ internal static class ModelStatusHeadline
                 $"Its latest commit is not safe. The weights have {counted} of {wanted} copies.",
             ModelCondition.Lost => "This model is lost: some of its data has no usable copy left.",
             ModelCondition.Checking => "It is being checked on a node's disks, and counts once it is verified.",
-            ModelCondition.DiskMissing => "Some of its data is only on a missing disk.",
             ModelCondition.Uncounted => "A copy exists, but does not count.",
             ModelCondition.LastCopy => "Only one copy is left.",
             ModelCondition.AtTarget =>
                 wanted == 1 ? "The target is one copy, and it exists." : $"The target of {wanted} copies is met.",
             _ => $"{counted} of {wanted} copies exist.",
         };
-        if (counted > 0 && health.GetCondition() != ModelCondition.DiskMissing)
+        if (counted > 0)
             state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
                 : health.Online == 0 ? " None is online."
                 : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
@@ -75,7 +77,7 @@ internal static class ModelStatusHeadline
             : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
             : health.DescribeObstacle() is { } obstacle ? $" {obstacle}." : "";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
-            + (UnreachableNodeFormatter.ExplainUnrestorable(health) is { } why ? $" It {why}." : "");
+            + (unrestorable is null ? "" : $" It {unrestorable}.");
     }
 
     private static string DescribeLocalShare(ModelInfo model) =>

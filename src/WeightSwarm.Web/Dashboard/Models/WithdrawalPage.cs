@@ -17,16 +17,19 @@ internal static class WithdrawalPage
 
     public static DashboardPage RenderPreview(List<WithdrawReply> previews, List<string> subjects) =>
         ConfirmationPage.Render(
-            $"Withdraw {(previews is [var only] ? GetName(only) : Plural.Format(previews.Count, "model"))}?",
-            Html.Each(previews, one => Html.Of($"<h3><bdi>{GetName(one)}</bdi></h3>{RenderEffects(one)}")),
+            $"Withdraw {(previews is [var only] ? only.Name : Plural.Format(previews.Count, "model"))}?",
+            Html.Each(previews, one => Html.Of($"""
+                {(previews.Count == 1 ? Html.None : Html.Of($"<h3><bdi>{one.Name}</bdi></h3>"))}
+                {RenderRevision(one)}{RenderEffects(one)}
+                """)),
             "withdraw", "Withdraw from the catalogue", ConfirmationPage.RenderSubjects(subjects));
 
     public static DashboardPage RenderOutcome(List<WithdrawReply> replies, bool isFounder, Func<string, bool> isHere) =>
         new("Withdrawn", Html.Of($"""
             <h1 class="title">Withdrawn</h1>
             <div class="stack">{Html.Each(replies, reply => Html.Of($"""
-                <div class="card"><h2><bdi>{GetName(reply)}</bdi></h2>
-                {RenderEffects(reply)}
+                <div class="card"><h2><bdi>{reply.Name}</bdi></h2>
+                {RenderRevision(reply)}{RenderEffects(reply)}
                 {(reply.OnlyCommit || !isHere(reply.InfoHashV2) ? Html.None : DashboardActionControls.Owner.Form(
                     "review-removal", "Remove from this node…", command: "",
                     DashboardActionControls.Hidden("model", reply.InfoHashV2)))}
@@ -61,6 +64,7 @@ internal static class WithdrawalPage
     private static Html RenderButton(string action, string label, List<string> subjects) =>
         DashboardActionControls.Owner.Form(action, label, command: "", ConfirmationPage.RenderSubjects(subjects));
 
-    private static string GetName(WithdrawReply reply) =>
-        $"{reply.Name}@{(ModelName.IsCommit(reply.Revision) ? reply.Revision[..12] : reply.Revision)}";
+    private static Html RenderRevision(WithdrawReply reply) => Html.Of($"""
+        <p class="small">Revision {(ModelName.IsCommit(reply.Revision) ? reply.Revision[..12] : reply.Revision)}</p>
+        """);
 }

@@ -30,10 +30,12 @@ internal static class DonatedSpaceSection
     private static Html Render(DonationInfo donation, DashboardActionControls controls)
     {
         var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
+        var isMissing = donation.GetState() == DonationState.Away;
+        var usage = isMissing ? "unavailable" : $"{ByteSize.Format(used)} used";
         return Html.Of($"""
             <div class="disk" data-key="{donation.Path}">
-            <p class="figure">{ByteSize.Format(quota)} <span>donated, {ByteSize.Format(used)} used</span></p>
-            {RenderBar(used, quota)}
+            <p class="figure">{ByteSize.Format(quota)} <span>donated, {usage}</span></p>
+            {(isMissing ? Html.None : RenderBar(used, quota))}
             <p class="path"><bdi>{donation.Path}</bdi></p>
             <p class="small">{DescribeState(donation)}</p>
             {RenderHandover(donation, controls)}

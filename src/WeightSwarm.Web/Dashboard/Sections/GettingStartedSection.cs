@@ -7,7 +7,8 @@ namespace WeightSwarm.Web.Dashboard.Sections;
 /// <summary>Renders the first steps, until the node has a network and space has been donated or declined.</summary>
 internal static class GettingStartedSection
 {
-    public static Html Render(StatusReply node, bool isDonationUndecided, DashboardActionControls controls) =>
+    public static Html Render(
+        StatusReply node, bool isDonationUndecided, bool hasModel, DashboardActionControls controls) =>
         node.Network is not null && !isDonationUndecided ? Html.None : Html.Of($"""
         <section class="begin" aria-label="Getting started">
         <ol class="cards">
@@ -18,6 +19,7 @@ internal static class GettingStartedSection
         {RenderDonation(node, isDonationUndecided, controls)}</li>
         <li class="card"><h2>3. Add a model</h2>
         <p>Any openly released model, from Hugging Face or from a local folder.</p>
+        {(hasModel ? Html.Of($"<p class=\"done\">The network has its first model.</p>") : Html.None)}
         {(controls.IsOwner && node.Network is null
             ? Html.Of($"<p class=\"small\">The form appears here once the node has a network.</p>")
             : controls.Link("/add", "Choose a model", "weightswarm add ORG/MODEL"))}

@@ -22,9 +22,8 @@ internal static class ModelList
             : Html.Of($"""<p class="why">{ShellCommandMarkup.Inline(warning)}.</p>""");
         return Html.Of($"""
             {(shared.Count == 0 ? Html.None : Html.Of($"""
-                <div class="warnings">{Html.Each(ofAll, warning => Html.Of($"""
-                    <p><b>Each model below:</b> {ShellCommandMarkup.Inline(warning)}.</p>
-                    """))}{Html.Each(numbered.Index(), warning => Html.Of($"""
+                <div class="warnings">{Html.Each(ofAll, RenderForAll)}
+                {Html.Each(numbered.Index(), warning => Html.Of($"""
                     <p id="warning-{warning.Index + 1}"><b>Warning {warning.Index + 1}:</b>
                     {ShellCommandMarkup.Inline(warning.Item)}.</p>
                     """))}</div>
@@ -61,6 +60,10 @@ internal static class ModelList
 
     public static bool IsCatalogued(ModelInfo model) =>
         model.State.Length == 0 || model.GetState() == ModelState.Active;
+
+    private static Html RenderForAll(string warning) => warning.StartsWith(ModelRow.Subject, StringComparison.Ordinal)
+        ? Html.Of($"<p><b>Each model below</b> {ShellCommandMarkup.Inline(warning[ModelRow.Subject.Length..])}.</p>")
+        : Html.Of($"<p><b>For each model below:</b> {ShellCommandMarkup.Inline(warning)}.</p>");
 
     private static Html RenderName(ModelInfo model)
     {

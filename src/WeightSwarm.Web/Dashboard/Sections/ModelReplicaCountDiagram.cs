@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -13,8 +14,11 @@ internal static class ModelReplicaCountDiagram
     /// <summary>Counts the copies as the <c>health</c> command does, using the least replicated slice.</summary>
     public static Html Render(ModelHealth model, ModelReadInfo? read)
     {
-        var here = read is not null && read.Slices == model.Slices && model.Counted > 0 ? 1 : 0;
-        var others = (int)model.Counted - here;
+        // A copy on a missing disk still counts for a while, but must not look healthy.
+        var offline = Math.Max(0, (int)model.Counted - (int)model.Online);
+        var present = (int)model.Counted - Math.Min(offline, UnreachableNodeFormatter.ListWithMissingDisk(model).Count);
+        var here = read is not null && read.Slices == model.Slices && present > 0 ? 1 : 0;
+        var others = present - here;
         var audited = Math.Clamp((int)model.Verified - here, 0, others);
         (string Kind, int Count, string Label)[] groups =
         [
@@ -22,7 +26,7 @@ internal static class ModelReplicaCountDiagram
             ("checked", audited, "elsewhere, checked"),
             ("unchecked", others - audited, "elsewhere, not checked yet"),
             ("coming", (int)model.Fetching, "downloading"),
-            ("missing", Math.Max(0, (int)model.TargetCopies - (int)model.Counted - (int)model.Fetching), "missing"),
+            ("missing", Math.Max(0, (int)model.TargetCopies - present - (int)model.Fetching), "missing"),
         ];
         var label = string.Join("; ", groups.Where(g => g.Count > 0).Select(g => $"{g.Count} {g.Label}"));
         var cells = groups.SelectMany(g => Enumerable.Repeat(g.Kind, g.Count)).Take(MaxCells).ToList();

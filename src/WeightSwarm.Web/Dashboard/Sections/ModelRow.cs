@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
@@ -10,6 +11,9 @@ namespace WeightSwarm.Web.Dashboard.Sections;
 /// </summary>
 internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadInfo? Read)
 {
+    /// <summary>Starts the warnings whose subject is the model.</summary>
+    public const string Subject = "This model ";
+
     public ModelLossRisk? Risk => Health?.GetRisk();
 
     /// <summary>Whether the owner has accepted the copies that the network can hold, or has just begun.</summary>
@@ -34,14 +38,15 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
         if (UncataloguedModelMessages.Explain(Model) is { Length: > 0 } state)
             yield return $"Not in the catalogue; {state}. Yours may be the last copy";
         if (Health is not { } model) yield break;
-        if (UnreachableNodeFormatter.ExplainUnrestorable(model) is { } why) yield return $"This model {why}";
+        // The row's copy count already says so.
+        var isDiskMissing = model.GetCondition() == ModelCondition.DiskMissing;
+        if (!isDiskMissing && UnreachableNodeFormatter.ExplainUnrestorable(model) is { } why)
+            yield return Subject + why;
         if (model.Origin is { ExtraCopies: > 0 } origin)
-            yield return $"This model {origin.Words}, so the network keeps extra copies";
+            yield return $"{Subject}{origin.Words}, so the network keeps extra copies";
         if (model.Missing is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
-        // The warning about a model that cannot be restored has named its holders.
-        var isExplained = model.SlicesUnreachable > 0 && model.WantedByNobody.Length == 0;
-        if (isExplained || (IsSingleCopyAccepted && model.Counted > 0)) yield break;
+        if (isDiskMissing || (IsSingleCopyAccepted && model.Counted > 0)) yield break;
         if (model.DescribeObstacle() is { } obstacle) yield return obstacle;
     }
 }

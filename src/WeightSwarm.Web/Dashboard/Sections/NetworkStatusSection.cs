@@ -23,9 +23,12 @@ internal static class NetworkStatusSection
     [
         .. view.Nodes.Values.OrderBy(node => (node.Id != view.Self, node.Standing != MemberStanding.Counted))
             .Take(MaxShown).Select(node => new MemberSummary(
-                snapshot.Describe(node.Id), node.AbsentSinceMs is null,
+                FormatLabel(snapshot.GetName(node.Id), node.Id, view.Self), node.AbsentSinceMs is null,
                 snapshot.Nodes.GetValueOrDefault(node.Id)?.DonatedBytes ?? 0)),
     ];
+
+    private static string FormatLabel(string name, NodeId node, NodeId self) =>
+        node == self && name.Length == 0 ? "this node" : NodeName.Format(name, $"{node}");
 
     public static Html Render(StatusReply node, IEnumerable<MemberSummary> members, DashboardActionControls controls) =>
         Html.Card("network", "Your network", "network", $"""

@@ -63,9 +63,6 @@ internal static class OverviewHeadlineSection
     {
         if (node.Network is null) return "Help preserve open models in three steps.";
         if (node.DescribeCheck() is { } check) return $"{check}.";
-        if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
-        if (node.ModelsHeld == 0)
-            return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";
         return LocalHoldingFormatter.Summarise(node, showsSize: false);
     }
 
@@ -74,7 +71,7 @@ internal static class OverviewHeadlineSection
         var first = need[0];
         var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
         var isDanger = IsDanger(need);
-        var related = Html.Each(need.Skip(1), problem => ShellCommandMarkup.Plain($"{problem.Text}. "));
+        var related = Html.Each(DiagnosticGrouper.Describe(need).Skip(1), text => ShellCommandMarkup.Plain($"{text} "));
         return Html.Of($"""
             <li class="{(isDanger ? Danger : first.Gravity)}" data-key="{first.Name} {first.About}">
             <details{(isDanger ? Html.Of($" open") : Html.None)}>

@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
@@ -18,6 +19,8 @@ internal static class QuickControlsSection
             <section class="card now" aria-label="Disk and transfers">
             <div class="usage">{(node.Donations.Count == 0 ? Html.Of($"""
                 <p><a href="/donate">No space is donated yet</a></p>
+                """) : LocalHoldingFormatter.AreAllDisksMissing(node) ? Html.Of($"""
+                <p><a href="#disk"><b>{ByteSize.Format(quota)}</b> donated, unavailable</a></p>
                 """) : Html.Of($"""
                 <p><a href="#disk"><b>{ByteSize.Format(used)}</b> of {ByteSize.Format(quota)} used</a></p>
                 {DonatedSpaceSection.RenderBar(used, quota)}

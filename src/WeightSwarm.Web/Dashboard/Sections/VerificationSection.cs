@@ -7,10 +7,10 @@ namespace WeightSwarm.Web.Dashboard.Sections;
 internal static class VerificationSection
 {
     public static Html Render(
-        HealthReply models, IReadOnlyCollection<ModelReadInfo> reads, bool isTestRunning,
+        HealthReply models, StatusReply node, bool isTestRunning,
         DashboardActionControls controls, DateTimeOffset now) => Html.Card("checks", "Checks", "checks", $"""
         <dl>
-        <div><dt>Files on your disk</dt><dd>{DescribeVerification(reads, now)}</dd></div>
+        <div><dt>Files on your disk</dt><dd>{DescribeVerification(node, now)}</dd></div>
         <div><dt>Test restore</dt><dd>{(
             ShellCommandMarkup.Plain(DescribeTestRestore(models, isTestRunning, now)))}</dd></div>
         </dl>
@@ -18,11 +18,13 @@ internal static class VerificationSection
             : controls.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
         """);
 
-    private static string DescribeVerification(IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
+    private static string DescribeVerification(StatusReply node, DateTimeOffset now)
     {
-        if (reads.Count == 0) return "Nothing is stored yet.";
+        var reads = node.Reads;
         var suspect = reads.Sum(read => read.SlicesDoubted);
         if (suspect > 0) return $"{Plural.Format(suspect, "part")} may be damaged; a check or repair is in progress.";
+        if (node.Unusable is { Unavailable: > 0 }) return "The files on the missing disk cannot be checked.";
+        if (reads.Count == 0) return "There is nothing to check.";
         var oldest = reads.Min(read => read.ReadMs);
         return oldest == 0 ? "Verification is in progress; some files have not been checked yet."
             : $"All verified; oldest check {DashboardTimeFormatter.FormatAge(oldest, now)}.";

@@ -31,7 +31,7 @@ public sealed class StatusTests
     }
 
     [Theory]
-    [InlineData(0, 0, 0, "This node stores no models yet.")]
+    [InlineData(0, 0, 0, "This node stores no models.")]
     [InlineData(1, 1, 1, "You keep 1 model alive, 340 GB. Yours is the last copy online.")]
     [InlineData(1, 0, 1, "Yours is one of the last two copies online.")]
     [InlineData(9, 2, 2, "Yours is the last copy online of 2 of them.")]

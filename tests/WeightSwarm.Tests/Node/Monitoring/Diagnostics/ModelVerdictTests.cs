@@ -117,6 +117,21 @@ public sealed class ModelVerdictTests
     }
 
     [Fact]
+    public void MissingDisk_IsDrawnAsMissing_AndNamesThisNode()
+    {
+        var page = Render(_table["missing disk"].Build(1)).Single(surface => surface.Where == "page").Text;
+
+        Assert.Contains("because this node has a missing disk", page, StringComparison.Ordinal);
+        Assert.DoesNotMatch("not checked yet|holds all of it|Copies are missing", page);
+    }
+
+    [Fact]
+    public void GroupedProblems_GiveTheirCauseOnce() => Assert.Equal(
+        "A, because x. B. C, because y.",
+        string.Join(' ', DiagnosticGrouper.Describe(
+            [new() { Text = "A, because x" }, new() { Text = "B, because x" }, new() { Text = "C, because y" }])));
+
+    [Fact]
     public void Ls_NamesAMissingDisk() => Assert.Matches(NoDisk, Print(text => text.Line(
         LsCommand.FormatLocalShare(text, Describe(_table["missing disk"].Build(1).View.Models[0])))));
 
