@@ -8,6 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Monitoring.Diagnostics;
@@ -19,7 +20,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Control.Adding;
 
 /// <summary>Reports the preview, progress and result of <c>add</c> and <c>adopt</c> to a control client.</summary>
-public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, Clock clock)
+public sealed class AddReplyWriter(
+    SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, ChosenHubs hubs, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -114,7 +116,7 @@ public sealed class AddReplyWriter(SwarmHandle swarm, ModelLookup lookup, Downlo
             Facts = result.Inspection is { } inspection
                 ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(commit.Entry, result.Paths),
             Notes = { result.Notes },
-            Needed = { dependencies.Map(related) },
+            Needed = { dependencies.Map(related).WithHub(hubs, commit.Model) },
         };
         if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
         if (!isPreserved && snapshot.View is { } view)

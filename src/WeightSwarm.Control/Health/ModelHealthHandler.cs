@@ -28,7 +28,7 @@ public sealed class ModelHealthHandler(
     ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
     TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
     PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement, CheckProgress checks,
-    ModelHubFinder hubs) : IControlHandler
+    ChosenHubs hubs) : IControlHandler
 {
     private const string Basis =
         "counted: the node has hashed every piece and signed a statement that it has the copy, and no audit by " +

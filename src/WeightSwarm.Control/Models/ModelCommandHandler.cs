@@ -16,7 +16,7 @@ namespace WeightSwarm.Control.Models;
 /// <summary>Handles <c>ls</c>, and describes a model for <c>show</c> and the dashboard.</summary>
 public sealed class ModelCommandHandler(
     ModelLookup lookup, ModelFileLookup files, ModelReportReader reports, ScrubStatusMapper scrubs,
-    LinkSourceFinder sources, CommitProofMapper proofs, ModelHubFinder hubs) : IControlHandler
+    LinkSourceFinder sources, CommitProofMapper proofs, ChosenHubs hubs) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync)];

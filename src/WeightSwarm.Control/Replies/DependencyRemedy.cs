@@ -14,6 +14,6 @@ public static class DependencyRemedy
 
     /// <summary>Gives a model's missing dependencies the hub that the model came from.</summary>
     internal static IEnumerable<NeededInfo> WithHub(
-        this IEnumerable<NeededInfo> needed, ModelHubFinder hubs, string model) =>
+        this IEnumerable<NeededInfo> needed, ChosenHubs hubs, string model) =>
         needed.Select(one => one.IsMissing() ? new NeededInfo(one) { Hub = hubs.FindOption(model) } : one);
 }

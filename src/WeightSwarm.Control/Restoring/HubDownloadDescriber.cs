@@ -7,7 +7,7 @@ using WeightSwarm.Import.Follow;
 namespace WeightSwarm.Control.Restoring;
 
 /// <summary>Describes the name, snapshots and references that a download would leave in a client's cache.</summary>
-internal sealed class HubDownloadDescriber(ServedModelLibrary library, ModelHubFinder hubs)
+internal sealed class HubDownloadDescriber(ServedModelLibrary library, ChosenHubs hubs)
 {
     /// <summary>
     /// Describes a download of the located files. <paramref name="whole"/> is <paramref name="name"/> without its

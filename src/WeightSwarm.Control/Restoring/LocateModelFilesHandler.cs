@@ -23,7 +23,7 @@ namespace WeightSwarm.Control.Restoring;
 internal sealed class LocateModelFilesHandler(
     ModelLookup lookup, ModelFileLookup fileLookup, IReadOnlyReplicaTable table, ServedModelLibrary library,
     IStoredModelSource models, ContentAddressedStore store, StateFolder state, CommitProofProvider proofs,
-    ModelHubFinder hubs) : IControlHandler
+    ChosenHubs hubs) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs => [new("Locate", LocateAsync)];
 

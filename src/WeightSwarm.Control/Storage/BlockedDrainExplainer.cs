@@ -47,7 +47,7 @@ internal sealed class BlockedDrainExplainer(
     public List<string> ExplainModel(List<(Hash256, int)> slices)
     {
         var obstacles = ModelBlockingDrain.Find(view, slices, now);
-        var advice = BlockedHandoverAdvice.Explain(obstacles, now, SuggestHelp).ConvertAll(each => each.Text);
+        var advice = ExplainObstacles(obstacles).ConvertAll(each => each.Text);
         advice.AddRange(BlockedHandoverAdvice.SuggestTargets(view, obstacles));
         return advice;
     }
@@ -58,7 +58,7 @@ internal sealed class BlockedDrainExplainer(
     public List<HandoverAdvice> Explain(List<(Hash256, int)> slices, List<Handover> handovers)
     {
         if (slices.Count == 0 || ModelBlockingDrain.Find(view, slices, now) is not [_, ..] obstacles) return [];
-        var advice = BlockedHandoverAdvice.Explain(obstacles, now, SuggestHelp);
+        var advice = ExplainObstacles(obstacles);
         if (handovers.Count == 0) return advice;
         foreach (var cancel in handovers.Select(handover => handover.Cancel).OfType<RemedyAction>())
             advice.Add(new("", cancel.Suggest(command => $"To cancel the handover and keep donating, run {command}")));
@@ -73,8 +73,8 @@ internal sealed class BlockedDrainExplainer(
         return advice;
     }
 
-    private RemedyList SuggestHelp(Hash256 model) =>
-        HandoverHelpFinder.Suggest(view, view.Find(model)!, now, context ?? new AdviceContext());
+    private List<HandoverAdvice> ExplainObstacles(IReadOnlyList<ModelBlockingDrain> obstacles) =>
+        HandoverHelpFinder.Explain(view, obstacles, now, context ?? new AdviceContext());
 
     // A deadline erases these too, and no other copy of them is known.
     private bool HoldsUncatalogued() => table is not null && table.All.Any(

@@ -88,11 +88,8 @@ public sealed class HandoverDiagnostics(
     private static Diagnostic? Create(string about, List<HandoverAdvice> advice)
     {
         if (advice.Count == 0) return null;
-        var obstacles = advice.Select(each => each.Obstacle).Where(obstacle => obstacle.Length > 0)
-            .DefaultIfEmpty("This node cannot finish handing over its copies");
-        return new Diagnostic(
-            DiagnosticKinds.HandoverBlocked, about, string.Join(". ", obstacles),
-            advice.Aggregate(RemedyList.None, (all, each) => all.Or(each.Remedies)));
+        var (obstacle, remedies) = HandoverAdvice.Combine(advice);
+        return new Diagnostic(DiagnosticKinds.HandoverBlocked, about, obstacle, remedies);
     }
 
     private sealed record CheckResult(List<object?> Orders, long ExpiresMs, List<Diagnostic> Problems);

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
@@ -11,7 +10,7 @@ using WeightSwarm.Platform.Linux;
 namespace WeightSwarm.Import.Diagnostics;
 
 /// <summary>Notes the models that cannot load, because the catalogue lacks what their current commit needs.</summary>
-internal sealed class MissingDependencyDiagnostics(ModelHubFinder hubs, DownloadJobManager jobs) : IDiagnosticSource
+internal sealed class MissingDependencyDiagnostics(ChosenHubs hubs, DownloadJobManager jobs) : IDiagnosticSource
 {
     private const int MaxDescribed = 5;
 
@@ -32,7 +31,7 @@ internal sealed class MissingDependencyDiagnostics(ModelHubFinder hubs, Download
                 DiagnosticKinds.DependencyMissing, reference,
                 $"{SentenceFormatter.JoinFirst([.. users.Select(user => user.Model)])} cannot load without " +
                 $"{reference}, which is not in the network",
-                SuggestAdd(reference, FindHub(users[0], view)));
+                SuggestAdd(reference, hubs.FindOption(users[0].Model)));
         if (missing.Count > MaxDescribed)
             yield return new(
                 DiagnosticKinds.DependencyMissing, "",
@@ -57,25 +56,16 @@ internal sealed class MissingDependencyDiagnostics(ModelHubFinder hubs, Download
         return [.. missing];
     }
 
-    private static RemedyList SuggestAdd(string reference, string? hub)
+    private static RemedyList SuggestAdd(string reference, string hub)
     {
-        var option = hub is null ? "" : HuggingFaceServerUrl.FormatOption(hub);
+        var option = hub.Length == 0 ? "" : HuggingFaceServerUrl.FormatOption(hub);
         var action = new RemedyAction(
             RemedyActionKind.Add, $"add {ShellQuoting.Quote(reference)} --with-needed{option}",
             $"Add {ModelReference.Parse(reference).Name}")
         {
             Subjects = [reference],
-            Value = option.Length == 0 ? "" : hub!,
+            Value = hub,
         };
         return action.Suggest(command => $"Add it with {command}", "You see its size and licence first");
-    }
-
-    // A dependency is on the hub that the model came from.
-    private string? FindHub(ModelCommit user, SwarmView view)
-    {
-        var hub = hubs.Find(user.Model);
-        if (hub is null && OriginLocation.FromCommit(user, view.Policy)?.Hub is { } origin)
-            hub = $"{new HuggingFaceServerUrl(origin.Root)}";
-        return hub;
     }
 }

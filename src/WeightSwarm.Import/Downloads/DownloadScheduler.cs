@@ -14,7 +14,8 @@ namespace WeightSwarm.Import.Downloads;
 /// Gives downloads their disk space and then a slot. A backfill gives up its space, connections and bandwidth while any
 /// other download from a server can proceed. Thread-safe.
 /// </summary>
-public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger, SwarmHandle swarm, Clock clock)
+public sealed class DownloadScheduler(
+    DownloadSpace space, DonationLedger ledger, SwarmHandle swarm, FollowedHandoverExplainer handovers, Clock clock)
     : IDisposable
 {
     // Longer than any holder's night.
@@ -174,14 +175,15 @@ public sealed class DownloadScheduler(DownloadSpace space, DonationLedger ledger
 
     private void ReportWait(DownloadJob job, DownloadLayout layout, bool canFit, TimeSpan waited)
     {
-        var (isBusy, obstacle) = (ledger.GetStatus().Any(d => d.ReservedBytes > 0), _intake.Obstacle);
-        var (detail, isBlocked) = ExplainWait(canFit, obstacle?.Reason, isBusy);
+        var isBusy = ledger.GetStatus().Any(d => d.ReservedBytes > 0);
+        var advice = _intake.Obstacle is { } obstacle ? handovers.Explain(obstacle) : null;
+        var (detail, isBlocked) = ExplainWait(canFit, advice?.Obstacle, isBusy);
         // After a start, it takes a while to learn what this node and the others store.
         var timeout = isBlocked ? TimeSpan.FromMilliseconds(3 * swarm.Timings.StartupQuietMs) : _maxHandoverWait;
         var bytes = ByteSize.Format(layout.Files.Sum(file => file.MissingBytes));
         var reason = $"this node cannot yet spare {bytes} of free space{detail}";
         var remedy = RemedyAction.DonateMore.Suggest(command => $"Donate more with {command}");
-        foreach (var other in obstacle?.Remedies ?? []) remedy = remedy.Or(other);
+        if (canFit && isBlocked && advice is not null) remedy = remedy.Or(advice.Remedies);
         job.IsWaitingForSpace = true;
         job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
         job.Stall = waited < timeout || (isBusy && !isBlocked) ? null : new Diagnostic(

@@ -1,12 +1,26 @@
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.HuggingFace;
 
 namespace WeightSwarm.Import.Follow;
 
 /// <summary>Knows which hubs the owner has chosen for repositories, through a rule or a finished download.</summary>
-internal sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
+public sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
 {
+    /// <summary>
+    /// Returns the value of <c>--hub</c> for a model's dependencies; empty for Hugging Face or an unknown hub. That
+    /// server receives the owner's token, so it is never a catalogued origin or a mirrored site.
+    /// </summary>
+    public string FindOption(string model)
+    {
+        var hub = rules.All
+            .FirstOrDefault(one => !one.Rule.IsMirror && one.State.Repositories.ContainsKey(model))?.Rule.Hub;
+        hub ??= jobs.List().Select(job => job.Stored).OfType<HubDownloadJob>()
+            .LastOrDefault(job => job.Model == model && job.Outcome == JobOutcome.Succeeded)?.Source;
+        return hub is not null && HuggingFaceServerUrl.FormatOption(hub).Length > 0 ? hub : "";
+    }
+
     /// <summary>Lists the hubs by catalogue name, best first and without their tokens.</summary>
-    public ILookup<string, HuggingFaceConnection> ListByModel() =>
+    internal ILookup<string, HuggingFaceConnection> ListByModel() =>
         ListFollowed().Concat(ListDownloaded()).ToLookup(one => one.Model, one => one.Access with { Token = "" });
 
     private IEnumerable<(string Model, HuggingFaceConnection Access)> ListFollowed() =>

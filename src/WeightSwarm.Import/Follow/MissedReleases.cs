@@ -48,7 +48,9 @@ internal static class MissedReleases
         FollowActions.Add(rule, name, licence).Command;
 
     /// <summary>Returns the option that names a rule's hub, with a leading space; empty for Hugging Face.</summary>
-    public static string FormatHub(FollowRule rule) => HuggingFaceServerUrl.FormatOption(rule.Hub);
+    public static string FormatHub(FollowRule rule) =>
+        // A mirrored site gets no access token, but the server after --hub does.
+        rule.IsMirror ? "" : HuggingFaceServerUrl.FormatOption(rule.Hub);
 
     private static FollowVerdict? Find(FollowDecision decision, FollowRule rule, FollowPlan plan, FollowContext context)
     {

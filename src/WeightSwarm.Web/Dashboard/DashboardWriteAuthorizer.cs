@@ -16,7 +16,8 @@ namespace WeightSwarm.Web.Dashboard;
 internal sealed class DashboardWriteAuthorizer(
     DashboardAuthenticator authenticator, SwarmHandle swarm, NodeStore store, Clock clock) : IHttpRouteProvider
 {
-    private const int MaxFormBytes = 16 * 1024, MaxFileSelectionBytes = 256 * 1024;
+    // The owner's forms can list a repository's files, or over 50,000 model ids.
+    private const int MaxFormBytes = 16 << 10, MaxOwnerFormBytes = 4 << 20;
 
     private static readonly object _ownerKey = new(), _nameKey = new(), _storeKey = new();
 
@@ -27,8 +28,8 @@ internal sealed class DashboardWriteAuthorizer(
         context.Items[_nameKey] = swarm.Current is { } status ? status.GetName(status.Self) : store.Values.Name.Get();
         context.Items[_storeKey] = store.Writability;
         if (HttpMethods.IsPost(context.Request.Method)) clock.ReportActivity();
-        if (IsFileSelection(context.Request))
-            context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxFileSelectionBytes;
+        if (IsOwnerAction(context.Request))
+            context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = MaxOwnerFormBytes;
         return FindError(context.Request) is { } error
             ? DashboardPageSender.SendAsync(context, DashboardPage.FromError(error)) : next(context);
     });
@@ -43,24 +44,32 @@ internal sealed class DashboardWriteAuthorizer(
     /// <summary>Returns this node's display name; empty unless this middleware has seen the request.</summary>
     public static string GetNodeName(HttpContext context) => context.Items[_nameKey] as string ?? "";
 
-    /// <summary>Whether a request is a same-origin form post of at most 16 KiB, or 256 KiB to add files.</summary>
+    /// <summary>Whether a request is a same-origin form post within the size limit.</summary>
     public static bool IsOwnForm(HttpRequest request) => FormOrigin.IsOwn(request)
         && request.HasFormContentType
-        && request.ContentLength <= (IsFileSelection(request) ? MaxFileSelectionBytes : MaxFormBytes);
+        && request.ContentLength <= (IsOwnerAction(request) ? MaxOwnerFormBytes : MaxFormBytes);
 
-    private static bool IsFileSelection(HttpRequest request) =>
-        IsOwner(request.HttpContext) && request.Path == "/do/add";
+    private static bool IsOwnerAction(HttpRequest request) =>
+        IsOwner(request.HttpContext) && request.Path.StartsWithSegments("/do", StringComparison.Ordinal);
 
     // Actions that save nothing also run while the state folder cannot be written.
     private static bool IsQuery(string action) =>
         action is "invite" or "look-up" or "verify" or "reload-settings"
         || action.StartsWith("review-", StringComparison.Ordinal);
 
-    private static CommandException? FindError(HttpRequest request) =>
-        HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) ? null
-        : !IsOwnForm(request) ? new CommandException(CommandExitCode.Refused, ErrorCode.NotThisPage,
-            "the request did not come from this dashboard: make changes with its own buttons")
-        : !IsOwner(request.HttpContext) ? new CommandException(CommandExitCode.Refused, ErrorCode.NotLetIn,
-            "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in")
-        : null;
+    private static CommandException? FindError(HttpRequest request)
+    {
+        if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
+        if (!FormOrigin.IsOwn(request) || !request.HasFormContentType || request.ContentLength is null)
+            return new CommandException(
+                CommandExitCode.Refused, ErrorCode.NotThisPage,
+                "the request did not come from this dashboard: make changes with its own buttons");
+        if (!IsOwner(request.HttpContext))
+            return new CommandException(
+                CommandExitCode.Refused, ErrorCode.NotLetIn,
+                "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in");
+        return IsOwnForm(request) ? null : new CommandException(
+            CommandExitCode.Refused, ErrorCode.TooLarge,
+            "the form is too large for the dashboard: select fewer items, or use the command line");
+    }
 }

@@ -19,6 +19,9 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
     /// <summary>If the weights can be handed over, the commit that their other holders do not confirm.</summary>
     public ModelCommit? Commit { get; init; }
 
+    /// <summary>The new members that store the model or would do so, and whose probation an approval ends.</summary>
+    public ImmutableArray<NodeId> NewMembers { get; init; } = [];
+
     /// <summary>Lists the slices in this node's donated folders, which a drain hands over.</summary>
     public static IEnumerable<(Hash256 Model, int Slice)> ListDonated(SwarmView view) => view.Watched.SelectMany(
         model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
@@ -57,7 +60,11 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
             // How many new nodes count depends on the target, so each one has to be tried.
             var reachable = Enumerable.Range(0, target).Last(lower =>
                 blocked.TrueForAll(homes => ReleaseProcedure.CountIndependent(homes, lower) >= lower));
-            obstacles.Add(new(model.Entry, target, reachable, ends.Contains(null) ? null : ends.Max()));
+            var newHomes = blocked.SelectMany(homes => homes).Where(home => home.ProbationEndMs is not null);
+            obstacles.Add(new(model.Entry, target, reachable, ends.Contains(null) ? null : ends.Max())
+            {
+                NewMembers = [.. newHomes.Select(home => home.Node).Distinct()],
+            });
         }
         return obstacles;
     }

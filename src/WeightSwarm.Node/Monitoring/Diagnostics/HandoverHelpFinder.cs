@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.State.Diagnostics;
@@ -9,10 +10,22 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Suggests how members could take over this node's copies, or an invite if none of them could.</summary>
 public static class HandoverHelpFinder
 {
-    /// <summary>Returns the remedies for the slice of a model that has the fewest holders.</summary>
-    public static RemedyList Suggest(SwarmView view, ModelView model, Instant now, AdviceContext context)
+    private static readonly RemedyList _invite = RemedyAction.Invite.Suggest(
+        command => $"To add a node: {command}", "Each new node with enough space can take one copy");
+
+    /// <summary>Returns advice for each kind of obstacle, with the remedies that this node's owner can use.</summary>
+    public static List<HandoverAdvice> Explain(
+        SwarmView view, IReadOnlyList<ModelBlockingDrain> obstacles, Instant now, AdviceContext context) =>
+        BlockedHandoverAdvice.Explain(obstacles, now, blocked => Suggest(view, blocked, now, context));
+
+    private static RemedyList Suggest(SwarmView view, ModelBlockingDrain blocked, Instant now, AdviceContext context)
     {
         var reach = PeerReachability.FromView(view, now);
+        var adviser = new ObstacleRemedies(reach, context);
+        if (blocked.ProbationEndMs is not null)
+            return adviser.SuggestApproval([.. blocked.NewMembers.Select(id => view.Nodes[id])]);
+
+        var model = view.Find(blocked.Entry.ModelId)!;
         var placement = new UnplaceableSliceFinder(view, now, reach.Connectivity);
         var slice = Enumerable.Range(0, model.Entry.Slices)
             .MinBy(index => model.Holders.Count(holder => holder.Verified.Contains(index)));
@@ -21,8 +34,8 @@ public static class HandoverHelpFinder
             .Concat(placement.ListTakerObstacles(model, slice))
             .Where(obstacle => obstacle.Node.Id != view.Self && obstacle.Neighbour?.Id != view.Self)
             .DistinctBy(obstacle => obstacle.Node.Id).ToList();
-        var remedies = new ObstacleRemedies(reach, context).Suggest(obstacles, lacksTaker: false);
-        return remedies.Choices.IsEmpty ? BlockedHandoverAdvice.Invite
+        var remedies = adviser.Suggest(obstacles, lacksTaker: false);
+        return remedies.Choices.IsEmpty ? _invite
             : RemedyList.FromString($"At present, {ObstacleFormatter.Describe(view, obstacles)}").Or(remedies);
     }
 }

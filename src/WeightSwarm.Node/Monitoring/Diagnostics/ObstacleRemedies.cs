@@ -33,7 +33,7 @@ internal sealed class ObstacleRemedies(PeerReachability reach, AdviceContext con
             command => $"Invite someone at another location: {command}", "Send it to someone at another location");
     }
 
-    private RemedyList SuggestApproval(List<NodeView> waiting)
+    public RemedyList SuggestApproval(List<NodeView> waiting)
     {
         if (waiting.Count == 0) return RemedyList.None;
         // Nobody should approve a member that the problem has not named.

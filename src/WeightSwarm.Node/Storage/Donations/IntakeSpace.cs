@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Why other nodes cannot take over followed models, and any advice on lower targets.</summary>
-public sealed record HandoverObstacle(string Reason, IReadOnlyList<string> Remedies);
+/// <summary>The followed models that other nodes cannot take over, and the view that showed it.</summary>
+public sealed record HandoverObstacle(SwarmView View, Instant Now, IReadOnlyList<ModelBlockingDrain> Models);
 
 /// <summary>
 /// The state that downloads share with the replica loop: the space that they wait for, and the followed models that may

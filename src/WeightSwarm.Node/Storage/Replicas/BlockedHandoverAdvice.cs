@@ -11,16 +11,12 @@ public static class BlockedHandoverAdvice
 {
     private const int MaxCommands = 10;
 
-    /// <summary>The remedy if no member could help.</summary>
-    public static RemedyList Invite { get; } = RemedyAction.Invite.Suggest(
-        command => $"To add a node: {command}", "Each new node with enough space can take one copy");
-
     /// <summary>Returns advice for each kind of obstacle.</summary>
     /// <param name="obstacles">The models that cannot be handed over.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="suggestHelp">Suggests how more nodes could store a model.</param>
-    public static List<HandoverAdvice> Explain(
-        IReadOnlyList<ModelBlockingDrain> obstacles, Instant now, Func<Hash256, RemedyList> suggestHelp)
+    /// <param name="suggestHelp">Suggests how more nodes could store a model, or count sooner.</param>
+    internal static List<HandoverAdvice> Explain(
+        IReadOnlyList<ModelBlockingDrain> obstacles, Instant now, Func<ModelBlockingDrain, RemedyList> suggestHelp)
     {
         List<HandoverAdvice> advice = [];
         if (obstacles.Where(o => o is { ProbationEndMs: null, Commit: null }).ToList() is [var first, ..] homeless)
@@ -29,7 +25,7 @@ public static class BlockedHandoverAdvice
                 $"{Plural.Format(first.Target, "copy", "copies")} must remain on other nodes, and too few nodes can " +
                 "store one",
                 RemedyList.FromString("It continues when another node joins, comes back online or donates more space")
-                    .Or(suggestHelp(first.Entry.ModelId))));
+                    .Or(suggestHelp(first))));
         if (obstacles.Where(o => o.ProbationEndMs is not null).ToList() is [_, ..] waiting)
         {
             var end = DateTimeOffset.FromUnixTimeMilliseconds(
@@ -38,8 +34,9 @@ public static class BlockedHandoverAdvice
                 $"This node cannot finish handing over {FormatNames(waiting)} until " +
                 $"{end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}, when the probation of the " +
                 "new nodes ends and their copies count",
-                "It then continues by itself. An approval by the founder or a curator ends a node's probation at " +
-                "once"));
+                RemedyList.FromString(
+                    "It then continues by itself. An approval by the founder or a curator ends a node's probation at " +
+                    "once").Or(suggestHelp(waiting[0]))));
         }
         if (obstacles.Select(o => o.Commit).OfType<ModelCommit>().ToList() is [_, ..] commits)
             advice.Add(new("", CommitMessages.ExplainHandover(commits)));

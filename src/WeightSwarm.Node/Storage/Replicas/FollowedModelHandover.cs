@@ -44,7 +44,7 @@ internal sealed class FollowedModelHandover(
         (_intake.IsHandingOver, _intake.Obstacle) = (Demands.Count > 0, obstacle);
     }
 
-    /// <summary>Returns advice if the requested space cannot be freed for lack of other nodes; else null.</summary>
+    /// <summary>Returns the obstacle if the requested space cannot be freed for lack of other nodes.</summary>
     private async Task<HandoverObstacle?> MakeRoomAsync(
         DonationStatus status, SwarmView view, Instant now, CancellationToken stopping)
     {
@@ -76,10 +76,7 @@ internal sealed class FollowedModelHandover(
             Demands.Add(new(status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, chosen));
         // A vanished model's target is raised, so the advice to lower it would not apply.
         var hosted = blocked.Where(model => !view.Find(model.Entry.ModelId)!.Origin.HasChanged).ToList();
-        var advice = BlockedHandoverAdvice.Explain(hosted, now, _ => BlockedHandoverAdvice.Invite);
-        return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null : new(
-            string.Join(". ", advice.Select(each => each.Text)),
-            BlockedHandoverAdvice.SuggestTargets(view, hosted));
+        return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null : new(view, now, hosted);
     }
 
     /// <summary>Whether a trashed slice still has its target of copies on other nodes that are online.</summary>

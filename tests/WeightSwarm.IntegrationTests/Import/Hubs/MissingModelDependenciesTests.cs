@@ -21,7 +21,9 @@ public sealed class MissingModelDependenciesTests
         Assert.Equal((Base, "base-model", "none"), GetDependency(added));
         var text = await CommandLineUnderTest.RunAsync(["--state", swarm[0].State, "health"]);
         Assert.Equal(0, text.ExitCode);
-        Assert.Contains($"'weightswarm --state {swarm[0].State} add {Base}'", text.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"'weightswarm --state {swarm[0].State} add {Base} --hub {hub.Url}'",
+            text.Output, StringComparison.Ordinal);
 
         await swarm[0].AskAsync("add", Base, "--files", "config.json", "--hub", hub.Url);
         Assert.Equal((Base, "base-model", "partial"), GetDependency(await swarm[0].AskAsync("show", Adapter)));

@@ -3,6 +3,9 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Import.Downloads;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using WeightSwarm.V1;
 
@@ -54,6 +57,33 @@ public sealed class BlockedDrainExplainerTests
     [Fact]
     public void Invite_IsNotSuggested_WhileAMemberCouldHelp() => Assert.DoesNotContain(
         "weightswarm invite", Explain(CreateSwarm(1).Node(2, free: 0).SeenBy(1)), StringComparison.Ordinal);
+
+    [Fact]
+    public void FollowedModel_NamesTheMemberThatCouldHelp()
+    {
+        var view = CreateSwarm(1).Node(2, free: 0).SeenBy(1);
+        var blocked = ModelBlockingDrain.Find(view, ModelBlockingDrain.ListDonated(view), SwarmFixture.Now);
+
+        var advice = FollowedHandoverExplainer.Explain(new(view, SwarmFixture.Now, blocked), new AdviceContext()).Text;
+
+        Assert.Contains("Ask whoever runs", advice, StringComparison.Ordinal);
+        Assert.DoesNotContain("weightswarm invite", advice, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 0)]
+    public void Probation_OffersTheFounderToApproveTheNewHomes(bool isFounder, int offered)
+    {
+        var view = CreateSwarm(2).OnProbation(2).OnProbation(3).SeenBy(1);
+
+        var advice = new BlockedDrainExplainer(view, SwarmFixture.Now, new AdviceContext(isFounder))
+            .Explain([.. ModelBlockingDrain.ListDonated(view)], []);
+
+        var approvals = Assert.Single(advice).Remedies.Choices
+            .Where(choice => choice.Action?.Kind == RemedyActionKind.Approve);
+        Assert.Equal(offered, approvals.Sum(choice => choice.Action!.Subjects.Count));
+    }
 
     [Fact]
     public void TooFewHomes_AreReported_BeforeTheyHaveCopiedAnything()
