@@ -60,8 +60,10 @@ public sealed class HandoverPageTests
 
         async Task<WebPage> PressAsync(string label)
         {
-            await swarm.UntilAsync(async () => (await owner.OpenAsync()).HasButton(label), $"the button '{label}'");
-            return await (await owner.OpenAsync()).PressAsync(label);
+            WebPage? page = null;
+            await swarm.UntilAsync(
+                async () => (page = await owner.OpenAsync()).HasButton(label), $"the button '{label}'");
+            return await page!.PressAsync(label);
         }
     }
 }

@@ -46,7 +46,9 @@ public sealed class NetworkPageTests
         using var owner = await WebUser.SignInAsOwnerAsync(swarm[0].State);
 
         var page = await (await owner.OpenAsync("/models")).PressAsync("wrong");
+        var modelPath = page.Path;
         Assert.True(page.HasButton("Withdraw"));
+        Assert.True(page.HasButton("^Download as ZIP"));
         page = await (await page.PressAsync("Remove")).PressAsync("Withdraw");
         Assert.True(await IsListedAsync());
         page = (await page.ConfirmAsync()).Succeeded();
@@ -57,6 +59,11 @@ public sealed class NetworkPageTests
         Assert.True((await owner.OpenAsync()).HasButton(Skip));
         await swarm[0].AskAsync("setup", "--donate", "none", "--user", "none");
         Assert.False((await owner.OpenAsync()).HasButton(Skip));
+
+        await swarm[0].AskAsync("unshare", "org/wrong", "--now", "--yes");
+        await swarm.UntilAsync(
+            async () => !(await owner.OpenAsync(modelPath)).Succeeded().HasButton("^Pin$|^Download as ZIP"),
+            "the lost model's page to offer neither a pin nor a download");
 
         async Task<bool> IsListedAsync() =>
             (await owner.OpenAsync()).Text.Contains("1 in the network", StringComparison.Ordinal);

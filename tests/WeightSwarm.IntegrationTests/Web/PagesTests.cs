@@ -87,8 +87,8 @@ public sealed class PagesTests(DashboardFixture network) : IClassFixture<Dashboa
         var page = tab.Page;
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
-            ["Accept these copies", "Change", "Create an invite", "Invite someone", "Look up", "Pause for an hour",
-                "Pin", "Remove…", "Run a test restore", "Stop donating", "Unpin"],
+            ["Accept these copies", "Change", "Create an invite", "Donate less", "Forget this disk", "Invite someone",
+                "Look up", "Pause for an hour", "Pin", "Remove…", "Run a test restore", "Stop donating", "Unpin"],
             buttons.Distinct().Order(StringComparer.Ordinal));
 
         await PressAsync("Pause for an hour");

@@ -100,7 +100,7 @@ public sealed class ContainerRemedyTests
         {
             var page = await rig.Browser.PressAsync(problem, RemedyActionKind.ChangeNetwork);
             var preview = await page.PressAsync("^Join$", ("invite", invite));
-            Assert.NotNull(await rig.Browser.FindAsync(problem));
+            await rig.Browser.AssertStillShownAsync(problem);
             (await preview.ConfirmAsync()).Succeeded();
         }
 

@@ -119,9 +119,10 @@ public sealed class DaemonRemedyTests
         chat.Status = StatusCodes.Status503ServiceUnavailable;
         await rig.Node.AskAsync("notify", "add", chat.Address);
         var problem = await rig.WaitForAsync("not-told");
+        var retry = await rig.PrepareRetryAsync(surface, problem, RemedyActionKind.TestNotifications);
 
         chat.Status = StatusCodes.Status200OK;
-        await rig.ApplyAsync(surface, problem, RemedyActionKind.TestNotifications);
+        await retry();
 
         Assert.NotEmpty(chat.Received);
         await rig.AssertResolvedAsync(problem);

@@ -39,9 +39,11 @@ public sealed class DiskRetirementRemedyTests
         slow.Faults.OnRead = () => time.Skip(TimeSpan.FromMilliseconds(400));
         await slow.AskAsync("verify");
         var problem = await rig.WaitForAsync("disk-slow");
+        var retry = await rig.PrepareRetryAsync(
+            surface, problem, RemedyActionKind.Verify, problem.FindCommand("verify"));
 
         slow.Faults.OnRead = null;
-        await rig.ApplyAsync(surface, problem, RemedyActionKind.Verify, problem.FindCommand("verify"));
+        await retry();
 
         await rig.AssertResolvedAsync(problem);
     }

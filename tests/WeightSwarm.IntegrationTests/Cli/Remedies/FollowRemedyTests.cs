@@ -114,9 +114,10 @@ public sealed class FollowRemedyTests
             return Task.FromResult(true);
         };
         var problem = await rig.WaitForAsync("follow-failing");
-        hub.Misbehave = behave;
+        var retry = await rig.PrepareRetryAsync(surface, problem, RemedyActionKind.CheckRules);
 
-        await rig.ApplyAsync(surface, problem, RemedyActionKind.CheckRules);
+        hub.Misbehave = behave;
+        await retry();
 
         await rig.AssertResolvedAsync(problem);
     }

@@ -66,16 +66,25 @@ public sealed class NetworkRemedyTests
         await friend.AskAsync("labels", "set", "--name", "attic");
         await rig.Swarm.DonateAsync(1, "50MB");
         await rig.Node.InviteAsync(friend);
+        IReadOnlyList<ReportedProblem> problems = [];
         await rig.Swarm.UntilAsync(
-            async () => (await rig.WaitForAsync("members-wait")).Text.Contains("attic", StringComparison.Ordinal),
+            async () =>
+            {
+                problems = await rig.DiagnoseAsync();
+                // Under load the friend may seem to be offline for a moment, which has another remedy.
+                return Find("nobody-online") is null && Find("model-at-risk") is not null
+                    && Find("members-wait")?.Text.Contains("attic", StringComparison.Ordinal) == true;
+            },
             "the problem to name the friend");
-        var problem = await rig.WaitForAsync("members-wait");
-        Assert.Equal(problem.Command, (await rig.WaitForAsync("model-at-risk")).Command);
-        Assert.All(await rig.DiagnoseAsync(), found => Assert.DoesNotMatch(" invite`", found.Remedy));
+        var problem = Find("members-wait")!;
+        Assert.Equal(problem.Command, Find("model-at-risk")!.Command);
+        Assert.All(problems, found => Assert.DoesNotMatch(" invite`", found.Remedy));
 
         await rig.ApplyAsync(surface, problem, RemedyActionKind.Approve);
 
         await rig.AssertResolvedAsync(problem, holder: friend);
+
+        ReportedProblem? Find(string name) => problems.FirstOrDefault(one => one.Name == name);
     }
 
     [RemedyTheory("not-counted"), EachSurface]
@@ -266,7 +275,7 @@ public sealed class NetworkRemedyTests
         {
             var list = await rig.Browser.PressAsync(problem, RemedyActionKind.ShowProposals);
             var review = await list.PressAsync("^Review$");
-            Assert.NotNull(await rig.Browser.FindAsync(problem));
+            await rig.Browser.AssertStillShownAsync(problem);
             (await review.PressAsync("^Accept$")).Succeeded();
         }
 

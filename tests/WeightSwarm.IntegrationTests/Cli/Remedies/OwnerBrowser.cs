@@ -26,23 +26,36 @@ internal sealed class OwnerBrowser(Swarm swarm, string state, string? networkNam
     public async Task<WebPage> PressAsync(
         ReportedProblem problem, RemedyActionKind kind, params (string Name, string Value)[] typed)
     {
-        WebPage? choice = null;
-        await swarm.UntilAsync(
-            async () => (choice = (await FindAsync(problem))?.Find("data-action", kind.ToName())) is not null,
-            $"the overview to offer {kind} for {problem}");
+        var choice = await WaitForButtonAsync(problem, kind);
         var before = await ListDecisionsAsync();
-        var page = (await choice!.PressAsync(label: ".")).Succeeded();
+        var page = (await choice.PressAsync(label: ".")).Succeeded();
         if (!IsPreview(page)) return page;
 
         await swarm.SettleAsync();
         // A follow rule may add models meanwhile.
         Assert.Empty(before.Except(await ListDecisionsAsync()));
-        Assert.True(await FindAsync(problem) is not null, $"the preview {page.Path} has cleared {problem}");
+        await AssertStillShownAsync(problem);
         return (await page.ConfirmAsync(typed)).Succeeded();
     }
 
+    /// <summary>Waits until the overview offers a button for a problem, and returns that choice.</summary>
+    public async Task<WebPage> WaitForButtonAsync(ReportedProblem problem, RemedyActionKind kind)
+    {
+        WebPage? choice = null;
+        await swarm.UntilAsync(
+            async () => (choice = (await FindAsync(problem))?.Find("data-action", kind.ToName())) is not null,
+            $"the overview to offer {kind} for {problem}");
+        return choice!;
+    }
+
+    /// <summary>Asserts that a preview has not cleared a problem. One read can miss a problem that regroups.</summary>
+    public Task AssertStillShownAsync(ReportedProblem problem) => swarm.UntilAsync(
+        async () => await FindAsync(problem) is not null, $"the overview to show {problem} after the preview");
+
+    public void Dispose() => _user?.Dispose();
+
     /// <summary>Returns the overview's entry for a problem, or for its group; null if there is none.</summary>
-    public async Task<WebPage?> FindAsync(ReportedProblem problem)
+    private async Task<WebPage?> FindAsync(ReportedProblem problem)
     {
         var overview = await OpenOverviewAsync();
         var reported = ReportedProblem.ReadAll(await AskAsync("status"))
@@ -53,8 +66,6 @@ internal sealed class OwnerBrowser(Swarm swarm, string state, string? networkNam
 
         bool IsProblem(TroubleInfo one) => one.Name == problem.Name && one.About == problem.About;
     }
-
-    public void Dispose() => _user?.Dispose();
 
     private static bool IsPreview(WebPage page) =>
         page.Path.StartsWith("/do/review-", StringComparison.Ordinal) || page.Path == "/do/change-rule";

@@ -20,9 +20,10 @@ public sealed class PublishRemedyTests
         var problem = await rig.WaitForAsync("publish-failing");
         (await rig.Node.RunAsync("publish", $"{disk}/site")).Failed(8, "no-space", $"{disk}/site");
         await rig.Machine.MustAsync("diff", "-r", $"{disk}/site", rig.Swarm.At("before"));
+        var retry = await rig.PrepareRetryAsync(surface, problem, RemedyActionKind.RetryPublishing);
 
         await rig.Machine.MustAsync("rm", $"{disk}/filler");
-        await rig.ApplyAsync(surface, problem, RemedyActionKind.RetryPublishing);
+        await retry();
         await rig.WaitUntilClearedAsync(problem);
         await rig.Machine.MustAsync("grep", "-q", "seed.example.org.*org/new", $"{disk}/site/catalogue.json");
         await rig.AssertResolvedAsync(problem);

@@ -125,6 +125,18 @@ internal sealed partial class RemedyRig(OwnerMachine machine, string dashboardHu
         else await Browser.PressAsync(problem, button);
     }
 
+    /// <summary>
+    /// Returns the step that retries after a problem's cause is removed. Call it while the cause remains, because the
+    /// daemon also retries by itself, and the button then disappears.
+    /// </summary>
+    public async Task<Func<Task>> PrepareRetryAsync(
+        Surface surface, ReportedProblem problem, RemedyActionKind button, string? command = null)
+    {
+        if (surface == Surface.Terminal) return () => RunAsync(command ?? problem.Command);
+        var choice = await Browser.WaitForButtonAsync(problem, button);
+        return async () => (await choice.PressAsync(label: ".")).Succeeded();
+    }
+
     /// <summary>Waits until <c>doctor</c> reports no problem of this kind.</summary>
     public Task WaitUntilClearedAsync(ReportedProblem problem) => Swarm.UntilAsync(
         async () => (await DiagnoseAsync()).All(other => other.Name != problem.Name), $"{problem} to clear");

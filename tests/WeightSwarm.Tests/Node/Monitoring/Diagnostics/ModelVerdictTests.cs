@@ -132,6 +132,31 @@ public sealed class ModelVerdictTests
             [new() { Text = "A, because x" }, new() { Text = "B, because x" }, new() { Text = "C, because y" }])));
 
     [Fact]
+    public void EmptyNode_PromisesToFetch_OnlyIfItCan()
+    {
+        Assert.True(Promises(_ => { }));
+        Assert.False(Promises(node => node.Donations.Clear()));
+        Assert.False(Promises(node => node.Donations[0].State = "away"));
+        Assert.False(Promises(node => node.Donations[0].UsedBytes = 100));
+        Assert.False(Promises(node => node.Donations[0].ReserveBytes = 100));
+        Assert.False(Promises(node => node.Network.CharterKnown = false));
+        Assert.False(Promises(node => node.Paused.Add(new V1.PauseReasonInfo())));
+        Assert.False(Promises(node => node.Troubles.Add(new V1.TroubleInfo { Name = "not-counted" })));
+
+        static bool Promises(Action<V1.StatusReply> change)
+        {
+            var status = new V1.StatusReply
+            {
+                Network = new() { CharterKnown = true },
+                Donations = { new V1.DonationInfo { State = "present", QuotaBytes = 100, VolumeFreeBytes = 100 } },
+            };
+            change(status);
+            return LocalHoldingFormatter.Summarise(status, showsSize: false)
+                .Contains("fetches copies", StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public void Ls_NamesAMissingDisk() => Assert.Matches(NoDisk, Print(text => text.Line(
         LsCommand.FormatLocalShare(text, Describe(_table["missing disk"].Build(1).View.Models[0])))));
 

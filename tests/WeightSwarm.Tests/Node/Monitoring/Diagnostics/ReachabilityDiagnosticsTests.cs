@@ -100,6 +100,17 @@ public sealed class ReachabilityDiagnosticsTests
         ],
         problem => Assert.Contains(Ports, problem.ToString(), StringComparison.Ordinal));
 
+    [Theory]
+    [InlineData(true, "^WeightSwarm was stopped on .+: have it started again")]
+    [InlineData(false, "^Check that this machine is online")]
+    public void IsolatedNode_SuspectsItsConnection_UnlessTheOthersWereStopped(bool haveStopped, string remedy)
+    {
+        var cutOff = GetReach(new SwarmFixture().Nodes(1, 2), hasPeers: false);
+        var reach = new PeerReachability(cutOff.View, cutOff.Connectivity, Now) { HaveOthersStopped = haveStopped };
+
+        Assert.Matches(remedy, NetworkDiagnostics.CreateIsolated(reach.WithView(reach.View), _advice).Remedy);
+    }
+
     [Fact]
     public void SecondCopy_WithoutAPath_IsReported() => Assert.StartsWith(
         "Only one copy of org/model-0 can be read here",
