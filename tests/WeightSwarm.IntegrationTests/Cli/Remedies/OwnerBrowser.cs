@@ -80,7 +80,7 @@ internal sealed class OwnerBrowser(Swarm swarm, string state, string? networkNam
         [
             Read(status, "network"),
             string.Join(", ", donations.Select(one => Read(one, "path", "quota_bytes", "deadline"))),
-            .. models.Select(one => Read(one, "info_hash_v2", "target_copies")),
+            .. models.Select(one => Read(one, "info_hash_v2")),
         ];
     }
 
