@@ -43,7 +43,10 @@ internal sealed class SampleReplies(ReplyVariant variant)
     ];
 
     private static readonly string[] _failures =
-        ["ProofInfo.problem", "PreviewInfo.problem", "SettingsReply.faults", "WhyReply.not_watched"];
+    [
+        "ProofInfo.problem", "PreviewInfo.problem", "SettingsReply.faults", "WhyReply.not_watched",
+        "StatusReply.unusable", "ModelInfo.slices_unavailable",
+    ];
 
     private static readonly string[] _futureTimes =
     [
