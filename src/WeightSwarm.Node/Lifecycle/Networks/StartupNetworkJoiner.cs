@@ -33,13 +33,7 @@ internal sealed partial class StartupNetworkJoiner(
         if (_variables.Source is not { } source) return;
         if (_variables.Read(out var problem) is not { } invite) Reject(source, problem);
         else if (Current != invite.Network && store.Membership.IsConfigured(invite.Network)) LogLeft(source);
-        else if (Current is { } current && current != invite.Network)
-            Report(
-                $"{source} is an invite to another network, but this node stays in its current network",
-                new RemedyAction(RemedyActionKind.ChangeNetwork, "network join INVITE", "Join another network")
-                    .Suggest(command => $"To switch networks and keep all files, run {command}", "All files are kept")
-                    .Or("to stay, remove the environment variable", "; "),
-                invite.Network);
+        else if (Current is { } current && current != invite.Network) ReportOtherNetwork(source, invite);
         else await JoinAsync(source, invite, cancellationToken);
     }
 
@@ -66,7 +60,19 @@ internal sealed partial class StartupNetworkJoiner(
         {
             Reject(InviteEnvironmentVariables.JoinAt, e.Message);
         }
+        catch (CommandException e) when (e.Code == ErrorCode.HasNetwork)
+        {
+            // A restored node has just rejoined the network that its disk names.
+            ReportOtherNetwork(source, invite);
+        }
     }
+
+    private void ReportOtherNetwork(string source, NetworkInvite invite) => Report(
+        $"{source} is an invite to another network, but this node stays in its current network",
+        new RemedyAction(RemedyActionKind.ChangeNetwork, "network join INVITE", "Join another network")
+            .Suggest(command => $"To switch networks and keep all files, run {command}", "All files are kept")
+            .Or("to stay, remove the environment variable", "; "),
+        invite.Network);
 
     private void Reject(string variable, string problem)
     {

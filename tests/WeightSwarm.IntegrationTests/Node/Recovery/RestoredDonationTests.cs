@@ -1,10 +1,35 @@
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Recovery;
 
 public sealed class RestoredDonationTests
 {
+    [Fact]
+    public async Task OldInvite_YieldsToTheNetworkOnTheDisk()
+    {
+        await using var other = await Swarm.StartAsync(1, copies: 1);
+        var (disk, backup) = (other.At("surviving"), other.At("backup"));
+        Directory.CreateDirectory(disk);
+        await using var node = await DaemonProcess.StartAsync(other.At("restored"));
+        await node.AskAsync("donate", "100MB", disk);
+        await node.AskAsync("keys", "backup", backup);
+        await node.AskAsync("network", "create", "later");
+        await other.UntilAsync(
+            () => Task.FromResult(File.Exists(DonationStructure.GetCataloguePath(disk))), "the catalogue on the disk");
+        await node.StopAsync();
+        Directory.Delete(node.State, recursive: true);
+        await node.AskAsync("keys", "restore", backup);
+
+        await node.RestartAsync(new() { Wrapper = ["env", $"WEIGHTSWARM_INVITE={await other.InviteAsync()}"] });
+
+        await node.WaitForLogAsync("Rejoined the network that a donated disk names");
+        await other.UntilAsync(
+            async () => $"{(await node.AskAsync("status")).GetProperty("network").GetProperty("name")}" == "later",
+            "the later network");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
