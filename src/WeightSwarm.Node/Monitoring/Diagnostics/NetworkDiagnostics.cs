@@ -220,8 +220,11 @@ public sealed class NetworkDiagnostics(
                 "", "No other node can be reached, but their machines are often off for this long",
                 "No action is needed");
         var isPartial = reach.Connectivity.HasPeers && others.Exists(node => reach.IsOnline(node.Id));
-        RemedyList check = reach.HaveOthersStopped
-            ? $"WeightSwarm was stopped on {ObstacleFormatter.FormatNames(reach.View, others)}: have it started again"
+        var showPeers = ObstacleRemedies.ShowMembers with { Arguments = "peers" };
+        var check = reach.HaveOthersStopped
+            ? RemedyList.FromString(
+                $"WeightSwarm was stopped on {ObstacleFormatter.FormatNames(reach.View, others)}: have it restarted")
+                .Or(showPeers.Suggest(command => $"check with {command}"), ", and ")
             : "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off";
         return new Diagnostic(
             isPartial ? DiagnosticKinds.NobodyOnline with { Brief = "no node with open ports is online" }

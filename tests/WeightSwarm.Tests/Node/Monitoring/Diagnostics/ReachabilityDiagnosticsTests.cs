@@ -101,7 +101,7 @@ public sealed class ReachabilityDiagnosticsTests
         problem => Assert.Contains(Ports, problem.ToString(), StringComparison.Ordinal));
 
     [Theory]
-    [InlineData(true, "^WeightSwarm was stopped on .+: have it started again")]
+    [InlineData(true, "^WeightSwarm was stopped on .+: have it restarted, and check with `weightswarm peers`")]
     [InlineData(false, "^Check that this machine is online")]
     public void IsolatedNode_SuspectsItsConnection_UnlessTheOthersWereStopped(bool haveStopped, string remedy)
     {
