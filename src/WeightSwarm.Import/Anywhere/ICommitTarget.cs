@@ -1,5 +1,5 @@
-using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Anywhere;
 
