@@ -1,5 +1,6 @@
 using WeightSwarm.IntegrationTests.Cli;
 using WeightSwarm.IntegrationTests.Cli.Golden;
+using WeightSwarm.IntegrationTests.Import.Anywhere;
 using WeightSwarm.IntegrationTests.Import.Folders;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Node.Bandwidth;
@@ -32,6 +33,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] _slowClasses =
     [
+        typeof(ScatteredCommitTests), typeof(LyingHolderTests),
         typeof(IdleNetworkTests), typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(OriginRequestFaultTests),
         typeof(FriendsBehindNatTests), typeof(TimedHashTests), typeof(ScenarioTests),
         typeof(TrackerlessDownloadTests), typeof(ThirtyYearsTests), typeof(WrongClockTests),

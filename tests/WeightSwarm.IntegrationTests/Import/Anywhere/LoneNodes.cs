@@ -73,19 +73,33 @@ internal sealed class LoneNodes : IAsyncDisposable
     /// <summary>Starts a node with open ports at a site from 1, and creates its network with the options.</summary>
     public async Task<DaemonProcess> AddNodeAsync(int site, params string[] options)
     {
-        var start = await Internet.AddServerAsync(site);
-        start = start with
-        {
-            Wrapper = [.. start.Wrapper, "env", $"SSL_CERT_FILE={Certificate}"],
-            DhtNodes = [$"{Bootstrap}:6881"],
-            Config = Work.At($"n{site}.toml"),
-        };
-        await File.WriteAllTextAsync(start.Config, "");
-        var node = await DaemonProcess.StartAsync(Work.At($"n{site}"), start);
-        _running.Push(node);
+        var node = await StartNodeAsync(site, await Internet.AddServerAsync(site));
         await node.AskAsync(["network", "create", $"home{site}", .. options]);
         await node.AskAsync("donate", "1GB");
         return node;
+    }
+
+    /// <summary>Starts a node without a network on a site's machine.</summary>
+    public async Task<DaemonProcess> StartNodeAsync(int site, DaemonStart machine)
+    {
+        var node = await DaemonProcess.StartAsync(Work.At($"n{site}"), Configure(site, machine));
+        _running.Push(node);
+        return node;
+    }
+
+    /// <summary>Starts a stopped node at a new site with open ports.</summary>
+    public async Task MoveAsync(DaemonProcess node, int site) =>
+        await node.RestartAsync(Configure(site, await Internet.AddServerAsync(site)));
+
+    private DaemonStart Configure(int site, DaemonStart machine)
+    {
+        File.WriteAllText(Work.At($"n{site}.toml"), "");
+        return machine with
+        {
+            Wrapper = [.. machine.Wrapper, "env", $"SSL_CERT_FILE={Certificate}"],
+            DhtNodes = [$"{Bootstrap}:6881"],
+            Config = Work.At($"n{site}.toml"),
+        };
     }
 
     /// <summary>Puts a folder on the hub, and has a node download it.</summary>
@@ -99,12 +113,14 @@ internal sealed class LoneNodes : IAsyncDisposable
     }
 
     /// <summary>Runs a command with --json at a site that has no daemon.</summary>
-    public Task<RunResult> RunAsync(int site, params string[] command) => RunResult.RunAsync("ip",
+    public Task<RunResult> RunAsync(int site, params string[] command) => RunAsync(site, _timeout, command);
+
+    public Task<RunResult> RunAsync(int site, TimeSpan within, params string[] command) => RunResult.RunAsync("ip",
     [
         "netns", "exec", Internet.GetNamespace(NatInternet.GetHost(site)),
         "env", $"WEIGHTSWARM_DHT_NODES={Bootstrap}:6881", ProgramUnderTest.Path, "--state", "/nonexistent", "--json",
         .. command,
-    ], within: _timeout);
+    ], within: within);
 
     /// <summary>Adds a commit to a node's network with --anywhere.</summary>
     public static Task<RunResult> RescueAsync(DaemonProcess node, params string[] arguments) => RunResult.RunAsync(

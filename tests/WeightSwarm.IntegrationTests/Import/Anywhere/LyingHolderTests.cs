@@ -1,13 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using WeightSwarm.Core.Common.Policies;
-using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.Add.Hashing;
-using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.IntegrationTests.Support;
-using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Tests.Support;
 using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
@@ -17,6 +10,7 @@ namespace WeightSwarm.IntegrationTests.Import.Anywhere;
 /// <summary>False, partial, slow and huge answers neither end a search nor get restored.</summary>
 public sealed class LyingHolderTests
 {
+    private const string FalseShard = "model-00002-of-00002.bin";
     private const int Honest = 1, Forger = 2, Accomplice = 3, Partial = 4, Stranger = 5, Rescuer = 6;
 
     [NamespaceFact]
@@ -34,7 +28,9 @@ public sealed class LyingHolderTests
         var rescuer = await nodes.AddNodeAsync(Rescuer);
         await nodes.Internet.AddHomeAsync(Stranger);
         await nodes.Internet.AddServerAsync(Accomplice);
-        var (forged, contents) = await ForgeAsync(nodes, commit, honest);
+        var folder = CreateCommit(work.At("false", "real"), seed: 1).Folder;
+        ModelFolder.Write(folder, FalseShard, 1_500_000, seed: 99);
+        var (forged, contents) = await ForgedCopy.SeedAsync(await nodes.AddNodeAsync(Forger), folder, commit, honest);
         // Two subnets vouch for the false torrent, so it is tried first.
         LyingHolder[] liars =
         [
@@ -65,47 +61,29 @@ public sealed class LyingHolderTests
         Assert.Equal(GetText(original, "info_hash_v2"), GetText(added, "info_hash_v2"));
         Assert.Single((await rescuer.AskAsync("jobs")).GetProperty("jobs").EnumerateArray());
         Assert.All(liars, liar => Assert.NotEmpty(liar.Requested));
-        Assert.Equal(2, liars.Sum(liar => liar.Requested.Count(hash => hash == forged.MetainfoHash)));
+        Assert.Contains(forged.MetainfoHash, liars.SelectMany(liar => liar.Requested));
 
         await honest.KillAsync();
         await rescuer.KillAsync();
         results = await Task.WhenAll(
-            nodes.RunAsync(Stranger, "restore", pinned, work.At("none"), "--anywhere"),
+            nodes.RunAsync(Stranger, "restore", pinned, work.At("mixed"), "--anywhere"),
             nodes.RunAsync(Stranger, "restore", pinned, work.At("part"), "--anywhere", "--files=*.bin"));
 
-        Assert.Equal("verification-failed", results[0].ErrorCode);
-        Assert.Empty(Directory.GetFileSystemEntries(work.At("none")));
-        Assert.Contains("only part of the commit", results[1].Succeeded().Output);
+        // The forger's true files complete the partial copy.
+        AssertRestored(results[0], commit, work.At("mixed"));
+        results[1].Succeeded();
         Assert.Equal(
             ModelFolder.Fingerprint(commit.Folder).Where(file => file.Contains(".bin")),
             ModelFolder.Fingerprint(work.At("part")));
+
+        await partial.KillAsync();
+        var onlyFalse = await nodes.RunAsync(
+            Stranger, "restore", pinned, work.At("none"), "--anywhere", $"--files={FalseShard}", "--timeout=30s");
+
+        Assert.Equal("verification-failed", onlyFalse.ErrorCode);
+        Assert.False(Directory.Exists(work.At("none")));
         Assert.Contains("packets 0 ", await nodes.Internet.RunAsync(NatInternet.Backbone, "nft list table ip lan"));
     }
-
-    /// <summary>Seeds other weights, and describes them with the real commit's proof and SHA-256 values.</summary>
-    private static async Task<(CatalogueEntry, byte[][])> ForgeAsync(
-        LoneNodes nodes, HubRepository commit, DaemonProcess honest)
-    {
-        var folder = CreateCommit(nodes.Work.At("false", "real"), seed: 1).Folder;
-        ModelFolder.Write(folder, "model-00002-of-00002.bin", 1_500_000, seed: 99);
-        var forger = await nodes.AddNodeAsync(Forger);
-        await forger.AskAsync("add", folder, "--name", commit.Name, "--revision", commit.Commit, "--licence", "MIT");
-        var scan = ModelFolderScanner.Run(folder, ModelFileFilter.Default, CancellationToken.None);
-        var model = await new ModelHasher().HashAsync(scan, commit.Commit);
-        var policy = new ReplicationPolicy(1, TimingProfile.Real, default, 1 << 30);
-        var entry = model.CreateEntry(commit.Name, commit.Commit, "MIT", policy);
-        var manifest = Manifest.FromFiles(
-            model.Manifest.Files.Select(file => file with { Sha256 = Hash256.Compute(commit.Read(file.Path)) }));
-        var proof = ReadContents(honest)
-            .Single(bytes => CommitProofProvider.Check(bytes, commit.Commit, manifest).Proof is not null);
-        return (
-            entry with { ManifestHash = manifest.Hash, ProofHash = Hash256.Compute(proof) },
-            [manifest.ToBytes().ToArray(), proof, .. ReadContents(forger)]);
-    }
-
-    private static IEnumerable<byte[]> ReadContents(DaemonProcess node) => Directory
-        .GetFiles(Path.Combine(node.State, "content"), "*", SearchOption.AllDirectories)
-        .Where(path => Hash256.TryParseHex(Path.GetFileName(path), out _)).Select(File.ReadAllBytes);
 
     private static async Task FloodAsync(IServerStreamWriter<V1.FinderChunk> reply, CancellationToken closed)
     {

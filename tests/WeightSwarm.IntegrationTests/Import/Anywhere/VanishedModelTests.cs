@@ -93,11 +93,12 @@ public sealed class VanishedModelTests
     internal static string GetText(JsonElement json, string field) => json.GetProperty(field).GetString()!;
 
     /// <summary>Shares what a program would have loaded, which leaves out the card.</summary>
-    internal static async Task AdoptCacheAsync(DaemonProcess node, HubRepository commit, string cache)
+    internal static async Task AdoptCacheAsync(
+        DaemonProcess node, HubRepository commit, string cache, params string[] lacks)
     {
         var root = Path.Combine(cache, $"models--{commit.Name.Replace("/", "--")}");
         var snapshot = Directory.CreateDirectory(Path.Combine(root, "snapshots", commit.Commit)).FullName;
-        foreach (var path in commit.Paths.Where(path => Path.GetExtension(path) is ".bin" or ".json"))
+        foreach (var path in commit.Paths.Except(lacks).Where(path => Path.GetExtension(path) is ".bin" or ".json"))
             File.Copy(Path.Combine(commit.Folder, path), Path.Combine(snapshot, path));
         GeneratedRepository.WaitUntilClosed(snapshot);
         (await RunResult.RunAsync("env",
