@@ -9,7 +9,7 @@ using WeightSwarm.Platform.Threading;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// A reverse proxy between the torrent engines and the download origins, on 127.0.0.1 behind an unguessable path. An
+/// A reverse proxy between the torrent engines and the download origins, on loopback behind an unguessable path. An
 /// engine would follow any redirect and take any error status for a missing file. The proxy therefore passes on
 /// neither: it sends exactly the requested range, or drops the connection so that the engine retries.
 /// </summary>
@@ -19,6 +19,9 @@ public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedSe
 
     private readonly AsyncLock _starting = new();
 
+    /// <summary>The IPv4 loopback address to listen on.</summary>
+    public IPAddress Address { get; init; } = IPAddress.Loopback;
+
     // The daemon starts this server on first use, because Kestrel wakes a thread every second.
     Task IHostedService.StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -27,13 +30,13 @@ public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedSe
     {
         kestrel.Limits.MaxRequestBodySize = 0;
         kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.WebSeedConnections;
-        kestrel.Listen(IPAddress.Loopback, 0);
+        kestrel.Listen(Address, 0);
     }
 
     /// <inheritdoc/>
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 
-    internal Uri GetUrl(string token) => new($"http://127.0.0.1:{Port}{Root}{token}/");
+    internal Uri GetUrl(string token) => new($"http://{Address}:{Port}{Root}{token}/");
 
     /// <summary>Starts the server unless it is running. Call before <see cref="GetUrl"/>.</summary>
     /// <exception cref="IOException">No port can be opened now.</exception>
