@@ -121,6 +121,12 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>Bootstraps the DHT again after starting offline. Does nothing if the DHT is disabled.</summary>
     Task BootstrapDhtAsync(CancellationToken cancellation);
 
+    /// <summary>The IPv4 address from which DHT nodes last saw this engine's probes come; null if unknown.</summary>
+    IPAddress? PublicAddress { get; }
+
+    /// <summary>Asks a few DHT nodes for <see cref="PublicAddress"/>, without waiting for their replies.</summary>
+    Task ProbeAddressAsync(CancellationToken cancellation);
+
     /// <summary>Saves the known DHT nodes and own DHT id for <see cref="TorrentEngineOptions.SavedState"/>.</summary>
     Task<byte[]> SaveStateAsync(CancellationToken cancellation);
 
@@ -195,6 +201,16 @@ public sealed record TorrentEngineOptions
     public bool DialsTcp { get; init; }
     /// <summary>Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.</summary>
     public bool PrivateDht { get; init; }
+
+    /// <summary>Whether to join the DHT, if <see cref="UsesInternet"/> or <see cref="PrivateDht"/> is set.</summary>
+    public bool UsesDht { get; init; } = true;
+    /// <summary>Whether to look for peers on the LAN, if <see cref="UsesInternet"/> is set.</summary>
+    public bool UsesLocalDiscovery { get; init; } = true;
+    /// <summary>
+    /// Whether the engine is read-only in the DHT (BEP 43) and maps no port on the router, so that neither is left
+    /// with a dead address. It can still look up and announce torrents.
+    /// </summary>
+    public bool IsTemporary { get; init; }
 
     /// <summary>The address ranges in which no peer is dialled or accepted.</summary>
     public IReadOnlyList<IPNetwork> Blocked { get; init; } = [];

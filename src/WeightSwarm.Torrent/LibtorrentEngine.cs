@@ -117,6 +117,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
             torrent.Loaded?.Usage.Touch();
     }, cancellation);
 
+    /// <summary>Adds a magnet link only to get its metadata. The engine must hold no other torrent.</summary>
+    internal NativeTorrent AddMagnet(string magnet) => _session.AddMagnet(tag: 1, magnet);
+
     internal int CountLoaded() => _torrents.Loaded.Count();
 
     /// <inheritdoc />
@@ -229,6 +232,12 @@ public sealed class LibtorrentEngine : ITorrentEngine
         await RunAsync(_session.PostCounters, CancellationToken.None).ConfigureAwait(false);
         return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
+
+    /// <inheritdoc />
+    public IPAddress? PublicAddress => _alerts.Address.Current;
+
+    /// <inheritdoc />
+    public Task ProbeAddressAsync(CancellationToken cancellation) => RunAsync(_session.DhtProbeAddress, cancellation);
 
     /// <summary>Saves the DHT nodes and id for the next run's <see cref="TorrentEngineOptions.SavedState"/>.</summary>
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => RunAsync(_session.SaveState, cancellation);

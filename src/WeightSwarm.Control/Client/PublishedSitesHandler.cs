@@ -41,12 +41,13 @@ public sealed class PublishedSitesHandler : IDisposable
     /// <summary>Reads the catalogues concurrently. Dead or parked sites go to <paramref name="warn"/>.</summary>
     /// <exception cref="CommandException">A URL is invalid, a site fails verification, or none responds.</exception>
     public static async Task<PublishedSitesHandler> OpenAsync(
-        IEnumerable<string> urls, ProxyEnvironmentVariables proxies, TimeProvider time, Action<string> warn,
-        CancellationToken cancellation)
+        IEnumerable<string> urls, ProxyEnvironmentVariables proxies, bool onlyIPv4, TimeProvider time,
+        Action<string> warn, CancellationToken cancellation)
     {
         var (handler, errors) = (new PublishedSitesHandler(warn), new List<CommandException>());
         var addresses = urls.Select(SiteAddress.Parse).Distinct().ToList();
-        foreach (var opening in addresses.ConvertAll(one => PublishedSite.OpenAsync(one, proxies, time, cancellation)))
+        var openings = addresses.ConvertAll(one => PublishedSite.OpenAsync(one, proxies, onlyIPv4, time, cancellation));
+        foreach (var opening in openings)
         {
             try
             {

@@ -2,6 +2,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -36,7 +37,7 @@ public static class RestoreFromMagnetHandler
             $"'{request.Model}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         using var rights = UnixUserImpersonation.Become(restore.User);
         var named = link.PeerTexts.Concat(options.Peers).Concat(options.DhtNodes)
-            .Select(StandaloneDownloader.IsLoopback).Concat(link.Trackers.Select(TorrentAddPlan.IsLoopback)).ToList();
+            .Select(SeederResolver.IsLoopback).Concat(link.Trackers.Select(TorrentAddPlan.IsLoopback)).ToList();
         var downloader = new StandaloneDownloader(options, named.Count > 0 && !named.Contains(false), restore.Report);
         if (options.IsPrivate) link = link with { Trackers = [] };
         if (downloader.IsLoopbackOnly)

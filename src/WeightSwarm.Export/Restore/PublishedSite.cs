@@ -30,9 +30,11 @@ public sealed record PublishedSite(
     /// <summary>Reads a site's catalogue. The caller must dispose <see cref="Client"/>.</summary>
     /// <exception cref="CommandException">The site is unreachable, or fails verification.</exception>
     public static async Task<PublishedSite> OpenAsync(
-        SiteAddress address, ProxyEnvironmentVariables variables, TimeProvider time, CancellationToken cancellation)
+        SiteAddress address, ProxyEnvironmentVariables variables, bool onlyIPv4, TimeProvider time,
+        CancellationToken cancellation)
     {
-        var (url, connector) = (address.Root, new InterfaceBoundConnector(new DaemonOptions { StateFolder = "" }));
+        var url = address.Root;
+        var connector = new InterfaceBoundConnector(new DaemonOptions { StateFolder = "", OnlyIPv4 = onlyIPv4 });
         IPAddress[] addresses = [];
         try
         {

@@ -18,9 +18,8 @@ namespace WeightSwarm.Export.Restore;
 /// downloads the rest, so local replicas are never modified. The methods return the number of bytes downloaded.
 /// </summary>
 public sealed class RestorePieceFetcher(
-    LocalRestoreSource localSource, SwarmHandle swarm, ITorrentEngineFactory engines, BandwidthLimiter bandwidth,
-    OriginRegistry origins, WebSeedProxyServer proxy, ReplicaPeerConnector connector, DaemonOptions options,
-    Clock clock)
+    LocalRestoreSource localSource, SwarmHandle swarm, TemporaryEngineFactory engines, OriginRegistry origins,
+    WebSeedProxyServer proxy, ReplicaPeerConnector connector, Clock clock)
 {
     // Each download has its own engine, and the descriptors for those belong to the process.
     private static readonly ConcurrencyLimiter _engineSlots = new(new ConcurrencyLimiterOptions
@@ -107,11 +106,10 @@ public sealed class RestorePieceFetcher(
             throw localSource.CreateLocalOnlyError(entry, local.Incomplete);
         }
 
-        var (engine, slot) = await StartEngineAsync(plan.EngineSettings, cancellation);
-        // The download has closed its files by then. Closing the engine may wait seconds for DNS or for the router.
-        using var closing = new DisposeAction(() => _ = CloseEngineAsync(engine, slot));
-        using var membership = await bandwidth.JoinAsync(engine, cancellation);
-        await bandwidth.KeepPrivateAsync(engine, cancellation);
+        var (temporary, slot) = await StartEngineAsync(plan.EngineSettings, cancellation);
+        // The download has closed its files by then. Closing the engine may wait seconds for DNS.
+        using var closing = new DisposeAction(() => _ = CloseEngineAsync(temporary, slot));
+        var engine = temporary.Engine;
         using var origin = new WebSeedAttacher(origins, proxy, engine);
         var fetch = plan.CreateDownloader(engine);
         // A model under review is not announced, and the URL that its proposer chose is not contacted.
@@ -132,14 +130,14 @@ public sealed class RestorePieceFetcher(
             await plan.CopyLocal(await localSource.OpenAsync(plan.Content, isCatalogued, timeout, cancellation));
     }
 
-    private async Task<(ITorrentEngine Engine, IDisposable Slot)> StartEngineAsync(
+    private async Task<(TemporaryEngine Engine, IDisposable Slot)> StartEngineAsync(
         IReadOnlyList<string> settings, CancellationToken cancellation)
     {
-        var engineOptions = TorrentEngineHost.CreateTemporaryOptions(options) with { Settings = settings };
+        var tuning = new EngineTuning { Settings = settings };
         var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
         try
         {
-            return (await Task.Run(() => engines.Create(engineOptions), cancellation), slot);
+            return (await engines.StartAsync(EngineAudience.Members, tuning, cancellation), slot);
         }
         catch
         {
@@ -148,7 +146,7 @@ public sealed class RestorePieceFetcher(
         }
     }
 
-    private static async Task CloseEngineAsync(ITorrentEngine engine, IDisposable slot)
+    private static async Task CloseEngineAsync(TemporaryEngine engine, IDisposable slot)
     {
         using (slot) await engine.DisposeAsync();
     }

@@ -1,11 +1,9 @@
-using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Export.Restore;
 
@@ -18,7 +16,7 @@ public sealed record StandaloneOptions(
     IReadOnlyList<string> Peers, IReadOnlyList<string> DhtNodes, TimeSpan? Timeout, TimeProvider Time)
 {
     /// <summary>The address or interface to which traffic is confined, as in <c>daemon --listen</c>.</summary>
-    public string Listen { get; init; } = "0.0.0.0";
+    public string Listen { get; init; } = "::";
 
     /// <summary>Whether to contact only the named seeders, without the DHT, trackers or local discovery.</summary>
     public bool IsPrivate { get; init; }
@@ -35,6 +33,7 @@ public sealed record StandaloneOptions(
             StateFolder = "",
             Listen = IPAddress.TryParse(Listen, out var address) ? address : IPAddress.Any,
             ListenInterface = address is null ? Listen : "",
+            OnlyIPv4 = IPAddress.Any.Equals(address),
             DhtNodes = DhtNodes,
         };
     }
@@ -43,17 +42,19 @@ public sealed record StandaloneOptions(
 /// <summary>Downloads a restore's pieces from seeders, with a temporary engine and no membership or state.</summary>
 public sealed class StandaloneDownloader
 {
-    private const int MaxSeeders = 64;
     private const long OriginAfterMs = 3_000, WarnAfterMs = 8_000, AnnounceIntervalMs = 5_000;
 
-    private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(5),
-        _internetTimeout = TimeSpan.FromSeconds(60), _loopbackTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan _internetTimeout = TimeSpan.FromSeconds(60),
+        _loopbackTimeout = TimeSpan.FromSeconds(15);
 
     private readonly StandaloneOptions _options;
     private readonly Action<RestoreProgress> _report;
     private readonly Clock _clock;
     private readonly HashSet<IPEndPoint> _seeders = [];
     private readonly DaemonOptions _network;
+    private readonly TemporaryEngineFactory _engines;
+    private readonly SeederResolver _resolver;
+    private readonly List<(string[] Names, Func<IPAddress, bool> IsAllowed)> _named = [];
 
     /// <param name="options">The user's settings.</param>
     /// <param name="isLocal">Whether the site or link is on loopback. Unless the settings name another machine, nothing
@@ -63,16 +64,15 @@ public sealed class StandaloneDownloader
     public StandaloneDownloader(StandaloneOptions options, bool isLocal, Action<RestoreProgress> report)
     {
         (_options, _report, _clock) = (options, report, new Clock(options.Time));
-        if (isLocal && options.Peers.Concat(options.DhtNodes).All(IsLoopback))
+        if (isLocal && options.Peers.Concat(options.DhtNodes).All(SeederResolver.IsLoopback))
             options = options with { Listen = $"{IPAddress.Loopback}" };
         _network = options.ToNetwork();
+        _engines = TemporaryEngineFactory.CreateStandalone(_network);
+        _resolver = new SeederResolver(_network, options.Time);
     }
 
     /// <summary>The sites whose gateways and origins are used besides the seeders.</summary>
     public IReadOnlyList<PublishedSite> Sites { get; init; } = [];
-
-    /// <summary>Whether private address ranges are not dialled, except for those of the added seeders.</summary>
-    public bool AvoidsPrivatePeers { get; init; }
 
     /// <summary>Whether only this machine is contacted.</summary>
     public bool IsLoopbackOnly => _network.IsLoopbackOnly;
@@ -81,17 +81,15 @@ public sealed class StandaloneDownloader
         _options.Timeout
         ?? (IsLoopbackOnly && !_network.Test.HasLongStallTimeouts ? _loopbackTimeout : _internetTimeout);
 
-    /// <summary>Whether a HOST:PORT is on this machine. Host names are not resolved.</summary>
-    public static bool IsLoopback(string peer) => HostAndPort.Parse(peer) is { } parsed
-        && (parsed.EndPoint is { } at ? IPAddress.IsLoopback(at.Address) : parsed.Host == "localhost");
+    private EngineAudience Audience => _options.IsPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone;
 
     /// <summary>Resolves seeders given as HOST:PORT, and keeps the addresses that are allowed.</summary>
     public async Task AddSeedersAsync(
         IEnumerable<string> seeders, Func<IPAddress, bool> isAllowed, CancellationToken cancellation)
     {
-        var found = await Task.WhenAll(seeders.Where(seeder => !IsLoopbackOnly || IsLoopback(seeder)).Take(MaxSeeders)
-            .Select(HostAndPort.Parse).OfType<HostAndPort>().Select(seeder => ResolveAsync(seeder, cancellation)));
-        _seeders.UnionWith(found.SelectMany(addresses => addresses).Where(seeder => isAllowed(seeder.Address)));
+        string[] names = [.. seeders];
+        _named.Add((names, isAllowed));
+        _seeders.UnionWith(await ResolveAsync(names, isAllowed, cancellation));
     }
 
     /// <summary>Gets a magnet link's .torrent from seeders.</summary>
@@ -102,8 +100,8 @@ public sealed class StandaloneDownloader
         await using var warning = _clock.Time.CreateTimer(
             _ => _report(new RestoreProgress(RestorePhase.Waiting, 0, 0, 0, 0, "")), null,
             TimeSpan.FromMilliseconds(WarnAfterMs), System.Threading.Timeout.InfiniteTimeSpan);
-        return await MagnetMetadataFetcher
-            .FindAsync(CreateEngineOptions(), link.ToString(), [.. _seeders], Timeout, cancellation)
+        return await _engines
+            .FetchMetadataAsync(Audience, link.ToString(), [.. _seeders], FindSeedersAsync, Timeout, cancellation)
             ?? throw CreateStallError(link.Hashes[0], "no seeder could be reached");
     }
 
@@ -116,9 +114,9 @@ public sealed class StandaloneDownloader
         var listed = content is null ? [] : Sites.SelectMany(site => site.ListWebSeeds(content, connector)).ToList();
         using var origins = new OriginRegistry(_network, _clock, NullLogger<OriginRegistry>.Instance);
         await using var proxy = new WebSeedProxyServer(origins);
-        // A magnet link's torrent lacks piece layers, and libtorrent 2.0 may reject them if it has more disk threads.
-        await using var engine = await LibtorrentEngine.CreateAsync(
-            CreateEngineOptions() with { DiskThreads = content is null ? 1 : 0 });
+        await using var temporary = await _engines.StartAsync(
+            Audience, new EngineTuning { MayLackPieceLayers = content is null }, cancellation);
+        var engine = temporary.Engine;
         using var webSeeds = content is null
             ? null : new SiteWebSeedAttacher(origins, proxy, engine, content, () => listed);
         var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
@@ -126,6 +124,7 @@ public sealed class StandaloneDownloader
             SiteWebSeeds = webSeeds,
             OriginAfterIdleMs = OriginAfterMs,
             Seeders = _seeders,
+            FindSeeders = FindSeedersAsync,
             MaxSearchIntervalMs = AnnounceIntervalMs,
             WarnAfterMs = WarnAfterMs,
             IsPrivate = _options.IsPrivate,
@@ -141,34 +140,16 @@ public sealed class StandaloneDownloader
         throw CreateStallError(torrent.Name, reason);
     }
 
-    private TorrentEngineOptions CreateEngineOptions()
+    /// <summary>Resolves the seeders' names again, because a home's address may have changed.</summary>
+    private async Task<IReadOnlyCollection<IPEndPoint>> FindSeedersAsync(CancellationToken cancellation)
     {
-        // A single download opens no port on the router, and redials a seeder sooner than a daemon does.
-        string[] settings = IsLoopbackOnly
-            ? [$"outgoing_interfaces={_network.Listen}", $"dht_bootstrap_nodes={string.Join(',', _network.DhtNodes)}"]
-            : ["enable_upnp=0", "enable_natpmp=0", "tick_interval=100", "min_reconnect_time=2", "max_failcount=30"];
-        if (_options.IsPrivate) settings = [.. settings, "enable_dht=0", "enable_lsd=0", "dht_bootstrap_nodes="];
-        return TorrentEngineHost.CreateTemporaryOptions(_network) with
-        {
-            PrivateDht = IsLoopbackOnly && _network.DhtNodes.Count > 0 && _network.DhtNodes.All(IsLoopback),
-            Blocked = AvoidsPrivatePeers ? TorrentEngineHost.ListBlocked(_network, _seeders) : [],
-            Settings = [.. settings, "dht_announce_interval=30", "stop_tracker_timeout=0"],
-        };
+        var found = await Task.WhenAll(_named.Select(one => ResolveAsync(one.Names, one.IsAllowed, cancellation)));
+        return [.. found.SelectMany(seeders => seeders).Distinct()];
     }
 
-    private async Task<IEnumerable<IPEndPoint>> ResolveAsync(HostAndPort seeder, CancellationToken cancellation)
-    {
-        try
-        {
-            var addresses = await new InterfaceBoundConnector(_network).ResolveAsync(seeder.Host, cancellation)
-                .WaitAsync(_lookupTimeout, _clock.Time, cancellation);
-            return addresses.Select(address => new IPEndPoint(address, seeder.Port));
-        }
-        catch (Exception e) when (e is SocketException or TimeoutException)
-        {
-            return [];
-        }
-    }
+    private async Task<IEnumerable<IPEndPoint>> ResolveAsync(
+        string[] names, Func<IPAddress, bool> isAllowed, CancellationToken cancellation) =>
+        (await _resolver.ResolveAsync(names, cancellation)).Where(seeder => isAllowed(seeder.Address));
 
     private CommandException CreateStallError(string name, string reason)
     {

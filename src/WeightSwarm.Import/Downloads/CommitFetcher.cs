@@ -93,9 +93,10 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
         var addresses = await (proxy is null
             ? router.ResolveAllowedAsync(url.DnsSafeHost, cancellation)
             : router.ResolveProxyAsync(proxy, cancellation));
+        var needsConnector = options.IsBound || options.OnlyIPv4 || proxy is not null;
         return new GitRemote(url, access.Token, addresses)
         {
-            Connector = options.IsBound || proxy is not null ? new InterfaceBoundConnector(options) : null,
+            Connector = needsConnector ? new InterfaceBoundConnector(options) : null,
             Proxy = proxy,
         };
     }

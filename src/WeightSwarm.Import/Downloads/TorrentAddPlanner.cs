@@ -3,16 +3,16 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>Determines what adding a magnet link or .torrent would download. Fetches only metadata.</summary>
 public sealed class TorrentAddPlanner(
     DaemonOptions options, DownloadJobManager jobs, CatalogueService catalogue, DownloadSpace space, SwarmHandle swarm,
-    ModelContentProvider contents)
+    ModelContentProvider contents, TemporaryEngineFactory engines)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
@@ -92,9 +92,8 @@ public sealed class TorrentAddPlanner(
     };
 
     private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation) =>
-        await MagnetMetadataFetcher.FindAsync(
-            // Speed does not matter for metadata, and uTP reaches more seeders.
-            TorrentDownloader.CreateEngineOptions(options, isPrivate) with { DialsTcp = false }, $"{link}", link.Peers,
+        await engines.FetchMetadataAsync(
+            isPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone, $"{link}", link.Peers, findPeers: null,
             _timeout, cancellation)
             ?? throw new CommandException(
                 CommandExitCode.Incomplete, ErrorCode.NoPeer,

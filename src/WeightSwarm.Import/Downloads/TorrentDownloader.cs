@@ -22,13 +22,12 @@ internal sealed record CataloguedTorrentRules(
 
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
-    ITorrentEngineFactory engines, BandwidthLimiter bandwidth, OriginRegistry origins, WebSeedProxyServer proxy,
-    DaemonOptions options, Clock clock) : IDownloadSource
+    TemporaryEngineFactory engines, OriginRegistry origins, WebSeedProxyServer proxy, Clock clock) : IDownloadSource
 {
     /// <summary>The wait reason of a job that no seeder is connected to.</summary>
-    public const string NoPeer = "no peer has responded";
+    private const string NoPeer = "no peer has responded";
 
-    private const long MaxSearchIntervalMs = 300_000;
+    private const long MaxSearchIntervalMs = 30_000;
 
     public bool CanDownload(StoredDownloadJob job) => job is ThirdPartyTorrentJob;
 
@@ -44,11 +43,10 @@ internal sealed class TorrentDownloader(
         await attempt.ReserveAsync([], cancellation);
         try
         {
-            var settings = CreateEngineOptions(options, rules is { IsPrivate: true });
-            if (torrent.Found is not null)
-                settings = settings with { Blocked = TorrentEngineHost.ListBlocked(options, []) };
-            await using var engine = await Task.Run(() => engines.Create(settings), cancellation);
-            using var membership = await bandwidth.JoinAsync(engine, cancellation);
+            await using var temporary = await engines.StartAsync(
+                rules is { IsPrivate: true } ? EngineAudience.NamedSeeders : EngineAudience.Anyone,
+                new EngineTuning { MayLackPieceLayers = true }, cancellation);
+            var engine = temporary.Engine;
             using var origin = new WebSeedAttacher(origins, proxy, engine);
             using var listed = rules?.Content is { } model
                 ? new SiteWebSeedAttacher(origins, proxy, engine, model, () => rules.WebSeeds.Find(model)) : null;
@@ -56,6 +54,8 @@ internal sealed class TorrentDownloader(
             {
                 SiteWebSeeds = listed,
                 Seeders = [.. torrent.Peers.Select(peer => IPEndPoint.Parse(peer))],
+                FindSeeders = rules?.Content is { } followed
+                    ? token => rules.WebSeeds.FindSeedersAsync(followed.Entry, token) : null,
                 MaxSearchIntervalMs = MaxSearchIntervalMs,
                 Origin = rules?.Content is { } content ? (origin, content) : null,
                 OriginAfterIdleMs = rules?.OriginAfterMs,
@@ -79,21 +79,6 @@ internal sealed class TorrentDownloader(
         var files = parsed.Files.Select(file => new ReleasedFile(file.Path) { MayBePrivate = true });
         return request with { Released = new ReleasedFiles(files) };
     }
-
-    /// <summary>
-    /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
-    /// returns.
-    /// </summary>
-    public static TorrentEngineOptions CreateEngineOptions(DaemonOptions options, bool isPrivate = false) =>
-        TorrentEngineHost.CreateTemporaryOptions(options) with
-        {
-            // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
-            // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
-            // inconsistent and stops.
-            DiskThreads = 1,
-            UsesInternet = !options.IsLoopbackOnly && !isPrivate,
-            Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
-        };
 
     private sealed class JobDownload(
         ITorrentEngine engine, Clock clock, DownloadAttempt attempt, SavedTorrentDownload torrent,
@@ -128,7 +113,6 @@ internal sealed class TorrentDownloader(
                 Metainfo = torrent.Metainfo,
                 SaveFolder = attempt.Folder.Files,
                 Trackers = torrent.Trackers,
-                PiecePriorities = torrent.Priorities ?? [],
                 Private = rules is { IsPrivate: true },
                 VerifiedPieces = verified,
             });

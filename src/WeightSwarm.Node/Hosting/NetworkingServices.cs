@@ -52,6 +52,7 @@ internal static class NetworkingServices
         .AddSingleton<OriginRegistry>()
         .AddSingleton<WorkPauseGate>()
         .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
+        .AddSingleton<TemporaryEngineFactory>()
         .AddSingleton<TorrentEngineHost>()
         .AddSingleton<BandwidthLimiter>()
         .AddSingleton<MonthlyTrafficCounter>()

@@ -22,7 +22,8 @@ public sealed record DaemonOptions
 
     /// <summary>
     /// The listen address for gossip and BitTorrent. With a loopback address, no traffic leaves the machine. Both
-    /// 0.0.0.0 and :: mean all IPv4 and IPv6 addresses. Unused if <see cref="ListenInterface"/> is set.
+    /// 0.0.0.0 and :: mean all IPv4 and IPv6 addresses, unless <see cref="OnlyIPv4"/> is set.
+    /// Unused if <see cref="ListenInterface"/> is set.
     /// </summary>
     public IPAddress Listen { get; init; } = IPAddress.Any;
 
@@ -52,7 +53,7 @@ public sealed record DaemonOptions
     /// <summary>The outside port that is forwarded to <see cref="TorrentPort"/>; null to detect it.</summary>
     public int? AnnouncedTorrentPort { get; init; }
 
-    /// <summary>Whether 0.0.0.0 means IPv4 addresses only.</summary>
+    /// <summary>Whether 0.0.0.0 means IPv4 only, for outgoing connections too.</summary>
     public bool OnlyIPv4 { get; init; }
 
     /// <summary>TCP port for gossip; 0 picks a free port.</summary>

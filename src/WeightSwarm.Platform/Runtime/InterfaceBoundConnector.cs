@@ -5,7 +5,8 @@ namespace WeightSwarm.Platform.Runtime;
 
 /// <summary>
 /// Opens the daemon's outgoing TCP connections. If <c>--listen</c> selects one interface, connections to other machines
-/// use only that interface and fail while it is down. Connections to this machine are never restricted. Thread-safe.
+/// use only that interface and fail while it is down. With 0.0.0.0, they use only IPv4. Connections to loopback are
+/// never restricted. Thread-safe.
 /// </summary>
 public sealed class InterfaceBoundConnector(DaemonOptions options)
 {
@@ -17,6 +18,12 @@ public sealed class InterfaceBoundConnector(DaemonOptions options)
     public async Task<Socket> ConnectAsync(IPEndPoint remote, CancellationToken cancellation)
     {
         if (remote.Address.IsIPv4MappedToIPv6) remote = new IPEndPoint(remote.Address.MapToIPv4(), remote.Port);
+        var isRemoteIPv6 =
+            remote.AddressFamily == AddressFamily.InterNetworkV6 && !IPAddress.IsLoopback(remote.Address);
+        if (options.OnlyIPv4 && isRemoteIPv6)
+            throw new SocketException(
+                (int)SocketError.NetworkUnreachable,
+                $"{remote.Address} needs IPv6, which network.listen = {options.ListenText} turns off");
         var socket = new MeteredSocket(remote.AddressFamily) { NoDelay = true };
         try
         {

@@ -48,7 +48,7 @@ internal static class LibtorrentSettingsBuilder
         // The suffix "l" keeps the DHT, port mapping and remote trackers off the loopback socket.
         Add(text, "listen_interfaces", string.Join(',', outside.Prepend($"{options.Listen}l")));
         // The NAT-PMP socket is bound only to the address, so its packets would take any remaining route.
-        Add(text, "enable_natpmp", options.UsesInternet && bound is { HasBypass: false });
+        Add(text, "enable_natpmp", MapsPorts(options) && bound is { HasBypass: false });
         return text.Append(FormatDhtBootstrap(bound is null ? "" : GetBootstrapNodes(options))).ToString();
     }
 
@@ -57,9 +57,10 @@ internal static class LibtorrentSettingsBuilder
     public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 
     /// <summary>
-    /// Returns the DHT bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
+    /// Returns the DHT bootstrap nodes as comma-separated HOST:PORT; empty if the public DHT is not used.
     /// </summary>
-    public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
+    public static string GetBootstrapNodes(TorrentEngineOptions options) =>
+        !options.UsesInternet || !options.UsesDht ? ""
         : string.Join(',', options.DhtNodes.Count > 0 ? options.DhtNodes : TorrentEngineOptions.StandardDhtNodes);
 
     // The values were chosen with `tests/bench engine`; see docs/measurements/speed.md. With models of
@@ -124,10 +125,11 @@ internal static class LibtorrentSettingsBuilder
         // Fail if the port is in use, rather than listen on another one.
         Add(text, "max_retry_port_bind", 0);
         Add(text, "listen_system_port_fallback", 0);
-        Add(text, "enable_dht", internet || options.PrivateDht);
-        Add(text, "enable_lsd", internet);
-        Add(text, "enable_upnp", internet);
-        Add(text, "enable_natpmp", internet);
+        Add(text, "enable_dht", options.UsesDht && (internet || options.PrivateDht));
+        Add(text, "dht_read_only", options.IsTemporary);
+        Add(text, "enable_lsd", internet && options.UsesLocalDiscovery);
+        Add(text, "enable_upnp", MapsPorts(options));
+        Add(text, "enable_natpmp", MapsPorts(options));
         // uTP stalls with loopback's large packets.
         Add(text, "enable_outgoing_utp", OutgoingUtpToggle.IsOnAtStart(options));
         Add(text, "enable_incoming_utp", internet);
@@ -144,6 +146,8 @@ internal static class LibtorrentSettingsBuilder
         Add(text, "dht_upload_rate_limit", DhtBytesPerSecond);
         text.Append(FormatDhtBootstrap(GetBootstrapNodes(options)));
     }
+
+    private static bool MapsPorts(TorrentEngineOptions options) => options.UsesInternet && !options.IsTemporary;
 
     // By default libtorrent restricts DHT nodes from the same subnet, distrusts unverified ids and limits its rate.
     private static void AddPrivateDht(StringBuilder text)

@@ -1,3 +1,4 @@
+using System.Net;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Client;
@@ -21,6 +22,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
 
     private PublishedSitesHandler? _sites;
     private RestoreFromDisksHandler? _disks;
+    private string? _listen;
     private int _printedWarnings;
 
     public List<string> Warnings { get; } = [];
@@ -56,30 +58,21 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
         var nodes = terminal.Environment(SettingTable.DhtNodes.Variable) ?? "";
         return new([], nodes.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries), null, terminal.Clock)
         {
-            Listen = terminal.Environment(SettingTable.Listen.Variable) is { Length: > 0 } at ? at : "0.0.0.0",
+            Listen = ReadListenVariable(terminal) ?? ListenSettingReader.All,
         };
     }
 
-    /// <summary>Uses the address of this machine's daemon, if there is one, since it may be that of a VPN.</summary>
-    public async Task<StandaloneOptions> ConfineAsync(StandaloneOptions options)
-    {
-        if (session.Terminal.Environment(SettingTable.Listen.Variable) is { Length: > 0 }) return options;
-        try
-        {
-            var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
-            return options with { Listen = status.Listen };
-        }
-        catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
-            || e.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong)
-        {
-            return options;
-        }
-    }
+    /// <summary>Uses the address of this machine's node, if there is one, since it may be that of a VPN.</summary>
+    public async Task<StandaloneOptions> ConfineAsync(StandaloneOptions options) =>
+        options with { Listen = await GetListenAsync() };
 
-    public async Task<PublishedSitesHandler> OpenSitesAsync() => _sites ??= await RunAsync(_ =>
-        PublishedSitesHandler.OpenAsync(
-            sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), session.Terminal.Clock,
-            Warnings.Add, session.Cancellation));
+    public async Task<PublishedSitesHandler> OpenSitesAsync()
+    {
+        var onlyIPv4 = await GetListenAsync() == ListenSettingReader.AllIPv4;
+        return _sites ??= await RunAsync(_ => PublishedSitesHandler.OpenAsync(
+            sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), onlyIPv4,
+            session.Terminal.Clock, Warnings.Add, session.Cancellation));
+    }
 
     public async Task<RestoreFromDisksHandler> OpenDisksAsync() => _disks ??=
         await RunAsync(_ => Task.FromResult(new RestoreFromDisksHandler(sources, Warnings.Add, session.Cancellation)));
@@ -129,7 +122,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
                 report(FormatPhase(at), (ulong)at.Bytes, (ulong)at.TotalBytes);
                 if (at.Phase != RestorePhase.Waiting || isWaitShown) return;
                 isWaitShown = true;
-                session.PrintHint($"Warning: {Waiting}");
+                session.PrintHint($"Warning: {DescribeWait(at)}");
             })));
         }
         catch (CommandException e)
@@ -144,9 +137,26 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
 
     public void Dispose() => _sites?.Dispose();
 
+    private static string? ReadListenVariable(Terminal terminal) =>
+        terminal.Environment(SettingTable.Listen.Variable) is { Length: > 0 } listen ? listen : null;
+
+    private async Task<string> GetListenAsync() =>
+        _listen ??= ReadListenVariable(session.Terminal) ?? await ReadNodeListenAsync();
+
+    private async Task<string> ReadNodeListenAsync()
+    {
+        // A site needs no node, so neither a faulty one nor a trial on loopback may stand in its way.
+        var listen = await ListenSettingReader.ReadAsync(session, ignoresFaultyDaemon: HasSites);
+        var isLoopback = IPAddress.TryParse(listen, out var address) && IPAddress.IsLoopback(address);
+        return HasSites && isLoopback ? ListenSettingReader.All : listen;
+    }
+
+    private static string DescribeWait(RestoreProgress at) => at.File.Length == 0 ? Waiting
+        : $"waiting for a holder of {at.File}; Ctrl-C keeps the files that have arrived";
+
     private static string FormatPhase(RestoreProgress at) => at.Phase switch
     {
-        RestorePhase.Waiting => Waiting,
+        RestorePhase.Waiting => DescribeWait(at),
         RestorePhase.Fetching => $"fetching from {Plural.Format(at.Sources, "seeder")}",
         _ => $"{at.Phase.ToName()} {Path.GetFileName(at.File)}",
     };

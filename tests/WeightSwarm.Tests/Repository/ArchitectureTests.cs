@@ -160,6 +160,23 @@ public class ArchitectureTests
             new Regex(@"\bDateTime(Offset)?\.(UtcNow|Now|Today)\b|\bTimeProvider\.System\b")));
 
     [Fact]
+    public void TemporaryEngines_ComeOnlyFromTheirFactory() => RepositoryFiles.AssertNone(
+        "use TemporaryEngineFactory, which applies the owner's address and limits",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src", ".cs").Except(RepositoryFiles.Below("src/WeightSwarm.Torrent", ".cs"))
+                .Where(path => Path.GetFileName(path)
+                    is not ("TemporaryEngineFactory.cs" or "TorrentEngineHost.cs" or "NetworkingServices.cs")),
+            new Regex(@"\b(LibtorrentEngine\.Create|(ITorrent|Libtorrent)EngineFactory|new TorrentEngineHost)")));
+
+    [Fact]
+    public void EnginesWithoutLimits_AreOnlyForCommandsWithoutADaemon() => RepositoryFiles.AssertNone(
+        "in the daemon, take TemporaryEngineFactory as a constructor argument",
+        RepositoryFiles.Matches(
+            RepositoryFiles.Below("src", ".cs").Except(RepositoryFiles.Below("src/WeightSwarm.Control/Client", ".cs"))
+                .Except(["src/WeightSwarm.Export/Restore/StandaloneDownloader.cs"]),
+            new Regex(@"\bTemporaryEngineFactory\.CreateStandalone\b")));
+
+    [Fact]
     public void Sql_IsOnlyInStore() => RepositoryFiles.AssertNone(
         "SQL belongs in Node/State/Store: add a method to the store",
         RepositoryFiles.Matches(

@@ -6,7 +6,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Creates torrent engines: one for the daemon, and a temporary one for each model being restored.</summary>
+/// <summary>Creates the daemon's torrent engine, and those of <see cref="TemporaryEngineFactory"/>.</summary>
 public interface ITorrentEngineFactory
 {
     /// <summary>Creates an engine that listens on the address in the options.</summary>
@@ -73,24 +73,6 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Creates the options for a temporary engine on any free port. If the daemon listens on loopback only, the engine
-    /// sends no traffic off the machine.
-    /// </summary>
-    public static TorrentEngineOptions CreateTemporaryOptions(DaemonOptions options) =>
-        CreateOptions(options, port: 0, FileDescriptorBudget.Current.TemporaryEngine) with { DialsTcp = true };
-
-    /// <summary>
-    /// Lists the ranges into which strangers must not direct an engine: the local ones, except for those in which the
-    /// owner has named a seeder or the address of a DHT node.
-    /// </summary>
-    public static IReadOnlyList<IPNetwork> ListBlocked(DaemonOptions options, IEnumerable<IPEndPoint> seeders)
-    {
-        var named = options.DhtNodes.Select(node => HostAndPort.Parse(node)?.EndPoint).OfType<IPEndPoint>()
-            .Concat(seeders).Select(one => one.Address).ToList();
-        return [.. OutboundAddressPolicy.LocalRanges.Where(range => !named.Exists(range.Contains))];
-    }
-
     /// <summary>Saves the DHT's routing table, a few hundred addresses, for the next start.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
     internal async Task SaveDhtStateAsync(CancellationToken cancellation) => AtomicFile.Write(
@@ -110,12 +92,16 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
         }
     }
 
-    private static TorrentEngineOptions CreateOptions(DaemonOptions options, int port, TorrentEngineFileLimits share) =>
+    /// <summary>Applies <c>network.listen</c> to the daemon's engine or a temporary one.</summary>
+    internal static TorrentEngineOptions CreateOptions(
+        DaemonOptions options, int port, TorrentEngineFileLimits share) =>
         new()
         {
             Listen = new IPEndPoint(options.BindAddress, port),
             UsesInternet = !options.IsLoopbackOnly,
             FindInterface = options.IsBound ? () => BoundInterfaceFinder.Find(options) : null,
+            // The listen sockets confine the DHT, uTP and trackers to an IP version, but not outgoing TCP.
+            Blocked = ExcludedIPVersion.ListRanges(options),
             DhtNodes = options.DhtNodes,
             MaxOpenFiles = share.Files,
             MaxConnections = share.Connections,
