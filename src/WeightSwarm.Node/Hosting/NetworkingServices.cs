@@ -40,6 +40,8 @@ internal static class NetworkingServices
         .AddSingleton<FindableSetting>()
         .AddSingleton<FindableModels>()
         .AddSingleton<FinderLimiter>()
+        .AddSingleton<FinderGateway>()
+        .AddSingleton<FinderContentFetcher>()
         .AddSingleton<V1.Finder.FinderBase, FinderService>()
         // The endpoints depend on the gossip server, which hosts the service that needs them.
         .AddSingleton<Func<AdvertisedEndpoints>>(s => s.GetRequiredService<AdvertisedEndpoints>)

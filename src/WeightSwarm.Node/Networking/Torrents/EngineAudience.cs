@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>The peers that a temporary engine may contact.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
 
