@@ -16,6 +16,9 @@ internal sealed class CliSession(
     /// <summary>The last word of the command's path, such as "join" for <c>network join</c>.</summary>
     public string CommandName { get; init; } = "";
 
+    /// <summary>The command as the user typed it; null outside a command line.</summary>
+    public System.CommandLine.Parsing.CommandResult? Typed { get; init; }
+
     public HostMachine Machine { get; init; } = HostMachine.Current;
 
     public bool Json => json;
@@ -51,8 +54,12 @@ internal sealed class CliSession(
     public string DaemonFolder =>
         StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, StateFolderResolver.IsUsed);
 
-    public CliSession WithTerminal(Terminal other) =>
-        new(other, json, isWide, stateOption, cancellation) { CommandName = CommandName, Machine = Machine };
+    public CliSession WithTerminal(Terminal other) => new(other, json, isWide, stateOption, cancellation)
+    {
+        CommandName = CommandName,
+        Typed = Typed,
+        Machine = Machine,
+    };
 
     /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
     public string AfterInterrupt { get; set; } = "";

@@ -103,6 +103,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             var session = new CliSession(output, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation)
             {
                 CommandName = command.Name,
+                Typed = parsed.CommandResult,
                 Machine = Machine,
             };
             try

@@ -54,18 +54,22 @@ public sealed record ClientRestore(
 
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
-    internal async Task<RestoreResult> RunAsync(RestoreSource source)
+    internal Task<RestoreResult> RunAsync(RestoreSource source) => RunAsUserAsync(
+        source.Content.Commit.Model,
+        // A shelf copy is the torrent, with every commit beside it.
+        async () => await RestoreAsync(IsArchive && !Request.Verify ? source : await OpenCommitAsync(source)));
+
+    /// <summary>Runs a restore with the user's permissions, and explains a failed engine or a full disk.</summary>
+    internal async Task<RestoreResult> RunAsUserAsync(string model, Func<Task<RestoreResult>> restore)
     {
-        var content = source.Content;
         using var rights = UnixUserImpersonation.Become(User);
         try
         {
-            // A shelf copy is the torrent, with every commit beside it.
-            return await RestoreAsync(IsArchive && !Request.Verify ? source : await OpenCommitAsync(source));
+            return await restore();
         }
         catch (TorrentEngineException e)
         {
-            throw new IOException($"{content.Commit.Model} cannot be downloaded: {e.Message}", e);
+            throw new IOException($"{model} cannot be downloaded: {e.Message}", e);
         }
         catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
@@ -133,9 +137,8 @@ public sealed record ClientRestore(
         RestoreSource source, IEnumerable<ManifestFile> files, Func<ManifestFile, string?> getPath)
     {
         var content = source.Content;
-        if (source.Proof is null && !source.Policy.IsFromStranger)
-            return content.Commit.ProofHash is null ? null : source.MissingProof;
+        if (source.Proof is null) return content.Commit.ProofHash is null ? null : source.MissingProof;
         return CommitProofProvider.CheckFiles(
-            source.Proof ?? [], content.Commit.Revision, content.CommitManifest, files, getPath, Cancellation);
+            source.Proof, content.Commit.Revision, content.CommitManifest, files, getPath, Cancellation);
     }
 }

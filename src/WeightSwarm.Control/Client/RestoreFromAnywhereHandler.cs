@@ -1,8 +1,10 @@
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.HuggingFace;
-using WeightSwarm.Node.State.Diagnostics;
-using WeightSwarm.Platform.Linux;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Control.Client;
@@ -10,64 +12,48 @@ namespace WeightSwarm.Control.Client;
 /// <summary>Handles <c>restore ORG/MODEL@COMMIT DIR --anywhere</c> in the caller's process.</summary>
 public static class RestoreFromAnywhereHandler
 {
-    private static readonly TimeSpan _trialTime = TimeSpan.FromMinutes(1);
-
-    /// <exception cref="CommandException">No copy with the wanted files is found, arrives and matches the commit, or
-    /// the files cannot be written.</exception>
-    public static async Task<V1.RestoreResult> RunAsync(ClientRestore restore, StandaloneOptions options)
+    /// <summary>Writes the wanted files that survive. The result lists the others.</summary>
+    /// <exception cref="CommandException">No wanted file is found, arrives and matches the commit, or the files cannot
+    /// be written.</exception>
+    public static Task<V1.RestoreResult> RunAsync(ClientRestore restore, StandaloneOptions options)
     {
         var query = NameQuery.ParseCommit(restore.Request.Model, restore.Globs);
-        using var search = new NameSearch(query, options.ToNetwork(), options.Time);
-        restore.Report(new RestoreProgress(RestorePhase.Locating, 0, 0, 0, 0, ""));
-        var copies = await search.ListUsableAsync(restore.Cancellation);
-        var trialTime = options.Timeout < _trialTime ? options.Timeout.Value : _trialTime;
-        return await new CopyTrials<V1.RestoreResult>(new Download(search, restore, options), trialTime, options.Time)
-            .RunAsync(copies, restore.Cancellation);
+        return restore.RunAsUserAsync(query.Repository, () => CollectAsync(query, restore, options));
     }
 
-    private sealed class Download(NameSearch search, ClientRestore restore, StandaloneOptions options)
-        : ICopyDownload<V1.RestoreResult>
+    private static async Task<V1.RestoreResult> CollectAsync(
+        NameQuery query, ClientRestore restore, StandaloneOptions options)
     {
-        private volatile RestoreProgress? _progress;
-
-        public long? ReceivedBytes => _progress switch
+        var (folder, cancellation) = (restore.Request.Folder, restore.Cancellation);
+        var engines = TemporaryEngineFactory.CreateStandalone(options.ToNetwork());
+        var seeders = await new SeederResolver(engines.Network, options.Time).ResolveAsync(options.Peers, cancellation);
+        using var search = new NameSearch(query, engines, options.Time);
+        using var target = new CommitRestoreTarget(query, folder, new LinuxVolumeInspector(), restore.Report);
+        var earlier = new TorrentStagingFolders(query, folder);
+        var transfer = new CopyTransfer(search, engines, engines.Network, new Clock(options.Time))
         {
-            null => 0,
-            { Phase: RestorePhase.Fetching or RestorePhase.Waiting } progress => progress.Bytes,
-            _ => null,
+            NamedSeeders = seeders,
+            FindEarlierFolder = earlier.FindFiles,
         };
+        var downloader = new CommitDownloader(search, transfer, target, options.Time) { Timeout = options.Timeout };
+        var collected = await downloader.RunAsync([], cancellation);
 
-        public async Task<V1.RestoreResult> RunAsync(
-            FoundCopy copy, IReadOnlyList<IPEndPoint> seeders, CancellationToken cancellation)
+        var proof = CommitProofProvider.CheckFiles(
+            collected.Proof, query.Commit, collected.Files, folder, cancellation);
+        if (proof.Problem.Length > 0)
+            throw new CommandException(
+                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                $"the files in {folder} no longer match {query}: {PlainText.Sanitise(proof.Problem)}");
+        var missing = collected.Coverage.MissingWanted;
+        earlier.Discard(collected.Copies.Select(copy => copy.Commit.ModelId), missing);
+        var created = target.Finish(isComplete: missing.IsEmpty);
+        var outcome = new RestoreOutcome(collected.Files.Length, collected.Files.Sum(file => file.Bytes))
         {
-            _progress = null;
-            var (content, proof) = await search.ReadMetadataAsync(copy, cancellation);
-            var downloader = new StandaloneDownloader(options, isLocal: false, Report) { AvoidsPrivatePeers = true };
-            await downloader.AddSeedersAsync(
-                [.. options.Peers, .. seeders.Select(seeder => $"{seeder}")], _ => true, cancellation);
-            var source = new RestoreSource(
-                content, proof, (files, staging) => downloader.FetchAsync(files.ToTorrent(), staging, cancellation),
-                async file => await search.ReadFileAsync(copy.Holder, file, cancellation))
-            {
-                // The content describes an attached commit already.
-                Commit = null,
-                Globs = restore.Globs,
-                Policy = new() { IsFromStranger = true },
-            };
-            var result = await (restore with { Report = Report, Cancellation = cancellation }).RunAsync(source);
-            if (copy.Coverage.Missing is { IsEmpty: false } missing)
-                result.Model.Warnings.Add(
-                    $"this copy is only part of the commit: it lacks {SentenceFormatter.JoinFirst(missing)}");
-            return result;
-        }
-
-        public Task DiscardAsync(Hash256 torrent)
-        {
-            using var rights = UnixUserImpersonation.Become(restore.User);
-            RestoreStagingFolder.Discard(torrent, search.Query.Repository, restore.Request.Folder);
-            return Task.CompletedTask;
-        }
-
-        private void Report(RestoreProgress progress) => restore.Report(_progress = progress);
+            FetchedBytes = collected.FetchedBytes,
+            Kept = collected.Files.Length - collected.Created.Length,
+            Created = [.. collected.Files.Select(file => file.Path).Intersect(created)],
+            Proof = proof,
+        };
+        return CollectedCommitMapper.Map(query, collected, folder, outcome);
     }
 }

@@ -7,6 +7,9 @@ namespace WeightSwarm.Control.Replies;
 /// <summary>Words what someone must know before using a model, for its page and for the commands alike.</summary>
 public static class ModelWarnings
 {
+    internal const string DangerousPickle =
+        "It contains a dangerous pickle file, which can run arbitrary code when it is loaded";
+
     /// <summary>Like <see cref="List(ModelCommit)"/>, with what a site reports about its network's copies.</summary>
     public static IEnumerable<string> List(SiteModel model, ModelCommit? commit = null)
     {
@@ -19,7 +22,7 @@ public static class ModelWarnings
     public static IEnumerable<string> List(ModelCommit commit)
     {
         if (commit.Entry.WeightMetadata?.Hazards.Contains(ModelSafetyLabels.DangerousPickle) == true)
-            yield return "It contains a dangerous pickle file, which can run arbitrary code when it is loaded";
+            yield return DangerousPickle;
         if (ModelMetadataReplyMapper.MapMissingFiles(commit.Entry) is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
         if (commit.Entry.WeightMetadata is { BrokenFiles: > 0 and var broken })

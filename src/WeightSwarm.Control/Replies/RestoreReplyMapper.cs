@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Platform.Linux;
@@ -24,12 +25,17 @@ internal static class RestoreReplyMapper
     };
 
     /// <summary>Inspects restored files as <c>add</c> does, because a proposer can declare any labels.</summary>
-    private static IEnumerable<string> FindHazards(string folder, IEnumerable<string> paths)
+    public static ModelInspectionResult Inspect(string folder, IEnumerable<string> paths, bool followLinks)
     {
         var scanned = paths.Select(path => (Path: path, Full: Path.Combine(folder, path))).Select(file =>
-            new ScannedFile(file.Path, file.Full, LinuxFileSyscalls.Stat(file.Full, followLinks: false, out _)
+            new ScannedFile(file.Path, file.Full, LinuxFileSyscalls.Stat(file.Full, followLinks, out _)
                 ?? throw new IOException($"{file.Full} disappeared after it was restored")));
-        var found = ModelInspector.Inspect(new FolderScanResult(folder, [.. scanned], []));
+        return ModelInspector.Inspect(new FolderScanResult(folder, [.. scanned], []));
+    }
+
+    private static IEnumerable<string> FindHazards(string folder, IEnumerable<string> paths)
+    {
+        var found = Inspect(folder, paths, followLinks: false);
         return found.Hazards.Select(hazard => $"{hazard.Label}: '{hazard.File}' {hazard.Reason}")
             .Concat(found.Errors.Select(error => $"broken: '{error.File}': {error.Message}"))
             .Select(PlainText.Sanitise).DefaultIfEmpty(ModelSafetyLabels.SafeFormatsOnly);

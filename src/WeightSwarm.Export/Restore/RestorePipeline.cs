@@ -55,12 +55,10 @@ public sealed class RestorePipeline(
     private async Task<ImmutableArray<ManifestFile>> FindIntactAsync(ImmutableArray<ManifestFile> files)
     {
         if (Repairs) return SelectIntact(await VerifyAsync(files, folder, RestorePhase.Verifying));
-        if (File.Exists(folder))
-            throw CommandException.Usage(ErrorCode.NotAFolder, $"{folder} is a file; specify a folder to restore into");
+        RestoreTargetFolderCheck.RequireFolder(folder);
         var present = files.RemoveAll(file => !RestoreTargetFolderCheck.IsPresent(folder, file));
         if (FindFault(await VerifyAsync(present, folder, RestorePhase.Comparing)) is { } other)
-            throw RestoreTargetFolderCheck.CreateExistsError(
-                Path.Combine(folder, other.File.Path), "exists with contents that differ from the model's");
+            throw RestoreTargetFolderCheck.CreateDiffersError(Path.Combine(folder, other.File.Path));
         return present;
     }
 

@@ -15,6 +15,8 @@ namespace WeightSwarm.Export.Restore;
 /// </summary>
 public sealed class RestoreStagingFolder : IDisposable
 {
+    private const string Prefix = ".weightswarm-";
+
     private static readonly TimeSpan _hiddenFileTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Hash256 _id;
@@ -40,7 +42,7 @@ public sealed class RestoreStagingFolder : IDisposable
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
     internal static string GetFolder(Hash256 id, string target) =>
-        Path.Combine(target, $".weightswarm-{id.ToString()[..16]}");
+        Path.Combine(target, $"{Prefix}{id.ToString()[..16]}");
 
     /// <inheritdoc cref="Open(Hash256, string, string)"/>
     internal static RestoreStagingFolder Open(CatalogueEntry entry, string target) =>
@@ -80,14 +82,24 @@ public sealed class RestoreStagingFolder : IDisposable
         }
     }
 
-    /// <summary>Deletes the partial download of a torrent from a target folder, if there is one.</summary>
-    /// <exception cref="CommandException">Another restore is using it.</exception>
-    public static void Discard(Hash256 id, string name, string target)
+    /// <summary>Opens the folder that all torrents of a Git commit share.</summary>
+    internal static RestoreStagingFolder OpenForCommit(string commit, string name, string target) =>
+        Open(ParseId(commit)!.Value, name, target);
+
+    /// <summary>Lists ids that open the folders in which a torrent's name starts with the given text.</summary>
+    internal static IEnumerable<Hash256> ListWithTorrent(string nameStart, string target)
     {
-        if (!Directory.Exists(GetFolder(id, target))) return;
-        using var staging = Open(id, name, target);
-        staging.Delete();
+        foreach (var folder in Directory.GetDirectories(target, $"{Prefix}*"))
+        {
+            var files = Path.Combine(folder, "files");
+            var hasTorrent = Directory.Exists(files) && Directory.GetDirectories(files, $"{nameStart}*").Length > 0;
+            if (hasTorrent && ParseId(Path.GetFileName(folder)[Prefix.Length..]) is { } id) yield return id;
+        }
     }
+
+    // Only the first digits name a folder.
+    private static Hash256? ParseId(string digits) =>
+        Hash256.TryParseHex(digits.PadRight(64, '0'), out var id) ? id : null;
 
     private static void CreateTarget(string folder)
     {
@@ -99,13 +111,13 @@ public sealed class RestoreStagingFolder : IDisposable
 
     /// <summary>Checks that the volume can take the files, counting what is already staged.</summary>
     /// <exception cref="CommandException">Space is short, or a file is too large for the file system.</exception>
-    internal void CheckSpace(IReadOnlyList<ManifestFile> files, IVolumeInspector volumes)
+    internal void CheckSpace(IReadOnlyList<ManifestFile> files, IVolumeInspector volumes, long stagedElsewhere = 0)
     {
         if (files.FirstOrDefault(file => file.Bytes > uint.MaxValue) is { } large
             && MountEntry.Find(SymlinkPathResolver.Resolve(Folder))?.Type is "vfat" or "msdos" or "fuse.fusefat")
             throw CreateTooLargeError(large.Path, large.Bytes);
         var (bytes, free) = (files.Sum(file => file.Bytes), volumes.GetVolume(Folder)?.FreeBytes ?? long.MaxValue);
-        if (free >= bytes - GetAllocatedBytes()) return;
+        if (free >= bytes - GetAllocatedBytes() - stagedElsewhere) return;
         throw new CommandException(
             CommandExitCode.NoSpace, ErrorCode.NoSpace,
             $"{_name} needs {ByteSize.Format(bytes)}, but {_target} has {ByteSize.Format(free)} free; free some " +

@@ -33,7 +33,17 @@ internal static class RestoreTargetFolderCheck
             $"cannot create {path}: {LinuxFileSyscalls.Describe(error)}; restore into another folder");
     }
 
-    public static CommandException CreateExistsError(string path, string problem) => new(
+    /// <exception cref="CommandException">The target is a file.</exception>
+    public static void RequireFolder(string folder)
+    {
+        if (File.Exists(folder))
+            throw CommandException.Usage(ErrorCode.NotAFolder, $"{folder} is a file; specify a folder to restore into");
+    }
+
+    public static CommandException CreateDiffersError(string path) =>
+        CreateExistsError(path, "exists with contents that differ from the model's");
+
+    private static CommandException CreateExistsError(string path, string problem) => new(
         CommandExitCode.Refused, ErrorCode.Exists,
         $"{path} {problem}, and will not be overwritten; move it away, or restore into another folder");
 }

@@ -38,8 +38,8 @@ public sealed record NameQuery(string Repository, string Commit)
     }
 
     /// <summary>Returns the end of an error about a missing model; empty if the text is not a full name.</summary>
-    public static string Suggest(string text) =>
-        TryParse(text) is { } query ? $"; `{query.FindCommand}` searches other networks" : "";
+    public static string Suggest(string text) => TryParse(text) is { } query && IsHubName(query.Repository)
+        ? $"; `{query.FindCommand}` searches other networks" : "";
 
     internal string FindCommand => $"weightswarm find {ShellQuoting.Quote(ToString())} --anywhere";
 
@@ -52,8 +52,13 @@ public sealed record NameQuery(string Repository, string Commit)
 
     internal bool Selects(string path) => Globs.IsEmpty || Globs.Any(glob => glob.Matches(path));
 
-    internal static string FormatFiles(IEnumerable<string> patterns) =>
+    /// <summary>Returns a <c>--files</c> option for each pattern.</summary>
+    public static string FormatFiles(IEnumerable<string> patterns) =>
         string.Join(' ', patterns.Select(pattern => $"--files={ShellQuoting.Quote(pattern)}"));
+
+    // Ollama's library has no commits, and only models and datasets are catalogued.
+    private static bool IsHubName(string repository) =>
+        repository.Split('/')[0] is not ("ollama" or "spaces" or "kernels" or "buckets" or "collections");
 
     private static NameQuery? TryParse(string text)
     {

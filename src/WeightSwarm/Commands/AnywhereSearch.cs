@@ -3,6 +3,7 @@ using WeightSwarm.Control.Client;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 
@@ -18,45 +19,53 @@ internal static class AnywhereSearch
     /// <summary>Runs <c>find --anywhere</c>.</summary>
     public static async Task<ExitCode> FindAsync(string name, CliSession session)
     {
-        var output = await SearchAsync(name, StandaloneSession.ReadOptions(session.Terminal), session);
+        var output = await SearchAsync(
+            name, CommonOptions.SelectFiles(name, null), (commit, patterns) => commit.FormatRestoreCommand(patterns),
+            StandaloneSession.ReadOptions(session.Terminal), session);
         return session.Print(output, text =>
         {
             foreach (var found in output.Found)
             {
                 text.Line(Describe(found));
-                text.Unwrapped($"  {found.Command}");
+                if (found.Command.Length > 0)
+                    text.Unwrapped($"  {session.Terminal.Commands?.Complete(found.Command) ?? found.Command}");
             }
             text.Line();
             text.Line(Caution);
         });
     }
 
-    /// <summary>Returns at once if the name has a full commit. A name alone never selects files.</summary>
-    /// <exception cref="CliException">It has none; the error lists the commits, each with its command.</exception>
+    /// <summary>Returns at once if the name has a full commit and no tag. A name alone never selects files.</summary>
+    /// <exception cref="CliException">Otherwise; the error lists the commits, each with its command.</exception>
     public static async Task RequireCommitAsync(
-        string name, StandaloneOptions options, CliSession session, Func<string, V1.CommitAnywhere, string> getCommand)
+        string name, IReadOnlyList<string> files, StandaloneOptions options, CliSession session)
     {
-        var revision = ModelReference.Parse(name).SplitTag().Reference.Revision.ToLowerInvariant();
-        if (GitCommitProofVerifier.GetCommitId(revision) is not null) return;
-        var output = await SearchAsync(name, options, session);
-        var commits = output.Found.Select(found => $"{Describe(found)}: `{getCommand(output.Name, found)}`");
-        throw new CliException(
-            ExitCode.Usage, ErrorCode.Ambiguous,
-            $"a name proves nothing, so --anywhere needs {output.Name}@COMMIT with all 40 digits. These were found:")
+        var (reference, tag) = ModelReference.Parse(name).SplitTag();
+        var hasCommit = GitCommitProofVerifier.GetCommitId(reference.Revision.ToLowerInvariant()) is not null;
+        if (hasCommit && tag.Length == 0) return;
+        var output = await SearchAsync(
+            name, files, (commit, patterns) => PinnedCommandFormatter.Format(session.Typed!, commit, patterns),
+            options, session);
+        var commits = output.Found
+            .Select(found => found.Command.Length == 0 ? Describe(found) : $"{Describe(found)}: `{found.Command}`");
+        var problem = hasCommit ? $"--anywhere takes --files in place of the tag ':{tag}'"
+            : $"a name proves nothing, so --anywhere needs {output.Name}@COMMIT with all 40 digits";
+        throw new CliException(ExitCode.Usage, ErrorCode.Ambiguous, $"{problem}. These were found:")
         {
             Details = [.. commits, Caution],
         };
     }
 
     private static async Task<V1.FindAnywhereOutput> SearchAsync(
-        string name, StandaloneOptions options, CliSession session)
+        string name, IReadOnlyList<string> files, Func<NameQuery, IEnumerable<string>, string> formatCommand,
+        StandaloneOptions options, CliSession session)
     {
         using var standalone = new StandaloneSession(session, []);
         options = await standalone.ConfineAsync(options);
         return await standalone.RunAsync(report =>
         {
             report(new RestoreProgress(RestorePhase.Locating, 0, 0, 0, 0, ""));
-            return FindAnywhereHandler.RunAsync(name, options, session.Cancellation);
+            return new FindAnywhereHandler(name, files, formatCommand).RunAsync(options, session.Cancellation);
         });
     }
 
@@ -64,8 +73,10 @@ internal static class AnywhereSearch
     {
         var text = $"{DisplayFormatter.Abbreviate(found.Commit)}: {Plural.Format(found.Files, "file")}, " +
             ByteSize.FormatCompact(found.Bytes);
-        if (found.Missing.Count > 0) text += $"; partial, lacks {SentenceFormatter.JoinFirst(found.Missing)}";
+        if (found.Problem.Length > 0) text += $"; {found.Problem}";
+        else if (found.Missing.Count > 0) text += $"; partial, lacks {SentenceFormatter.JoinFirst(found.Missing)}";
         else if (found.Checked) text += "; lists every file of the commit";
+        else text += "; not checked, so it may be partial";
         if (found.MainMs > 0) text += $"; was main on {DisplayFormatter.FormatIsoTime(found.MainMs)[..10]}";
         return $"{text}; at {SentenceFormatter.JoinFirst(found.Addresses)}";
     }

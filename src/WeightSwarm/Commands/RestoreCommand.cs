@@ -7,7 +7,6 @@ using WeightSwarm.Control.Client;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -45,11 +44,12 @@ internal static class RestoreCommand
         if (parsed.GetValue(syntax.Anywhere))
         {
             options = await standalone.ConfineAsync(options);
-            await AnywhereSearch.RequireCommitAsync(request.Model, options, session, (_, found) => found.Command);
+            await AnywhereSearch.RequireCommitAsync(request.Model, request.Files, options, session);
             return await RunHereAsync([], job => RestoreFromAnywhereHandler.RunAsync(job, options));
         }
         if (standalone.HasSites)
         {
+            options = await standalone.ConfineAsync(options);
             var sites = await standalone.OpenSitesAsync();
             return await RunHereAsync(sites.List().Select(one => one.Model), job => sites.RestoreAsync(job, options));
         }
@@ -72,8 +72,6 @@ internal static class RestoreCommand
             // The owner may have confined BitTorrent to a VPN, and the link may be that of a private model.
             var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
             options = options with { IsPrivate = status.Network is { Private: true } };
-            if (string.IsNullOrEmpty(session.Terminal.Environment(SettingTable.Listen.Variable!)))
-                options = options with { Listen = status.Listen };
             if (options.Peers.Count == 0) return await RunAsync(request, session);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
@@ -97,6 +95,7 @@ internal static class RestoreCommand
         {
             // The daemon's network lacks the model, or has lost it.
         }
+        options = await standalone.ConfineAsync(options);
         return await RunHereAsync([], job => RestoreFromMagnetHandler.RunAsync(job, options));
 
         async Task<ExitCode> RunHereAsync(IEnumerable<ModelInfo> listed, Func<ClientRestore, Task<RestoreResult>> run)
@@ -131,6 +130,11 @@ internal static class RestoreCommand
         if (request.Verify) return RestoreVerificationReport.Print(session, result);
         if (request.Drill) PrintDrill(session, result);
         else PrintRestored(session, result, standalone);
+        if (result.Missing.Count > 0)
+            throw new CliException(
+                ExitCode.Incomplete, ErrorCode.Incomplete,
+                $"{result.Problem}. The other files are in {result.Folder}; run the same command later to look for " +
+                "the rest");
         return ExitCode.Ok;
     }
 
@@ -148,10 +152,13 @@ internal static class RestoreCommand
             Warnings = { standalone?.Warnings ?? [] },
             Sites = { standalone?.Sites ?? [] },
             Hazards = { result.Hazards },
+            Missing = { result.Missing },
+            CanLoad = result.CanLoad,
         };
         session.Print(output, text =>
         {
             var name = RestoreVerificationReport.FormatName(result.Model);
+            if (result.Missing.Count > 0) name = $"part of {name}";
             var state = GitCommitProofReport.HasWrongFile(result) ? "as preserved" : "all verified";
             text.Line($"Restored {name}: {Plural.Format(result.Files, "file")}, " +
                 $"{ByteSize.FormatCompact(result.Bytes)}, {state}, in "
@@ -337,7 +344,8 @@ internal static class RestoreCommand
         public Option<ulong> Timeout { get; } = new("--timeout")
         {
             Description =
-                "With a site, magnet link or --anywhere: give up after this long without data (default: 60s)",
+                "With a site, magnet link or --anywhere: give up after this long without data (default: 60s; " +
+                "with --anywhere, 15m for a holder that has sent data or gone offline)",
             HelpName = "DURATION",
             CustomParser = CommonOptions.ParseDuration,
         };

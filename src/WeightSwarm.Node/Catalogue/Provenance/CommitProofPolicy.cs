@@ -12,9 +12,6 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Reference">The model as the user named it; empty if the files are wanted as the commit's.</param>
 public sealed record CommitProofPolicy(string Reference = "")
 {
-    /// <summary>Whether nobody vouches for the source, so that only verified files are acceptable.</summary>
-    public bool IsFromStranger { get; init; }
-
     /// <summary>Whether the source is a site, which is forged if it has an invalid proof: none is published.</summary>
     public bool IsFromSite { get; init; }
 
@@ -25,9 +22,7 @@ public sealed record CommitProofPolicy(string Reference = "")
     public void Enforce(ModelCommit commit, CommitProofResult result)
     {
         var isInvalid = result is { IsRejected: true, Proof: null };
-        var failsStrangerCheck = IsFromStranger && result.Problem.Length > 0;
-        var failsSiteCheck = IsFromSite && isInvalid;
-        if (failsStrangerCheck || failsSiteCheck)
+        if (IsFromSite && isInvalid)
             throw CreateError($"{commit.Model}: {result.Problem}; no file was restored");
         if (!result.Compared.Mismatches.IsEmpty && !IsId(commit))
             throw CreateError(DescribeRefusal(commit, result.Problem));

@@ -78,7 +78,7 @@ public sealed class CommitProofProviderTests : IDisposable
     }
 
     [Fact]
-    public async Task LfsPointer_IsRefusedOnlyFromAStranger()
+    public async Task LfsPointer_IsReportedButNotRefused()
     {
         var pointer = GitObject.CreateLfsPointer(default, 5);
         var text = System.Text.Encoding.ASCII.GetString(pointer);
@@ -86,7 +86,7 @@ public sealed class CommitProofProviderTests : IDisposable
         var (result, entry) = (await VerifyAsync(_repository.BuildProof().ToBytes(), text), CreateContent(null).Commit);
 
         new CommitProofPolicy().Enforce(entry, result);
-        Assert.Throws<CommandException>(() => new CommitProofPolicy { IsFromStranger = true }.Enforce(entry, result));
+        Assert.NotEmpty(result.Problem);
     }
 
     [Fact]
