@@ -71,7 +71,7 @@ internal sealed class NodeRecordPublisher(
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
     /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name,
-    /// a drain, and a housemate that changes a count.
+    /// a drain, a change of findability, and a housemate that changes a count.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -81,7 +81,8 @@ internal sealed class NodeRecordPublisher(
         if (!_mustRefute && body.Equals(_published)) return clones.GetHeartbeatDueMs(_publishedMs);
         var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
-            || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate;
+            || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate
+            || body.Unfindable != _published.Unfindable || body.FindableGateway != _published.FindableGateway;
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
             ? Math.Min(dueMs, _pacedUntilMs - EarlyRecords * gapMs) : dueMs;
@@ -125,6 +126,8 @@ internal sealed class NodeRecordPublisher(
             KeepsPrivate = _isPrivate,
             UsesRelays = self.UsesRelays,
             OffersRelay = self.OffersRelay,
+            Unfindable = self.IsUnfindable,
+            FindableGateway = self.HasFindableGateway,
             UsualAbsenceS = (uint)(self.UsualAbsenceMs / 1000),
         };
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Export.Gateway;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Settings;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Web.Http;
 internal sealed partial class GatewayHttpServer(
     DaemonOptions options, GatewayEndpoint endpoint, GatewayPieceBuffer buffer, BandwidthLimiter bandwidth,
     GatewayTraffic traffic, VisitorLimiter visitors, LiveSettings settings, HttpServerProblems problems, Clock clock,
-    ILogger<GatewayHttpServer> log)
+    FinderGateway finder, ILogger<GatewayHttpServer> log)
     : OptionalHttpServer("gateway", SettingTable.GatewayPort, settings, problems), IStatusSource
 {
     private const int MaxRequestBytes = 64 << 10;
@@ -65,8 +66,11 @@ internal sealed partial class GatewayHttpServer(
     {
         // The port closes only when the daemon stops, so the share is never given back.
         _bandwidthShare ??= bandwidth.JoinAsync(traffic, CancellationToken.None);
+        finder.SetListening(true);
         LogListening(Port);
     }
+
+    protected override void OnFailed() => finder.SetListening(false);
 
     protected override void OnStopped()
     {

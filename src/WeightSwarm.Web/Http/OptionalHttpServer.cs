@@ -74,11 +74,17 @@ internal abstract class OptionalHttpServer(
         {
             await DisposeAsync();
             problems.Report(setting, $"{e.Message} ({address})", SuggestRemedy(e));
+            OnFailed();
         }
     }
 
     /// <summary>Reports or clears the problems with anything that the server needs besides its port.</summary>
     protected virtual void CheckDependencies(bool isWanted)
+    {
+    }
+
+    /// <summary>Called after each failed attempt to listen.</summary>
+    protected virtual void OnFailed()
     {
     }
 

@@ -1,17 +1,15 @@
 using WeightSwarm.Core.Cluster.Membership;
-using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
-using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Web.Publishing;
 
-/// <summary>Finds the models that members can restore through relays, but visitors cannot without a gateway.</summary>
+/// <summary>Reports the models of a site that its visitors cannot download.</summary>
 internal static class VisitorReachCheck
 {
     /// <summary>Describes the problem for the models that no listed gateway serves; null if there is none.</summary>
@@ -19,7 +17,8 @@ internal static class VisitorReachCheck
         PublishRequest site, IReadOnlyList<GatewayUrl> gateways, GatewayChecker checker, SwarmStatus status,
         PeerReachability reach)
     {
-        var models = Find(reach, HasOpenPorts).Where(entry => checker.SelectServing(gateways, entry).Count == 0)
+        var models = new OutsiderReach(reach).ListShutOut(HasOpenPorts)
+            .Where(entry => checker.SelectServing(gateways, entry).Count == 0)
             .Select(one => one.ShortName).Distinct().Order(StringComparer.Ordinal).ToList();
         var remedy = gateways.Count > 0
             ? "No listed gateway serves these. Run `weightswarm declined` on the gateway to see its rules"
@@ -39,17 +38,4 @@ internal static class VisitorReachCheck
             && NodeRecordAddresses.GetGossip(record)
                 .Any(at => IpAddressPrefix.IsPublic(at.Address) || IPAddress.IsLoopback(at.Address));
     }
-
-    /// <summary>Lists the complete models of which no node with open ports has some slice.</summary>
-    internal static IEnumerable<CatalogueEntry> Find(PeerReachability reach, Func<NodeId, bool> hasOpenPorts)
-    {
-        // A holder that is away for a night still counts, or the problem would come and go daily.
-        var alerts = new AlertEvaluator(reach);
-        var expected = reach.View.Nodes.Where(node => !alerts.IsOverdue(node.Value)).Select(n => n.Key).ToHashSet();
-        var open = expected.Where(hasOpenPorts).ToHashSet();
-        return reach.View.Models.Where(model => !IsOn(model, open) && IsOn(model, expected)).Select(one => one.Entry);
-    }
-
-    private static bool IsOn(ModelView model, HashSet<NodeId> nodes) => model.Entry.Slices == model.Holders
-        .Where(holder => nodes.Contains(holder.Node)).SelectMany(holder => holder.Verified.Slices).Distinct().Count();
 }

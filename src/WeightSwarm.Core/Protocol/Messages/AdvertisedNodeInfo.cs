@@ -50,6 +50,12 @@ public sealed record AdvertisedNodeInfo(
     /// <summary>Whether the node currently relays for members that cannot reach each other.</summary>
     public bool OffersRelay { get; init; }
 
+    /// <summary>Whether the node answers no search by name.</summary>
+    public bool IsUnfindable { get; init; }
+
+    /// <summary>Whether the node answers searches by name for the models of other members.</summary>
+    public bool HasFindableGateway { get; init; }
+
     /// <summary>How long the machine is regularly off or asleep; 0 if it is always on or has no history yet.</summary>
     public long UsualAbsenceMs { get; init; }
 }

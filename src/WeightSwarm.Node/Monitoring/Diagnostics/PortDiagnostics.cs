@@ -11,12 +11,16 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one, or only through a proxy.</summary>
 public sealed class PortDiagnostics(
-    AdvertisedEndpoints endpoints, ReachabilityTracker reachability, BandwidthLimiter bandwidth, DaemonOptions options)
-    : IDiagnosticSource
+    AdvertisedEndpoints endpoints, ReachabilityTracker reachability, BandwidthLimiter bandwidth, DaemonOptions options,
+    OutsiderReachDiagnostics outsiders) : IDiagnosticSource
 {
     /// <inheritdoc/>
-    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
-        CheckPorts(GetVerdict(snapshot, snapshot?.Reach)) is { } note ? [.. CheckProxy(), note] : CheckProxy();
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
+    {
+        var verdict = GetVerdict(snapshot, snapshot?.Reach);
+        var isHarmless = verdict.State == InboundState.Relayed && !outsiders.Check(snapshot).Any();
+        return CheckPorts(verdict, isHarmless) is { } note ? [.. CheckProxy(), note] : CheckProxy();
+    }
 
     /// <summary>Collects the evidence. Both arguments are null for a node without a network.</summary>
     public InboundVerdict GetVerdict(SwarmStatus? status, PeerReachability? members) => new()
@@ -35,7 +39,8 @@ public sealed class PortDiagnostics(
 
     /// <summary>Returns the note that outsiders probably cannot download from a lone public node, or null.</summary>
     public Diagnostic? FindOutsiderNote(SwarmStatus? status) =>
-        GetVerdict(status, members: null) is { ExcludesOutsiders: true } verdict ? CheckPorts(verdict) : null;
+        GetVerdict(status, members: null) is { ExcludesOutsiders: true } verdict
+            ? CheckPorts(verdict, isHarmless: false) : null;
 
     private bool HasPublicRoute(SwarmStatus? status)
     {
@@ -60,29 +65,30 @@ public sealed class PortDiagnostics(
                 "Create the container again with network_mode: host in place of ports, or with --network host");
     }
 
-    private Diagnostic? CheckPorts(InboundVerdict verdict)
+    private Diagnostic? CheckPorts(InboundVerdict verdict, bool isHarmless)
     {
-        var note = CreateNote(verdict, endpoints.LocalPorts);
+        var note = CreateNote(verdict, endpoints.LocalPorts, isHarmless);
         var isBridged = ContainerEnvironment.IsCurrent && !ContainerNetwork.IsHost;
         return note is null || !isBridged ? note : note with
         {
-            Remedies = SuggestPublishing(verdict.State == InboundState.Relayed, verdict.Ports, endpoints.LocalPorts),
+            Remedies = SuggestPublishing(isHarmless, verdict.Ports, endpoints.LocalPorts),
         };
     }
 
-    internal static Diagnostic? CreateNote(InboundVerdict verdict, (int Gossip, int Torrent) local) => verdict switch
-    {
-        { ExcludesOutsiders: true } => CreateOutsiderNote(verdict.PortList),
-        { State: InboundState.Relayed } => CreateRelayed(verdict.Ports.Gossip, verdict.Ports.Torrent),
-        { State: InboundState.OutgoingOnly } => CreatePortsClosed(
-            verdict.PortList, local,
-            "Outgoing connections are enough for this node to work, but no node forwards for it, so it cannot reach " +
-            "other nodes whose ports are closed too"),
-        { State: InboundState.AllClosed } => CreatePortsClosed(
-            verdict.PortList, local,
-            "No other node with open ports is online, so nodes in different homes cannot connect or join"),
-        _ => null,
-    };
+    internal static Diagnostic? CreateNote(
+        InboundVerdict verdict, (int Gossip, int Torrent) local, bool isHarmless = true) => verdict switch
+        {
+            { ExcludesOutsiders: true } => CreateOutsiderNote(verdict.PortList),
+            { State: InboundState.Relayed } => CreateRelayed(verdict.Ports.Gossip, verdict.Ports.Torrent, isHarmless),
+            { State: InboundState.OutgoingOnly } => CreatePortsClosed(
+                verdict.PortList, local,
+                "Outgoing connections are enough for this node to work, but no node forwards for it, so it cannot " +
+                "reach other nodes whose ports are closed too"),
+            { State: InboundState.AllClosed } => CreatePortsClosed(
+                verdict.PortList, local,
+                "No other node with open ports is online, so nodes in different homes cannot connect or join"),
+            _ => null,
+        };
 
     private static Diagnostic CreateOutsiderNote(string ports) => new(
         DiagnosticKinds.PortsClosed with { Brief = "outsiders probably cannot connect" }, "",
@@ -92,19 +98,20 @@ public sealed class PortDiagnostics(
         "from outside ends this note");
 
     private static string SuggestPublishing(
-        bool isRelayed, (int Gossip, int Torrent) outside, (int Gossip, int Torrent) local) =>
-        $"{(isRelayed ? "No action is needed. For direct transfers, publish" : "Publish")} these ports from the " +
+        bool isHarmless, (int Gossip, int Torrent) outside, (int Gossip, int Torrent) local) =>
+        $"{(isHarmless ? "No action is needed. For direct transfers, publish" : "Publish")} these ports from the " +
         $"container, as in -p {outside.Gossip}:{local.Gossip} -p {outside.Torrent}:{local.Torrent} " +
         $"-p {outside.Torrent}:{local.Torrent}/udp, and forward them on the router to the host. If the public port " +
         "numbers differ, set WEIGHTSWARM_ANNOUNCE_GOSSIP_PORT and WEIGHTSWARM_ANNOUNCE_TORRENT_PORT to them";
 
-    internal static Diagnostic CreateRelayed(int gossip, int torrent) => new(
+    internal static Diagnostic CreateRelayed(int gossip, int torrent, bool isHarmless = true) => new(
         DiagnosticKinds.PortsClosed with { Brief = "some traffic may go through other nodes" }, "",
         $"The ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed from outside, so other nodes with closed " +
-        "ports connect to this one through a third one. The node works fully; such transfers are only " +
-        "slower, and use the third node's bandwidth",
-        "No action is needed. For direct transfers, forward these ports on the router and open them in this " +
-        "machine's firewall");
+        "ports connect to this one through a third one. " +
+        (isHarmless ? "The node works fully; such transfers are only" : "Such transfers are") +
+        " slower, and use the third node's bandwidth",
+        (isHarmless ? "No action is needed. For direct transfers" : "For direct transfers and for outsiders") +
+        ", forward these ports on the router and open them in this machine's firewall");
 
     private static Diagnostic CreatePortsClosed(string ports, (int Gossip, int Torrent) local, string effect) => new(
         DiagnosticKinds.PortsClosed, "",

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.OriginChecks;
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Networking.Finding;
 /// </summary>
 public sealed class FindableModels(
     FindableSetting setting, SwarmHandle swarm, DeclinedHashMatcher declined, WorkPauseGate gate,
-    MonthlyTrafficCounter monthly)
+    MonthlyTrafficCounter monthly, FinderGateway gateway)
 {
     private volatile NameIndex _index = new([]);
 
@@ -22,15 +23,30 @@ public sealed class FindableModels(
     internal bool IsOpen => setting.IsOn && !gate.IsPaused && !monthly.GetUsage().IsOutsiderShareUsed;
 
     /// <summary>Lists the lower-case names to announce, by model.</summary>
-    internal ILookup<Hash256, string> ListNames(SwarmSnapshot? snapshot) => GetIndex(snapshot).ByName
-        .SelectMany(named => named.Where(entry => IsServed(snapshot!, entry)), (named, entry) => (named.Key, entry))
-        .ToLookup(one => one.entry.ModelId, one => one.Key);
+    internal ILookup<Hash256, string> ListNames(SwarmSnapshot? snapshot)
+    {
+        var isPassedOn = SelectForAnnouncing(snapshot);
+        return GetIndex(snapshot).ByName
+            .SelectMany(named => named, (named, entry) => (named.Key, entry))
+            .Where(one => IsOffered(snapshot!, one.entry, isPassedOn))
+            .ToLookup(one => one.entry.ModelId, one => one.Key);
+    }
 
-    /// <summary>Returns what may be disclosed of a name's entries. An empty <paramref name="commit"/> is any.</summary>
-    internal async Task<List<CatalogueEntry>> FindAsync(string name, string commit, CancellationToken cancellation)
+    /// <summary>Makes the final check of a name from <see cref="ListNames"/>.</summary>
+    internal async Task<bool> MayAnnounceAsync(string name, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var served = GetIndex(snapshot).ByName[name.ToLowerInvariant()].Where(entry => IsServed(snapshot!, entry));
+        return (await ListServedAsync(snapshot, name, SelectForAnnouncing(snapshot), cancellation)).Count > 0;
+    }
+
+    /// <summary>Returns what may be disclosed of a name's entries. An empty commit is any.</summary>
+    internal async Task<List<CatalogueEntry>> FindAsync(V1.FinderQuery query, CancellationToken cancellation)
+    {
+        var (snapshot, commit) = (await swarm.GetSnapshotAsync(cancellation), query.Commit);
+        bool IsOnline(ModelView model) =>
+            ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty;
+        Predicate<ModelView>? isPassedOn = gateway.Serves(query) ? IsOnline : null;
+        var served = await ListServedAsync(snapshot, query.Name, isPassedOn, cancellation);
         // The newest commits, or the fullest copies of one.
         var ordered = served.OrderByDescending(
             entry => commit.Length == 0 ? snapshot!.View!.Find(entry.ModelId)!.AddedMs : entry.Bytes);
@@ -40,6 +56,18 @@ public sealed class FindableModels(
                 .Where(entry => HasCommit(entry.Revision, commit) || !entry.Attachments.IsEmpty)
                 .Take(FinderProtocol.MaxEntries),
         ];
+    }
+
+    /// <summary>Decides whether this node discloses a commit of a catalogued entry, or why not.</summary>
+    internal Findability Evaluate(SwarmSnapshot snapshot, ModelCommit commit)
+    {
+        if (snapshot.View is not { Policy.IsPrivate: false }) return Findability.PrivateNetwork;
+        var recorded = commit.GetFindability();
+        if (recorded != Findability.Findable) return recorded;
+        if (!setting.IsOn) return Findability.NodeNotFindable;
+        if (IsDeclined(snapshot, commit.Entry)) return Findability.Declined;
+        if (!IsOffered(snapshot, commit.Entry, SelectForAnnouncing(snapshot))) return Findability.NotHeld;
+        return IsOpen ? Findability.Findable : Findability.Paused;
     }
 
     /// <summary>Keeps only what a download needs, and the public attached commits that were asked for.</summary>
@@ -63,17 +91,46 @@ public sealed class FindableModels(
         Licence = entry.Licence,
         WeightMetadata = entry.WeightMetadata,
         Attachments =
-            [.. entry.Attachments.Where(one => HasCommit(one.Revision, commit) && IsPublic(new(entry, one)))],
+        [
+            .. entry.Attachments.Where(
+                one => HasCommit(one.Revision, commit) && new ModelCommit(entry, one).IsProvedPublic()),
+        ],
     };
 
     private static bool HasCommit(string revision, string commit) =>
         commit.Length == 0 || GitCommitProofVerifier.GetCommitId(revision) == commit;
 
-    private static bool IsPublic(ModelCommit commit) => commit.ProofHash is not null && commit.IsKnownPublic();
+    private static bool IsPublic(ModelCommit commit) => commit.GetFindability() == Findability.Findable;
 
-    private bool IsServed(SwarmSnapshot snapshot, CatalogueEntry entry) =>
-        snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 }
-        && snapshot.Declines.FindMatchingRule(entry) is null && !declined.MayMatch(entry);
+    // An announcement outlasts a holder's night, so that the model is found as soon as the holder is back.
+    private Predicate<ModelView>? SelectForAnnouncing(SwarmSnapshot? snapshot)
+    {
+        if (!gateway.IsOn || snapshot?.GetReachability(snapshot.Now) is not { } reach) return null;
+        return new OutsiderReach(reach).IsComplete;
+    }
+
+    private async Task<List<CatalogueEntry>> ListServedAsync(
+        SwarmSnapshot? snapshot, string name, Predicate<ModelView>? isPassedOn, CancellationToken cancellation)
+    {
+        var offered = GetIndex(snapshot).ByName[name.ToLowerInvariant()]
+            .Where(entry => IsOffered(snapshot!, entry, isPassedOn)).ToList();
+        // A rule for a file's hash can only be checked against the manifest, which a gateway may lack.
+        if (offered.Exists(declined.MayMatch)) await declined.FetchManifestsAsync(offered, cancellation);
+        return offered.FindAll(entry => !declined.MayMatch(entry));
+    }
+
+    /// <summary><paramref name="isPassedOn"/> selects other members' models; it is null without a gateway.</summary>
+    private bool IsOffered(SwarmSnapshot snapshot, CatalogueEntry entry, Predicate<ModelView>? isPassedOn)
+    {
+        if (IsDeclined(snapshot, entry)) return false;
+        if (snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 }) return true;
+        if (isPassedOn is null || snapshot.View?.Find(entry.ModelId) is not { } model) return false;
+        // In a sharded network, the holders of most models are unknown until somebody asks for the data.
+        return !model.IsWatched || isPassedOn(model);
+    }
+
+    private bool IsDeclined(SwarmSnapshot snapshot, CatalogueEntry entry) =>
+        snapshot.Declines.FindMatchingRule(entry) is not null || declined.Match(entry).Any();
 
     // A view has no proposed or withdrawn models.
     private NameIndex GetIndex(SwarmSnapshot? snapshot)

@@ -18,6 +18,9 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
 {
     private const int MaxMessageBytes = (FinderProtocol.MaxEntries + 1) * RecordEnvelopeCodec.MaxBytes;
 
+    // The lowest rate, in bytes per second, at which a gateway is given time to fetch a content from a member.
+    private const double MinFetchRate = 8_000;
+
     private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(4), _busyDelay = TimeSpan.FromSeconds(0.5),
         _replyTimeout = TimeSpan.FromSeconds(8);
 
@@ -26,20 +29,24 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
     /// <summary>Awaited with the size of each chunk of a content, to apply a rate limit.</summary>
     public Func<int, CancellationToken, Task>? OnReceived { get; init; }
 
-    /// <summary>Returns a node's entries for a name and optional commit, and its BitTorrent address.</summary>
-    public async Task<(List<CatalogueEntry> Entries, IPEndPoint Seeder)?> ListAsync(
+    /// <summary>Returns a node's entries for a name and optional commit, and where to get their data.</summary>
+    public async Task<FinderListing?> ListAsync(
         GrpcChannel holder, string name, string commit, CancellationToken cancellation)
     {
-        var query = new V1.FinderQuery { Name = name, Commit = commit };
+        var query = new V1.FinderQuery { Name = name, Commit = commit, AcceptsGateway = true };
         var answer = await CallAsync(
             async (_, token) => await new V1.Finder.FinderClient(holder).ListAsync(query, cancellationToken: token),
-            cancellation);
+            TimeSpan.Zero, cancellation);
         if (answer is not { TorrentPort: > 0 and <= IPEndPoint.MaxPort }) return null;
         var entries = answer.Entries.Take(FinderProtocol.MaxEntries)
             .Where(bytes => bytes.Length <= RecordEnvelopeCodec.MaxBytes)
             .Select(bytes => RecordBodyCodec.ParseEntry(bytes.ToByteArray())).OfType<CatalogueEntry>()
             .Select(entry => FindableModels.Disclose(entry, commit));
-        return ([.. entries], new IPEndPoint(IPEndPoint.Parse(holder.Target).Address, (int)answer.TorrentPort));
+        return new([.. entries], new IPEndPoint(IPEndPoint.Parse(holder.Target).Address, (int)answer.TorrentPort))
+        {
+            GatewayPort = answer.GatewayPort,
+            GatewayUrls = answer.GatewayUrls,
+        };
     }
 
     /// <summary>Returns a content that matches its hash and size limit.</summary>
@@ -47,12 +54,13 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
         GrpcChannel holder, string name, string commit, AttachedContent content, CancellationToken cancellation)
     {
         var hash = ByteString.CopyFrom(content.Hash.ToArray());
-        return CallAsync(ReceiveAsync, cancellation);
+        var query = new V1.FinderQuery { Name = name, Commit = commit, Hash = hash, AcceptsGateway = true };
+        var fetchTime = TimeSpan.FromSeconds(Math.Min(content.MaxBytes, CommitAttachment.MaxFileBytes) / MinFetchRate);
+        return CallAsync(ReceiveAsync, _replyTimeout + fetchTime, cancellation);
 
         async Task<byte[]?> ReceiveAsync(CancellationTokenSource timeout, CancellationToken token)
         {
-            using var call = new V1.Finder.FinderClient(holder)
-                .Read(new() { Name = name, Commit = commit, Hash = hash }, cancellationToken: token);
+            using var call = new V1.Finder.FinderClient(holder).Read(query, cancellationToken: token);
             using var received = new MemoryStream();
             await foreach (var chunk in call.ResponseStream.ReadAllAsync(token))
             {
@@ -97,12 +105,14 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
     }
 
     private async Task<T?> CallAsync<T>(
-        Func<CancellationTokenSource, CancellationToken, Task<T?>> call, CancellationToken cancellation)
+        Func<CancellationTokenSource, CancellationToken, Task<T?>> call, TimeSpan fetchTime,
+        CancellationToken cancellation)
         where T : class
     {
         using var timeout = new CancellationTokenSource(_replyTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        for (var started = time.GetTimestamp(); time.GetElapsedTime(started) < _replyTimeout;)
+        var limit = _replyTimeout;
+        for (var started = time.GetTimestamp(); time.GetElapsedTime(started) < limit;)
         {
             try
             {
@@ -110,6 +120,13 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.ResourceExhausted)
             {
+                await Task.Delay(_busyDelay, time, cancellation);
+            }
+            catch (RpcException e) when (e.StatusCode == StatusCode.Aborted)
+            {
+                // A gateway is still fetching the content.
+                limit = fetchTime;
+                timeout.CancelAfter(_replyTimeout);
                 await Task.Delay(_busyDelay, time, cancellation);
             }
             catch (Exception e) when (e is not OutOfMemoryException)

@@ -13,7 +13,8 @@ namespace WeightSwarm.Node.Networking.Finding;
 /// </summary>
 public sealed class FinderService(
     FindableModels models, FinderLimiter limiter, ContentAddressedStore store, Func<AdvertisedEndpoints> endpoints,
-    ReachabilityTracker reachability, Clock clock) : V1.Finder.FinderBase
+    FinderGateway gateway, FinderContentFetcher members, ReachabilityTracker reachability, Clock clock)
+    : V1.Finder.FinderBase
 {
     private static readonly TimeSpan _chunkTimeout = TimeSpan.FromSeconds(10);
 
@@ -21,13 +22,14 @@ public sealed class FinderService(
     public override async Task<V1.FinderAnswer> List(V1.FinderQuery request, ServerCallContext context)
     {
         using var call = await EnterAsync(context);
-        var entries = await models.FindAsync(request.Name, request.Commit, context.CancellationToken);
+        var entries = await models.FindAsync(request, context.CancellationToken);
         if (entries.Count == 0) return new V1.FinderAnswer();
         var answer = new V1.FinderAnswer
         {
             Entries = { entries.Select(entry => RecordBodyCodec.MapBoundedEntry(entry).ToByteString()) },
             TorrentPort = (uint)endpoints().OutsidePorts.Torrent,
         };
+        if (gateway.Serves(request)) gateway.AddTo(answer);
         await limiter.SendAsync(answer.CalculateSize(), isAttached: false, context.CancellationToken);
         return answer;
     }
@@ -38,7 +40,13 @@ public sealed class FinderService(
     {
         using var call = await EnterAsync(context);
         if (!ModelName.IsCommit(request.Commit) || !Hash256.TryRead(request.Hash.Span, out var hash)) throw NotFound();
-        var entries = await models.FindAsync(request.Name, request.Commit, context.CancellationToken);
+        var entries = await models.FindAsync(request, context.CancellationToken);
+        if (gateway.Serves(request))
+        {
+            await members.FetchAsync(entries, hash, context.CancellationToken);
+            // A manifest that has just arrived may list a declined file.
+            entries = await models.FindAsync(request, context.CancellationToken);
+        }
         var isAttached = !entries.Exists(entry => PeerMetadataServer.IsTorrentMetadata(entry, hash));
         if (isAttached && !entries.SelectMany(store.Attachments.ListStored).Contains(hash)) throw NotFound();
         // This also replaces a lost file from a donated disk.

@@ -15,6 +15,9 @@ public sealed class NodeDescriptionPublisher(
     /// <summary>A rule for each catalogued model that the owner declines by hash.</summary>
     internal IReadOnlyList<ModelDeclineRule> DeclinedModels { get; set; } = [];
 
+    /// <summary>How this node answers searches by name.</summary>
+    internal (bool IsUnfindable, bool HasGateway) FinderRole { get; set; }
+
     /// <summary>From now on, republishes the description whenever the endpoints change. Call it once.</summary>
     internal void FollowEndpoints() => endpoints.Changed += Refresh;
 
@@ -54,6 +57,8 @@ public sealed class NodeDescriptionPublisher(
             Country = labels.Country,
             UsesRelays = relay.UsesRelays,
             OffersRelay = relay.OffersRelay,
+            IsUnfindable = FinderRole.IsUnfindable,
+            HasFindableGateway = FinderRole.HasGateway,
             UsualAbsenceMs = store.Absences.UsualMs,
         };
     }

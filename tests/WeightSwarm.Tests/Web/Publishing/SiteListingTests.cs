@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Import.Sites;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Tests.Core.Replication.Planning;
 using WeightSwarm.Web.Publishing;
 using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
@@ -84,7 +85,7 @@ public sealed class SiteListingTests
             AwakeMs = 99 * Hour,
         };
 
-        Assert.Equal(isShutOut, VisitorReachCheck.Find(reach, node => node == Id(2)).Any());
+        Assert.Equal(isShutOut, new OutsiderReach(reach).ListShutOut(node => node == Id(2)).Any());
     }
 
     [Theory]

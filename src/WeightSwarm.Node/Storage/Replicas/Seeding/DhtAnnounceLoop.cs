@@ -21,6 +21,7 @@ internal sealed class DhtAnnounceLoop(
     private const long ListIntervalMs = 3_000, IdleListIntervalMs = 300_000;
 
     private readonly DhtAnnounceRound _round = new();
+    private readonly AddressChangeDetector _address = new();
     private long _startedMs = clock.Now.MonotonicMs, _listedMs;
     private bool _knowsDhtNodes;
 
@@ -38,7 +39,11 @@ internal sealed class DhtAnnounceLoop(
             await Task.Delay(gap, Clock.Time, stopping);
             await UpdateRoundIfDueAsync(stopping);
         }
-        if (Clock.Now.MonotonicMs - _startedMs < DhtAnnounceRound.GetLengthMs(_round.Count)) return;
+        if (Clock.Now.MonotonicMs - _startedMs >= DhtAnnounceRound.GetLengthMs(_round.Count)) RestartRound();
+    }
+
+    private void RestartRound()
+    {
         _round.Restart();
         (_startedMs, _listedMs) = (Clock.Now.MonotonicMs, 0);
     }
@@ -47,12 +52,14 @@ internal sealed class DhtAnnounceLoop(
     {
         if (key.Split(' ') is not [var name, _]) await host.Engine.AnnounceAsync(key, stopping);
         // The list may be minutes old.
-        else if ((await findable.FindAsync(name, commit: "", stopping)).Count > 0)
+        else if (await findable.MayAnnounceAsync(name, stopping))
             await host.Engine.DhtAnnounceAsync(FinderProtocol.GetDhtKey(name), endpoints.OutsidePorts.Gossip, stopping);
     }
 
     private async Task UpdateRoundIfDueAsync(CancellationToken stopping)
     {
+        if (_round.Count > 0 && await _address.CheckAsync(host.Engine, endpoints, Clock.Now.MonotonicMs, stopping))
+            RestartRound();
         var intervalMs = Clock.IsIdle && _knowsDhtNodes ? IdleListIntervalMs : ListIntervalMs;
         if (Clock.Now.MonotonicMs - _listedMs < intervalMs) return;
         _listedMs = Clock.Now.MonotonicMs;
@@ -75,12 +82,17 @@ internal sealed class DhtAnnounceLoop(
         [
             .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false })
                 .Where(m => onlyCached?.ContainsKey(m.Key) != true)
-                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Keys, holders.GetValueOrDefault(m.Key))
-                {
-                    // The key includes the port, so that a name is announced again once the router maps another.
-                    NameKeys = [.. names[m.Key].Select(name => $"{name} {port}")],
-                }),
+                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Keys, holders.GetValueOrDefault(m.Key))),
+            .. names.Select(model => CreateNames(model, port, holders.GetValueOrDefault(model.Key))),
         ];
+    }
+
+    // A gateway has no torrent for its models, so names are listed apart, with the first as their key.
+    private static DhtAnnouncedModel CreateNames(IEnumerable<string> names, int port, int holders)
+    {
+        // The key includes the port, so that a name is announced again once the router maps another.
+        var keys = names.Select(name => $"{name} {port}").ToList();
+        return new DhtAnnouncedModel(keys[0], [], holders) { NameKeys = keys };
     }
 
     private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>

@@ -1,0 +1,54 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Tests.Core.Replication.Planning;
+using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
+
+namespace WeightSwarm.Tests.Node.Networking.Finding;
+
+/// <summary>The models that strangers can get from a network of a home (node 1) and a server (node 2).</summary>
+public sealed class OutsiderReachTests
+{
+    [Theory]
+    [InlineData(false, 6890u, true)]
+    [InlineData(true, 6890u, false)]
+    [InlineData(true, 0u, true)]
+    public void ModelInAHome_NeedsAReachableGateway(bool hasGateway, uint port, bool isReported) =>
+        Assert.Equal(isReported, IsReported(Create().Holds(1, 0, 1), new() { FindableGateway = hasGateway }, port));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void ReachableHolder_HelpsOnlyIfFindable(bool isUnfindable) =>
+        Assert.Equal(isUnfindable, IsReported(Create().Holds(2, 0, 1), new() { Unfindable = isUnfindable }));
+
+    [Fact]
+    public void GatewayThatDeclinesTheModel_DoesNotHelp() => Assert.True(IsReported(
+        Create().Holds(1, 0, 1).Declining(2, new ModelDeclineRule { Name = "org/*" }),
+        new() { FindableGateway = true }));
+
+    [Fact]
+    public void OnlyCompletePublicModels_AreReported()
+    {
+        Assert.True(IsReported(Create().Holds(1, 0).Holds(2, 1), new()));
+        Assert.False(IsReported(Create().Holds(1, 0), new()));
+        Assert.False(IsReported(Create(wasPublic: false).Holds(1, 0, 1), new()));
+    }
+
+    [Fact]
+    public void ClosedPorts_NeedAction_IfTheyShutOutsidersOut() => Assert.DoesNotContain(
+        "No action", PortDiagnostics.CreateRelayed(6890, 6891, isHarmless: false).Remedy, StringComparison.Ordinal);
+
+    private static SwarmFixture Create(bool wasPublic = true) => new SwarmFixture().Nodes(1, 2)
+        .With(Model(0, slices: 2) with { ProofHash = Id(9).Hash, WasPublic = wasPublic });
+
+    private static bool IsReported(SwarmFixture swarm, V1.Node server, uint port = 6890)
+    {
+        server.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(45, 10, 1, 2), GossipPort = port });
+        var records = new Dictionary<NodeId, V1.Node> { [Id(1)] = new(), [Id(2)] = server };
+        return new OutsiderReach(PeerReachability.FromView(swarm.SeenBy(1), Now)).ListUnanswered(records).Any();
+    }
+}
