@@ -12,6 +12,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Control.Settings;
 using WeightSwarm.Control.Storage;
 using WeightSwarm.Control.Traffic;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 
@@ -36,6 +37,7 @@ public static class ControlServices
         .Add<DonatedSpaceHandler>()
         .Add<DonationReporter>()
         .Add<DrainHandler>()
+        .Add<FindabilityReporter>()
         .Add<FindModelHandler>()
         .Add<FollowHandler>()
         .Add<HistoryHandler>()

@@ -2,6 +2,7 @@ using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Import.HuggingFace;
@@ -16,7 +17,7 @@ namespace WeightSwarm.Control.Lookup;
 /// <summary>Finds the model that a command names, in the catalogue or on this node, and describes it.</summary>
 public sealed class ModelLookup(
     SwarmHandle swarm, NodeStore store, IReadOnlyReplicaTable table, ModelContentProvider contents,
-    ServedModelLibrary library)
+    ServedModelLibrary library, DaemonOptions options)
 {
     /// <summary>Resolves a name in the catalogue or, if nothing there fits, among this node's other models.</summary>
     /// <exception cref="CommandException">There is no such model or revision.</exception>
@@ -162,17 +163,26 @@ public sealed class ModelLookup(
         }
         // A missing network or charter explains more than "no such model".
         if (snapshot is not null || entries.Count == 0) _ = RequireModels(snapshot);
-        throw CreateNotFoundError(text, entries);
+        throw CreateNotFoundError(text, entries, SuggestSearch(text));
     }
 
     /// <summary>Returns a model that was found in the catalogue; throws if it has left it since.</summary>
     public static ModelView RequireView(SwarmSnapshot? snapshot, CatalogueEntry entry) =>
-        snapshot?.View?.Find(entry.ModelId) ?? throw CreateNotFoundError(entry.Model, []);
+        snapshot?.View?.Find(entry.ModelId) ?? throw CreateNotFoundError(entry.Model, [], hint: "");
 
-    private static CommandException CreateNotFoundError(string text, List<CatalogueEntry> entries) => new(
+    /// <summary>Returns the end of an error about a missing model; empty if a search by name cannot succeed.</summary>
+    internal string SuggestSearch(string text)
+    {
+        var name = ModelReference.Parse(text).SplitTag().Reference.Name;
+        var isInternal = OriginUrl.Parse(text, out _) is { } url && !PublicCommits.IsPublicHost(url.Host);
+        var isHopeless = options.IsLoopbackOnly || isInternal || store.Values.GatedRepository(name).Get();
+        return isHopeless ? "" : NameQuery.Suggest(text);
+    }
+
+    private static CommandException CreateNotFoundError(string text, List<CatalogueEntry> entries, string hint) => new(
         CommandExitCode.NotFound, ErrorCode.NoSuchModel,
         $"no model '{text}' in the catalogue; {NameSuggestions.FormatQuestion(ModelNameHints.Suggest(text, entries))}" +
-        $"`weightswarm ls` lists the models{NameQuery.Suggest(text)}");
+        $"`weightswarm ls` lists the models{hint}");
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
     internal static ImmutableArray<ModelView> RequireModels(SwarmSnapshot? snapshot)

@@ -5,7 +5,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -17,7 +16,8 @@ namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
 internal sealed class FindModelHandler(
-    SwarmHandle swarm, ModelContentProvider contents, ManifestFileSearcher files, Clock clock) : IControlHandler
+    SwarmHandle swarm, ModelContentProvider contents, ManifestFileSearcher files, ModelLookup lookup, Clock clock)
+    : IControlHandler
 {
     internal const string ByFile = "file";
 
@@ -66,7 +66,7 @@ internal sealed class FindModelHandler(
     private static string StripHashPrefix(string text) =>
         text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
 
-    private static CommandException CreateNotFoundError(
+    private CommandException CreateNotFoundError(
         FindRequest request, ImmutableArray<CatalogueEntry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
@@ -76,7 +76,7 @@ internal sealed class FindModelHandler(
             $"no node in this network has {what}, as far as this node knows; {more}"
                 + NameSuggestions.FormatQuestion(ModelNameHints.Suggest(request.Text, entries))
                 + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`"
-                + NameQuery.Suggest(request.Text));
+                + lookup.SuggestSearch(request.Text));
     }
 
     private FindReply BuildReply(

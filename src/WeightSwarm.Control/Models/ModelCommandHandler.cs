@@ -6,6 +6,7 @@ using WeightSwarm.Control.Storage;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
@@ -16,7 +17,8 @@ namespace WeightSwarm.Control.Models;
 /// <summary>Handles <c>ls</c>, and describes a model for <c>show</c> and the dashboard.</summary>
 public sealed class ModelCommandHandler(
     ModelLookup lookup, ModelFileLookup files, ModelReportReader reports, ScrubStatusMapper scrubs,
-    LinkSourceFinder sources, CommitProofMapper proofs, ChosenHubs hubs) : IControlHandler
+    LinkSourceFinder sources, CommitProofMapper proofs, ChosenHubs hubs, FindabilityReporter findability)
+    : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("List", lookup.ListAsync)];
@@ -38,6 +40,8 @@ public sealed class ModelCommandHandler(
         if (report?.View.Find(commit.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued, commit);
         var (content, problem) = await files.GetMetadataAsync(commit, cancellation);
         reply.Commits.AddRange(MapCommits(commit.Entry, report?.View, reply.Model.AddedMs));
+        var isProposed = request.Proposal || reply.Model.GetState() == ModelState.Proposed;
+        reply.Findable = await findability.DescribeAsync(commit, isProposed, isSeeded: false, cancellation);
         reply.Read = scrubs.Map(commit.ModelId);
         reply.ProofKept = commit.ProofHash is not null;
         reply.Facts =

@@ -18,6 +18,9 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
     /// <summary>The "tags" values.</summary>
     public ImmutableArray<string> Tags { get; init; } = [];
 
+    /// <summary>Whether the card has an "extra_gated" key, which configures the form for requesting access.</summary>
+    public bool IsGated { get; init; }
+
     /// <summary>Number of leading bytes searched for front matter.</summary>
     public const int MaxBytes = 256 << 10;
 
@@ -40,6 +43,8 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
             Library = ReadValues(frontMatter, "library_name").FirstOrDefault(""),
             PipelineTag = ReadValues(frontMatter, "pipeline_tag").FirstOrDefault(""),
             Tags = ReadValues(frontMatter, "tags"),
+            IsGated = Array.Exists(
+                frontMatter, line => line.TrimStart('"', '\'').StartsWith("extra_gated", StringComparison.Ordinal)),
         };
     }
 

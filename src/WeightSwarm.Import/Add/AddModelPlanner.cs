@@ -2,6 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Origins;
@@ -23,6 +24,7 @@ public sealed class AddModelPlanner(
     internal async Task<PendingModelAdd> StartAsync(
         AddModelRequest request, AddModelProgress progress, CancellationToken cancellation)
     {
+        request = NameDataset(request);
         var network = swarm.Network;
         var policy = Validate(request).Policy;
         // The replica manager also sets this, but only in its next round.
@@ -37,6 +39,7 @@ public sealed class AddModelPlanner(
     internal async Task<PendingModelAdd> PlanScannedAsync(
         AddModelRequest request, V1.ClientScan model, CancellationToken cancellation)
     {
+        request = NameDataset(request);
         var policy = Validate(request).Policy;
         _ = ParseOrigin(request);
         var plan = await CompareWithCatalogueAsync(request, ClientModelScan.ToPlan(request.Path, model), cancellation);
@@ -48,6 +51,7 @@ public sealed class AddModelPlanner(
     public async Task<IReadOnlyList<AddModelPreview>> PreviewAsync(
         AddModelRequest request, Func<PendingModelAdd, CancellationToken, Task> check, CancellationToken cancellation)
     {
+        request = NameDataset(request);
         var policy = Validate(request).Policy;
         var requests = await Task.Run(() => AddModelPlan.SplitByModel(request), cancellation);
         var previews = new List<AddModelPreview>(requests.Count);
@@ -85,6 +89,17 @@ public sealed class AddModelPlanner(
                 return e;
             }
         }
+    }
+
+    /// <summary>Names a dataset after its origin, because folders are otherwise taken for models.</summary>
+    internal static AddModelRequest NameDataset(AddModelRequest request)
+    {
+        if (request.Donation is not null || PublicOrigin.Parse(request.Origin) is not { } origin
+            || DatasetName.ToSource(origin.Repository) is not { } source) return request;
+        var (options, name) = (request.Options, DatasetName.ToCatalogueName(origin.Repository));
+        if (options.Name.Length > 0 && DatasetName.ToCatalogueName(options.Name) != name) return request;
+        var revision = options.Revision.Length > 0 ? options.Revision : origin.Commit;
+        return request with { Source = source, Options = options with { Name = name, Revision = revision } };
     }
 
     private Charter Validate(AddModelRequest request)

@@ -33,6 +33,9 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
     /// <summary>Whether the files are a public commit from nodes of any network, and match its proof.</summary>
     internal bool IsFoundByName { get; init; }
 
+    /// <summary>Whether the hub in <see cref="Origin"/> has just offered the commit without a login.</summary>
+    internal bool IsOriginConfirmed { get; init; }
+
     /// <summary>The licence to use if neither the user nor the files name one; may be empty.</summary>
     internal string FallbackLicence { get; init; } = "";
 

@@ -16,6 +16,7 @@ public static class ClientModelScan
     /// <exception cref="CommandException">An option is invalid.</exception>
     public static IReadOnlyList<AddModelRequest> Split(AddModelRequest request)
     {
+        request = AddModelPlanner.NameDataset(request);
         request.Options.Validate();
         return AddModelPlan.SplitByModel(request);
     }

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -57,10 +58,12 @@ public sealed class FolderCommitAttacher(
         var (seen, note) = await attacher.ProtectMainAsync($"{add.Name}", files, add.Plan.Aliases, cancellation);
         var proof = await proofs.BuildAsync(
             add.Plan.Revision, model.Manifest, source, file => paths[file.Path], isHashed: true, cancellation);
+        var repository = DatasetName.ToRepository($"{add.Name}", content.Entry.Source);
         var commit = new NewCommit($"{add.Name}", add.Plan.Revision, add.Plan.Licence, files)
         {
             Aliases = seen,
-            WasPublic = add.Request.IsFoundByName,
+            WasPublic = add.Request.IsFoundByName
+                || PublicOrigin.Parse(add.Request.Origin)?.Matches(repository, add.Plan.Revision) == true,
         };
         if (attacher.Describe(content, commit, model.Manifest, proof.Hash) is not { } attachment) return null;
         notes.AddRange(new[] { note, proof.Note }.Where(text => text.Length > 0));

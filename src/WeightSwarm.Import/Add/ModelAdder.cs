@@ -1,4 +1,6 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add.Formats;
@@ -41,6 +43,7 @@ public sealed class ModelAdder(
         AddModelRequest request, AddModelProgress progress, CancellationToken cancellation)
     {
         var add = await planner.StartAsync(request, progress, cancellation);
+        add = await ApplyGateAsync(add, cancellation);
         var plan = add.Plan;
         if (plan.Served is { } served)
         {
@@ -101,6 +104,19 @@ public sealed class ModelAdder(
         var named = await matcher.FindPossibleOriginalsAsync(add, cancellation);
         await CheckBeforeHashingAsync(add, Decide(add, named), named, cancellation);
         return add.Plan.Match is null;
+    }
+
+    /// <summary>Remembers a gated model card, and drops an origin that would make a gated commit findable.</summary>
+    private async Task<PendingModelAdd> ApplyGateAsync(PendingModelAdd add, CancellationToken cancellation)
+    {
+        var request = add.Request;
+        var isDecidedElsewhere = request.HubModel is not null || request.IsFoundByName || request.IsOriginConfirmed;
+        if (isDecidedElsewhere || GitCommitProofVerifier.GetCommitId(add.Plan.Revision) is not { } id) return add;
+        if (await request.ReadAsync(() => ModelCardReader.Read(add.Scan.Root), cancellation) is { IsGated: true })
+            store.Values.GatedCommit(id).SaveIfChanged(true);
+        var isContradicted = PublicOrigin.Parse(request.Origin) is { } origin
+            && GatedCommits.IsGated(store, origin.Repository, origin.Commit);
+        return isContradicted ? add with { Request = request with { Origin = "" } } : add;
     }
 
     /// <summary>Whether the folder is shared, may be another commit, or may match with its skipped files.</summary>
@@ -277,7 +293,7 @@ public sealed class ModelAdder(
         if (key?.Curator is { } curator)
             notes.AddRange(entry.Aliases.Names.Except(entry.Aliases.LimitToScope(curator.Scope).Names)
                 .Select(other => $"the model's former name {other} is ignored: it is outside this curator's scope"));
-        if (completeness == ModelFileSetCompleteness.Unconfirmed)
+        if (completeness == ModelFileSetCompleteness.Unconfirmed && !request.IsFoundByName)
             notes.Add("Hugging Face may have more files for this revision; to check and add the " +
                 $"rest, run `weightswarm add {ShellQuoting.Quote($"{entry.Model}@{entry.Revision}")}`");
         var isUnattended = add.Options.Trigger != AddTrigger.Command;

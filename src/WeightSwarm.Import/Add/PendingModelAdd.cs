@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 
@@ -26,8 +27,13 @@ public sealed record PendingModelAdd(
 
     internal string TorrentName => Name.GetTorrentName(Plan.Revision);
 
-    internal IReadOnlyList<string> DescribeIgnoredOptions(CatalogueEntry existing) => IgnoredOptionMessages.Format(
-        existing.FirstCommit, Policy.Copies, Options.Copies, Request.Origin, Options.ParseLicence());
+    internal IReadOnlyList<string> DescribeIgnoredOptions(CatalogueEntry existing)
+    {
+        // Such an origin marks the commit as public, so it is not ignored.
+        var origin = PublicOrigin.Parse(Request.Origin)?.Matches(existing.FirstCommit) == true ? "" : Request.Origin;
+        return IgnoredOptionMessages.Format(
+            existing.FirstCommit, Policy.Copies, Options.Copies, origin, Options.ParseLicence());
+    }
 }
 
 /// <summary>Reports the phase of an <c>add</c>, with the bytes hashed so far, or null when a phase starts.</summary>

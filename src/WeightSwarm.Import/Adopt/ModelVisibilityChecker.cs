@@ -89,7 +89,11 @@ public sealed class ModelVisibilityChecker(
                     MaxAttempts = 1,
                 };
             var model = await ReadAsync("");
-            if (model.IsGated) access = new ModelVisibilityAndLicence("is gated on Hugging Face");
+            if (model.IsGated)
+            {
+                access = new ModelVisibilityAndLicence("is gated on Hugging Face");
+                store.Values.GatedRepository(name).SaveIfChanged(true);
+            }
             // The licence may have changed since the cached commit.
             if (commit is not null && model.Commit != commit) model = await ReadAsync(commit);
             access = access with { Exists = commit is null || model.Commit == commit };

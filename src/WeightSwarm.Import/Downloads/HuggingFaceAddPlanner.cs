@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -29,7 +30,7 @@ internal sealed record HuggingFaceLookupResult(
 public sealed class HuggingFaceAddPlanner(
     HuggingFaceClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
     HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, HistoryRequests history,
-    WeightBranchFinder branches, SwarmHandle swarm, Clock clock)
+    WeightBranchFinder branches, SwarmHandle swarm, NodeStore store, Clock clock)
 {
     /// <summary>Describes the job that looks a model up in the background.</summary>
     internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
@@ -73,12 +74,14 @@ public sealed class HuggingFaceAddPlanner(
         CancellationToken cancellation)
     {
         var (choice, access) = clients.Parse(request);
+        choice = choice with { IsKnownGated = store.Values.GatedRepository(choice.Model).Get() };
         using var client = clients.Create(choice, access, waitForRateLimit, request.Options.Trigger);
         // A user is waiting, but without the branches an old commit could become main.
         using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
         var reader = new HuggingFaceModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
         var model = await reader.ReadAsync(cancellation);
         await swarm.CheckNotSubstituteAsync(model.Name, model.Commit, cancellation);
+        if (model.IsGated && !isPreview) store.Values.GatedRepository(model.Name).SaveIfChanged(true);
         if (model.IsGated && client.IsTokenRejected) throw HuggingFaceErrors.GatedWithRejectedToken(choice);
         if (request.Options.Licence.Length == 0 && model.Licence is { } read)
             model = model with { Licence = await licences.ApplyAsync(read, [model.Name, choice.Model], cancellation) };

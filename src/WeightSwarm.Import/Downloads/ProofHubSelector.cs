@@ -52,8 +52,7 @@ public sealed class ProofHubSelector(
         var saved = store.Values.AdoptionHub.Get();
         var proxy = ToVariables(saved?.Proxy);
         if (!policy.IsPrivate && commit.Entry.Origin.Length == 0 && OriginLocation.NamesHubCommit(commit)
-            && HuggingFaceModelReference.FindMirror(saved?.Endpoint ?? options.HubEndpoint, httpPorts.Loopback)
-                is { } mirror)
+            && FindMirror(saved) is { } mirror)
             hubs.Add(new HuggingFaceConnection($"{mirror}", Token: "", proxy));
         if (OriginLocation.FromCommit(commit, policy)?.Hub is { } origin)
         {
@@ -63,6 +62,22 @@ public sealed class ProofHubSelector(
         hubs.RemoveAll(hub => options.IsLoopbackOnly && !HuggingFaceModelReference.IsLoopback(hub.Server));
         return hubs;
     }
+
+    /// <summary>Lists the hubs to ask about an origin that the owner has given, best first.</summary>
+    internal IEnumerable<HuggingFaceConnection> List(PublicOrigin origin)
+    {
+        if (options.IsLoopbackOnly || !settings.Latest.Get<bool>(SettingTable.WatchOrigins)) yield break;
+        var saved = store.Values.AdoptionHub.Get();
+        var proxy = ToVariables(saved?.Proxy);
+        yield return new(origin.Hub, Token: "", proxy)
+        {
+            IsFromCatalogue = origin.Hub != $"{HuggingFaceServerUrl.Public}",
+        };
+        if (!swarm.IsPrivate && FindMirror(saved) is { } mirror) yield return new($"{mirror}", Token: "", proxy);
+    }
+
+    private HuggingFaceServerUrl? FindMirror(V1.HubEnvironment? saved) =>
+        HuggingFaceModelReference.FindMirror(saved?.Endpoint ?? options.HubEndpoint, httpPorts.Loopback);
 
     /// <summary>Converts proxy variables for the database, without their credentials.</summary>
     internal static V1.ProxyEnvironment ToStored(ProxyEnvironmentVariables variables)

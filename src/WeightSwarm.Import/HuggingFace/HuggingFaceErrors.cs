@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -68,8 +69,10 @@ public static class HuggingFaceErrors
         CommandExitCode.Refused, ErrorCode.Disabled,
         $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded{SuggestSearch(target)}");
 
+    // No node announces a gated model, or one from an internal hub.
     private static string SuggestSearch(HuggingFaceModelReference target) =>
-        NameQuery.Suggest($"{target.Model}@{target.Revision}");
+        target.IsKnownGated || !PublicCommits.IsPublicHost(target.Hub.Root.IdnHost)
+            ? "" : NameQuery.Suggest($"{target.Model}@{target.Revision}");
 
     private static string GetHeader(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out var values) ? string.Join(", ", values) : "";

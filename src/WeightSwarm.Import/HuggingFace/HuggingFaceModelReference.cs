@@ -25,6 +25,9 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
     /// <summary>The quantisation in ORG/MODEL:Q4_K_M; empty if there is none.</summary>
     internal string Tag { get; init; } = "";
 
+    /// <summary>Whether this node has seen that the repository needs a login.</summary>
+    internal bool IsKnownGated { get; init; }
+
     /// <summary>Whether the name is a single word, so that the user may have meant a local path.</summary>
     internal bool MayBePath { get; init; }
 
@@ -95,8 +98,7 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
     /// <summary>Creates the error for a one-word argument that is neither a local path nor a remote model.</summary>
     internal static CommandException CreateNoPathError(string word, string reason) => new(
         CommandExitCode.NotFound, ErrorCode.NoSuchPath,
-        $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL"
-            + NameQuery.Suggest(word));
+        $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
 
     /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
     /// <exception cref="CommandException">A different revision is already set.</exception>

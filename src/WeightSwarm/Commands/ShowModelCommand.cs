@@ -134,6 +134,7 @@ internal static class ShowModelCommand
         text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
         text.Field("Source", DisplayFormatter.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Field("Origin", $"{model.Origin} (not counted as a copy)");
+        if (reply.Findable is { } findable) text.Field("Findable", findable.Text);
         text.Notes(reply.Notes);
         if (model.GetState() == ModelState.Proposed && reply.Proposal is not null)
         {

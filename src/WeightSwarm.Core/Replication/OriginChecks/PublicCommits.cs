@@ -11,6 +11,20 @@ public static class PublicCommits
     private static readonly string[] _localDomains =
         [".local", ".localdomain", ".lan", ".home", ".internal", ".intranet", ".corp", ".arpa", ".box", ".ts.net"];
 
+    /// <summary>Decides whether the catalogue allows a commit to be disclosed, or why not.</summary>
+    public static Findability GetFindability(this ModelCommit commit)
+    {
+        if (commit.ProofHash is null) return Findability.NoProof;
+        if (!commit.IsKnownPublic()) return Findability.NotKnownPublic;
+        // The torrent discloses the files of the first commit.
+        return commit.IsAttached && !commit.Entry.FirstCommit.IsProvedPublic()
+            ? Findability.FirstCommitHidden : Findability.Findable;
+    }
+
+    /// <summary>Whether a commit has a proof and was public, regardless of its entry's first commit.</summary>
+    public static bool IsProvedPublic(this ModelCommit commit) =>
+        commit.ProofHash is not null && commit.IsKnownPublic();
+
     /// <summary>Whether a public hub offered a commit without a login. It may be gated or gone by now.</summary>
     public static bool IsKnownPublic(this ModelCommit commit)
     {

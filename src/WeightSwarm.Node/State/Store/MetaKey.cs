@@ -50,6 +50,9 @@ internal sealed class MetaKey
     public static readonly MetaKey HistoryHub = Prefix("history_hub:", Kept.AsKnowledge);
     public static readonly MetaKey Reviewed = Prefix("reviewed:", Kept.AsKnowledge);
 
+    // Evidence that a model needed a login, which its hub may no longer give.
+    public static readonly MetaKey Gated = Prefix("gated:", Kept.AsKnowledge);
+
     // Traffic, which counts towards the owner's cap.
     public static readonly MetaKey GivenBytes = Key("given_bytes", Kept.AsKnowledge);
     public static readonly MetaKey GivenSince = Key("given_since_ms", Kept.AsKnowledge);

@@ -159,6 +159,13 @@ public sealed class StoredValues(Database database)
     /// <summary>When this node's owner last withdrew a model, in Unix milliseconds; null if never.</summary>
     internal StoredValue<long?> WithdrawnHere(Hash256 model) => Number(MetaKey.WithdrawnHere.For(model));
 
+    /// <summary>Whether a hub has said that a repository needs a login.</summary>
+    public StoredValue<bool> GatedRepository(string repository) =>
+        Flag(MetaKey.Gated.For(repository.ToLowerInvariant()));
+
+    /// <summary>Whether the model card of a Git commit says that it needs a login.</summary>
+    public StoredValue<bool> GatedCommit(string id) => Flag(MetaKey.Gated.For($"@{id}"));
+
     /// <summary>When a rule added a model while this node may have missed withdrawals, in Unix ms.</summary>
     internal StoredValue<long?> AddedWhileBehind(Hash256 model) => Number(MetaKey.AddedWhileBehind.For(model));
 

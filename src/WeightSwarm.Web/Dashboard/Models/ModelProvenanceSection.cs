@@ -25,6 +25,7 @@ internal static class ModelProvenanceSection
             show.Commits.Reverse().Where(commit => commit.Revision != show.Model.Revision),
             commit => RenderRow("Other commit", commit.Revision))}
         {RenderRow("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
+        {RenderRow("Findable", RenderFindable(show.Findable))}
         </dl>
         """);
 
@@ -34,6 +35,9 @@ internal static class ModelProvenanceSection
 
     public static Html RenderRow(string name, string text) =>
         RenderRow(name, text.Length == 0 ? Html.None : Html.Of($"<bdi>{text}</bdi>"));
+
+    private static Html RenderFindable(FindableInfo? findable) =>
+        findable is null ? Html.None : ShellCommandMarkup.Inline($"{SentenceFormatter.Capitalise(findable.Text)}.");
 
     private static Html Render(ProofInfo? proof)
     {
