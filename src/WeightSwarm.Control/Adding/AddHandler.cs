@@ -22,7 +22,7 @@ namespace WeightSwarm.Control.Adding;
 public sealed class AddHandler(
     ModelAdder adder, AddModelPlanner planner, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents,
     FollowSiteReader sites, DownloadJobManager jobs, AddReplyWriter replies, CatalogueService catalogue,
-    DonationLedger ledger, FollowStore rules, AnywhereAdder anywhere) : IControlHandler
+    DonationLedger ledger, FollowStore rules, AnywhereAdder anywhere, PublicOriginAdder origins) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs =>
@@ -38,8 +38,14 @@ public sealed class AddHandler(
         AddRequest request, UnixUser caller, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
         request is { FromHub: null, FromTorrent: null, FromAnywhere: null }
             ? replies.RunAsync(
-                client, progress => adder.AddAsync(Map(request, caller), progress, cancellation), cancellation)
+                client, progress => AddLocalAsync(request, caller, progress, cancellation), cancellation)
             : DownloadAsync(request, client, cancellation);
+
+    private Task<AddModelResult> AddLocalAsync(
+        AddRequest request, UnixUser caller, AddModelProgress progress, CancellationToken cancellation) =>
+        request.Origin.Length > 0 && !Path.IsPathRooted(request.Path)
+            ? origins.MarkByNameAsync(request.Path, request.Origin, cancellation)
+            : origins.AddAsync(Map(request, caller), progress, cancellation);
 
     /// <summary>
     /// Downloads a model from Hugging Face or a torrent, and returns once it is added. Cancelling the call does not
@@ -52,10 +58,16 @@ public sealed class AddHandler(
         AddResult result;
         if (request.FromAnywhere is not null)
         {
-            var (job, known) = await anywhere.AddAsync(
-                ToQuery(request.FromAnywhere), options,
-                (tried, done) => replies.WatchAsync(() => tried.Current, done, client, cancellation), cancellation);
+            var (job, known, shortfall) = await anywhere.AddAsync(
+                ToQuery(request.FromAnywhere), options, running => replies.WatchAsync(running, client, cancellation),
+                cancellation);
             result = await replies.MapDownloadAsync(job, known, options, [], cancellation);
+            if (shortfall is not null)
+            {
+                result.Missing.AddRange(shortfall.Paths);
+                result.CanLoad = shortfall.CanLoad;
+                result.Notes.Add(shortfall.Note);
+            }
         }
         else if (request.FromTorrent is null)
         {
@@ -154,9 +166,8 @@ public sealed class AddHandler(
         (PreviewInfo, RelatedModels?) preview;
         if (request.FromAnywhere is not null)
         {
-            var query = ToQuery(request.FromAnywhere);
-            var (commit, files, bytes, isKnown) = await anywhere.PreviewAsync(query, ToOptions(request), cancellation);
-            preview = (AddModelPreviewMapper.Map(commit, files, bytes, request.Licence, isKnown), null);
+            var found = await anywhere.PreviewAsync(ToQuery(request.FromAnywhere), ToOptions(request), cancellation);
+            preview = (AddModelPreviewMapper.Map(found, request.Licence), null);
         }
         else if (request.FromTorrent is null)
         {

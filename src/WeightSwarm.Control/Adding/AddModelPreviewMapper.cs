@@ -1,9 +1,9 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Import.Anywhere;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -101,13 +101,22 @@ public static class AddModelPreviewMapper
     }
 
     /// <summary>Previews a commit that was searched for by name. <paramref name="licence"/> may be empty.</summary>
-    internal static PreviewInfo Map(ModelCommit commit, int files, long bytes, string licence, bool isKnown) => new()
+    internal static PreviewInfo Map(AnywhereAddPlan plan, string licence)
     {
-        Name = commit.Model,
-        Revision = commit.Revision,
-        Licence = licence.Length > 0 ? licence : commit.Entry.Licence,
-        Files = (uint)files,
-        Bytes = (ulong)bytes,
-        Alike = isKnown ? $"{commit.Model}@{commit.Revision}" : "",
-    };
+        var info = new PreviewInfo
+        {
+            Name = plan.Model,
+            Revision = plan.Revision,
+            Licence = licence.Length > 0 ? licence : plan.Licence,
+            Files = (uint)plan.Files,
+            Bytes = (ulong)plan.Bytes,
+            Alike = plan.Known is null ? "" : $"{plan.Model}@{plan.Revision}",
+        };
+        if (plan.Files == 0) info.Notes.Add("no holder is online; the download in `weightswarm jobs` is continued");
+        if (plan.Shortfall is not { } shortfall) return info;
+        info.Missing.AddRange(shortfall.Paths);
+        info.CanLoad = shortfall.CanLoad;
+        info.Notes.Add(shortfall.Note);
+        return info;
+    }
 }

@@ -21,7 +21,8 @@ namespace WeightSwarm.Control.Adding;
 
 /// <summary>Reports the preview, progress and result of <c>add</c> and <c>adopt</c> to a control client.</summary>
 public sealed class AddReplyWriter(
-    SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, ChosenHubs hubs, Clock clock)
+    SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, ChosenHubs hubs, FindabilityReporter findability,
+    Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -39,18 +40,14 @@ public sealed class AddReplyWriter(
     }
 
     /// <summary>Sends a job's progress until it ends, and throws its error if it fails.</summary>
-    internal Task WatchAsync(DownloadJob job, IServerStreamWriter<AddEvent> client, CancellationToken cancellation) =>
-        WatchAsync(() => job, job.Done, client, cancellation);
-
-    /// <summary>Sends the progress of whichever job is current until a task ends, and throws its error.</summary>
     internal async Task WatchAsync(
-        Func<DownloadJob?> getJob, Task done, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
+        DownloadJob job, IServerStreamWriter<AddEvent> client, CancellationToken cancellation)
     {
+        var done = job.Done;
         while (true)
         {
             var isDone = done.IsCompleted;
-            if (getJob() is { } job)
-                await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
+            await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
             if (isDone) break;
             await Task.WhenAny(done, Task.Delay(_pollInterval, clock.Time, cancellation));
             cancellation.ThrowIfCancellationRequested();
@@ -119,6 +116,7 @@ public sealed class AddReplyWriter(
             Needed = { dependencies.Map(related).WithHub(hubs, commit.Model) },
         };
         if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
+        reply.Findable = await findability.DescribeAsync(commit, reply.Proposed, isSeeded: !isPreserved, cancellation);
         if (!isPreserved && snapshot.View is { } view)
             reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, commit.ModelId);
         if (reply.SpaceNeededBytes > 0 && snapshot.View is { } members)

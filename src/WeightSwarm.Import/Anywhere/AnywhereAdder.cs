@@ -1,89 +1,113 @@
-using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
-using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Platform.Threading;
 
 namespace WeightSwarm.Import.Anywhere;
 
 /// <summary>Handles <c>add ORG/MODEL@COMMIT --anywhere</c>. Its methods throw <see cref="CommandException"/>.</summary>
 public sealed class AnywhereAdder(
-    DaemonOptions network, DownloadJobManager jobs, CatalogueService catalogue, SwarmHandle swarm,
-    IHostApplicationLifetime lifetime, Clock clock)
+    CommitSearches searches, PreservedCommits preserved, DownloadJobManager jobs, CatalogueService catalogue,
+    SwarmHandle swarm)
 {
-    private static readonly TimeSpan _trialTime = TimeSpan.FromMinutes(1);
-
-    // Each search has an engine and 32 connections, and one command may name hundreds of models.
-    private readonly AsyncLock _searching = new();
-
     /// <summary>Describes the files that would be added, or this network's commit if it has them already.</summary>
-    public async Task<(ModelCommit Commit, int Files, long Bytes, bool IsPreserved)> PreviewAsync(
-        NameQuery query, AddOptions options, CancellationToken cancellation)
-    {
-        var (known, copies) = await SearchAsync(query, options, cancellation);
-        if (known is not null) return (known, known.Files, known.Bytes, true);
-        var (files, bytes) = copies[0].Coverage.Wanted;
-        return (copies[0].Commit, files, bytes, false);
-    }
-
-    /// <summary>
-    /// Returns the job that added the files, or this network's commit if it has them already. Once the search is over,
-    /// the daemon goes through the copies even if the caller leaves. <paramref name="watch"/> gets the jobs and the
-    /// task that ends with the last one.
-    /// </summary>
-    public async Task<(DownloadJob? Job, ModelCommit? Known)> AddAsync(
-        NameQuery query, AddOptions options, Func<FoundCommitJobs, Task, Task> watch, CancellationToken cancellation)
-    {
-        var startedIn = swarm.Network;
-        var (known, copies) = await SearchAsync(query, options, cancellation);
-        if (known is not null) return (null, known);
-        var reader = new NameSearch(query, network, clock.Time);
-        var download = new FoundCommitJobs(reader, options, jobs)
-        {
-            Stopping = lifetime.ApplicationStopping,
-            IsInSameNetwork = () => swarm.Network == startedIn,
-        };
-        var added = DownloadAsync();
-        await watch(download, added);
-        return (await added, null);
-
-        async Task<DownloadJob> DownloadAsync()
-        {
-            using (reader)
-                return await new CopyTrials<DownloadJob>(download, _trialTime, clock.Time)
-                    .RunAsync(copies, lifetime.ApplicationStopping);
-        }
-    }
-
-    private async Task<(ModelCommit? Known, List<FoundCopy> Copies)> SearchAsync(
-        NameQuery query, AddOptions options, CancellationToken cancellation)
+    public async Task<AnywhereAddPlan> PreviewAsync(NameQuery query, AddOptions options, CancellationToken cancellation)
     {
         options.Validate();
         swarm.RequireCharter();
-        var preserved = await ListPreservedAsync(query, cancellation);
-        if (preserved.Find(one => one.Completeness == ModelFileSetCompleteness.Commit) is { } whole) return (whole, []);
-        using var turn = await _searching.EnterAsync(cancellation);
-        using var search = new NameSearch(query, network, clock.Time);
-        var copies = await search.ListUsableAsync(cancellation);
-        var best = copies[0].Coverage;
-        if (preserved.Find(one => one.ManifestHash == best.WantedManifest) is { } same) return (same, []);
-        await catalogue.CheckBudgetAsync(copies[0].Commit.Model, best.ProvedBytes, cancellation);
-        return (null, copies);
+        if (await preserved.FindWholeAsync(query, cancellation) is { } whole) return AnywhereAddPlan.FromKnown(whole);
+        var own = await preserved.ListAsync(query, cancellation);
+        if (own.Find(copy => copy.Coverage.MissingWanted.IsEmpty) is { } enough)
+            return AnywhereAddPlan.FromKnown(enough.Commit);
+
+        await jobs.Started.WaitAsync(cancellation);
+        var open = FindJob(query, plannedRevision: query.Globs.IsEmpty ? query.Commit : "");
+        var canDoWithoutHolders = own.Count > 0 || open is not null;
+        List<FoundCopy> copies;
+        try
+        {
+            copies = await searches.ListAsync(query, cancellation);
+        }
+        catch (CommandException e)
+            when (canDoWithoutHolders && (e.Exit is CommandExitCode.NotFound or CommandExitCode.Incomplete))
+        {
+            copies = [];
+        }
+        var plan = copies.Count + own.Count > 0 ? AnywhereAddPlan.Create(query, copies, own) : null;
+        // The job may have files whose holder is offline.
+        if (open is not null && plan is not { Known: null })
+            return new(open.Model, open.Revision, open.Licence, Files: 0, open.Bytes);
+        if (plan!.Known is null) await catalogue.CheckBudgetAsync(plan.Model, plan.ProvedBytes, cancellation);
+        return plan;
     }
 
-    /// <summary>Lists this network's proved and available copies of the commit, whole or partial.</summary>
-    private async Task<List<ModelCommit>> ListPreservedAsync(NameQuery query, CancellationToken cancellation)
+    /// <summary>
+    /// Returns the job that added the files, or this network's commit if it has them already, and the files that are
+    /// missing. The job goes on if the caller leaves. <paramref name="watch"/> must wait for its end.
+    /// </summary>
+    public async Task<(DownloadJob? Job, ModelCommit? Known, CommitShortfall? Shortfall)> AddAsync(
+        NameQuery query, AddOptions options, Func<DownloadJob, Task> watch, CancellationToken cancellation)
     {
-        var snapshot = await swarm.RequireSnapshotAsync(cancellation);
-        return [.. (await swarm.ListEntriesAsync(cancellation)).ListCommits().Where(commit =>
-            commit.ProofHash is not null && GitCommitProofVerifier.GetCommitId(commit.Revision) == query.Commit
-            && commit.Repository.Equals(query.Repository, StringComparison.OrdinalIgnoreCase)
-            && ModelSourceFinder.GetSlicesWithoutSource(snapshot, commit.ModelId).IsEmpty)];
+        var startedIn = swarm.Network;
+        var plan = await PreviewAsync(query, options, cancellation);
+        if (plan.Known is not null) return (null, plan.Known, plan.Shortfall);
+        if (swarm.Network != startedIn) throw NetworkMembershipService.NetworkChanged(plan.Model);
+
+        var stored = CreateJob(query, options, plan, FindJob(query, plan.Revision));
+        var download = new DownloadPlan(stored, Access: null, plan.Held.ConvertAll(StoredFileReuser.Describe), folder =>
+        {
+            DiskFiles.CreateFolder(folder.Files);
+            new CommitOffers(folder.Offers).Record(plan.Copies.Select(CommitOffer.From));
+        });
+        searches.HandOver(stored, plan.Copies);
+        try
+        {
+            var job = await jobs.StartAsync(download, lookup: null, cancellation);
+            await watch(job);
+            return (job, null, job.Shortfall);
+        }
+        finally
+        {
+            _ = searches.Take(stored);
+        }
+    }
+
+    /// <summary>Creates the job, which continues in the folder of <paramref name="open"/> if there is one.</summary>
+    internal static StoredDownloadJob CreateJob(
+        NameQuery query, AddOptions options, AnywhereAddPlan plan, FoundCommitJob? open)
+    {
+        var search = StoredCommitSearch.Create(query);
+        var source = plan.Copies is [var first, ..] ? $"magnet:?xt=urn:btmh:1220{first.Commit.ModelId}" : "";
+        var job = new FoundCommitJob(open?.Source ?? source)
+        {
+            Search = search with { FolderKey = open?.FolderKey ?? search.FolderKey },
+        };
+        return job.WithOptions(options) with
+        {
+            Model = open?.Model ?? plan.Model,
+            Revision = plan.Revision,
+            Licence = options.ParseLicence(),
+            Bytes = plan.Bytes,
+        };
+    }
+
+    /// <summary>Finds a running or failed job for the same files. An older version's has only a revision.</summary>
+    private FoundCommitJob? FindJob(NameQuery query, string plannedRevision)
+    {
+        var (model, patterns) = (DatasetName.ToCatalogueName(query.Repository), StoredCommitSearch.Create(query).Files);
+        return jobs.List().Select(job => job.Stored).OfType<FoundCommitJob>()
+            .Where(job => job.Outcome != JobOutcome.Succeeded && IsSameCommit(job) && IsSameSelection(job))
+            .MaxBy(job => (!job.IsFinished, job.StartedMs));
+
+        bool IsSameCommit(FoundCommitJob job) => job.Model.Equals(model, StringComparison.OrdinalIgnoreCase)
+            && job.Revision.StartsWith(query.Commit, StringComparison.Ordinal);
+
+        bool IsSameSelection(FoundCommitJob job) =>
+            job.Search is { } search ? search.Files.SequenceEqual(patterns) : job.Revision == plannedRevision;
     }
 }

@@ -1,15 +1,11 @@
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.HuggingFace;
-using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Anywhere;
@@ -19,70 +15,106 @@ namespace WeightSwarm.Import.Anywhere;
 /// download, so the stranger's entry never reaches the catalogue, and the same files give the same ID.
 /// </summary>
 internal sealed class FoundCommitDownloader(
-    TorrentDownloader torrents, AttachedFileThrottle throttle, DaemonOptions options, Clock clock) : IDownloadSource
+    CommitSearches searches, PreservedCommits preserved, LocalHubFiles localFiles, TemporaryEngineFactory engines,
+    AttachedFileThrottle throttle, DonationLedger ledger, Clock clock) : IDownloadSource
 {
-    private const UnixFileMode Mode0644 =
-        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private static readonly TimeSpan _forcedTimeout = TimeSpan.FromSeconds(30);
 
     public bool CanDownload(StoredDownloadJob job) => job is FoundCommitJob;
 
     public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
     {
-        var torrent = attempt.Folder.ReadTorrent();
-        var saved = torrent?.Found ?? throw attempt.CreateFolderGoneError();
-        var files = (Manifest.Parse(saved.Manifest).Manifest ?? throw attempt.CreateFolderGoneError()).Files;
-        var commit = GitCommitProofVerifier.GetCommitId(attempt.Job.Stored.Revision)!;
-        var request = await torrents.DownloadAsync(attempt, cancellation);
-        var root = Path.Combine(attempt.Folder.Files, ThirdPartyTorrent.Parse(torrent.Metainfo, out _)!.Name);
+        var (job, stored) = (attempt.Job, (FoundCommitJob)attempt.Job.Stored);
+        var earlier = EarlierFoundDownload.Read(stored, attempt.Folder);
+        var wanted = stored.Search ?? earlier?.Search;
+        if (wanted is null || !DiskFiles.FolderExists(attempt.Folder.Files)) throw attempt.CreateFolderGoneError();
+        var query = wanted.ToQuery(stored.Revision);
+        var target = new JobCommitTarget(attempt);
+        var offers = new CommitOffers(attempt.Folder.Offers);
+        job.Progress.Set(AddPhase.Checking, 0, stored.Bytes);
+        DiskFiles.CreateFolder(target.Folder);
+        if (stored.Search is null && earlier is not null) offers.Record([earlier.Offer]);
 
-        // The torrent may be that of another commit, for which nobody has vouched.
-        DiskFiles.CreateFolder(root);
-        var wanted = files.Select(file => Path.Combine(root, file.Path));
-        foreach (var other in DiskFiles.ListFiles(root, "*", SearchOption.AllDirectories).Except(wanted))
-            ScratchFiles.Delete(other);
-        var holder = IPEndPoint.Parse(saved.Holder);
-        using var search = new NameSearch(
-            new NameQuery(saved.Repository, commit), options, clock.Time, throttle.OnReceivedAsync);
-        foreach (var file in files.Where(file => file.Bytes == 0 || saved.Attached.Contains(file.Path)))
+        var copies = searches.Take(stored) ?? await searches.ListForJobAsync(query, cancellation);
+        var loop = new CommitJobLoop(offers, clock.Time)
         {
-            var bytes = file.Bytes == 0 ? []
-                : await search.ReadFileAsync(holder, new(file.Sha256, file.Bytes), cancellation);
-            var path = Path.Combine(root, file.Path);
-            DiskFiles.CreateFolder(Path.GetDirectoryName(path)!);
-            DiskFiles.WriteAtomically(path, bytes, Mode0644, replace: true);
-        }
-
-        await request.ReadAsync(() => Verify(attempt.Job, saved.Proof, files, root, cancellation), cancellation);
-        return attempt.CreateAddRequest(root) with
-        {
-            IsFoundByName = true,
-            Extent = saved.Extent,
-            Source = DatasetName.ToSource(saved.Repository) ?? "",
-            FallbackLicence = saved.Licence,
-            Released = new(files.Select(
-                file => new ReleasedFile(file.Path, commit, FileChecksum.FromEtag($"{file.Sha256}", "its commit")))),
-            FetchProof = (_, _, _) => Task.FromResult(GitCommitProof.Parse(saved.Proof)!),
+            Search = ended => searches.ListForJobAsync(query, ended),
+            Download = DownloadOnceAsync,
+            OnWaiting = paths =>
+            {
+                attempt.Space.CheckDonation(job, stored.Donation);
+                target.ReportWaiting(paths.First());
+            },
         };
+        var collected = job.SkipsAbsentHolders
+            ? await DownloadOnceAsync(copies, cancellation) : await loop.RunAsync(copies, cancellation);
+        target.DeleteOthers(collected.Files);
+        job.Shortfall = AnywhereAddPlan.FindShortfall(query, collected.Coverage);
+        return Describe(attempt.CreateAddRequest(target.Folder), query, collected, offers);
+
+        async Task<CollectedCommit> DownloadOnceAsync(List<FoundCopy> known, CancellationToken ended)
+        {
+            using var search = new NameSearch(query, engines, clock.Time, throttle.OnReceivedAsync);
+            var transfer = new CopyTransfer(search, engines, engines.Network, clock);
+            try
+            {
+                var recorded = new OfferRecordingTransfer(transfer, offers, target.Folder);
+                var downloader = new CommitDownloader(search, recorded, target, clock.Time)
+                {
+                    KnownProofs = await ReuseFilesAsync(attempt, query, target, earlier, ended),
+                    Timeout = job.SkipsAbsentHolders ? _forcedTimeout : null,
+                };
+                return await downloader.RunAsync(known, ended);
+            }
+            catch (CommandException e) when (e.Code is ErrorCode.NoSpace or ErrorCode.Disk)
+            {
+                // The job's runner waits for a disk that is full or away.
+                throw e.Code == ErrorCode.NoSpace
+                    ? new NoSpaceForFileException("", e.Message) : new IOException(e.Message, e);
+            }
+            finally
+            {
+                attempt.Release();
+                // False files were counted as written, and then deleted.
+                if (!ended.IsCancellationRequested) await ledger.RecountAsync(stored.Donation, ended);
+            }
+        }
     }
 
-    private static void Verify(
-        DownloadJob job, byte[] proof, ImmutableArray<ManifestFile> files, string root, CancellationToken cancellation)
+    /// <summary>Puts the wanted files that are on this machine into the folder, and returns their proofs.</summary>
+    private async Task<List<byte[]>> ReuseFilesAsync(
+        DownloadAttempt attempt, NameQuery query, JobCommitTarget target, EarlierFoundDownload? earlier,
+        CancellationToken cancellation)
     {
-        job.Progress.Set(AddPhase.Checking, 0, job.Stored.Bytes);
-        foreach (var file in files)
+        var copies = await preserved.ListAsync(query, cancellation);
+        var proofs = copies.ConvertAll(copy => copy.Proof);
+        if (earlier is not null)
         {
-            using var handle = FileHasher.Open(Path.Combine(root, file.Path));
-            if (RandomAccess.GetLength(handle) != file.Bytes
-                || FileHasher.Compute(handle, file.Bytes, Report, cancellation) != file.Sha256)
-                throw Reject($"'{file.Path}' differs from the file in the commit");
+            await attempt.Disk.RunAsync(
+                () => earlier.MoveFiles(target.Folder, target.StagingFolder, cancellation), Disk.NoLimit);
+            proofs.Add(earlier.Saved.Proof);
         }
-        var result = CommitProofProvider.CheckFiles(proof, job.Stored.Revision, files, root, cancellation);
-        if (result.Problem.Length > 0) throw Reject(result.Problem);
+        if (copies.Count == 0) return proofs;
+        var local = await localFiles.OpenAsync(copies[0].Commit.Repository, cancellation);
+        await new StoredFileReuser(attempt, target, local)
+            .RunAsync(copies.Where(copy => copy.IsHeld).SelectMany(copy => copy.Coverage.Files), cancellation);
+        return proofs;
+    }
 
-        void Report(ReadOnlySpan<byte> block, long offset) => job.Progress.Add(block.Length, isFetched: true);
-
-        static CommandException Reject(string problem) => new(
-            CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
-            $"the copy is false: {problem}; add the model again with --anywhere to try the others");
+    private static AddModelRequest Describe(
+        AddModelRequest request, NameQuery query, CollectedCommit collected, CommitOffers offers)
+    {
+        var (revision, extent) = offers.ChooseRevision(query.Commit, collected.Coverage);
+        return request with
+        {
+            Options = request.Options with { Revision = revision },
+            IsFoundByName = true,
+            Extent = extent,
+            Source = DatasetName.ToSource(query.Repository) ?? "",
+            FallbackLicence = offers.Licence,
+            Released = new(collected.Files.Select(file =>
+                new ReleasedFile(file.Path, query.Commit, FileChecksum.FromEtag($"{file.Sha256}", "its commit")))),
+            FetchProof = (_, _, _) => Task.FromResult(GitCommitProof.Parse(collected.Proof)!),
+        };
     }
 }

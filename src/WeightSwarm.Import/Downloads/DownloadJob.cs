@@ -35,6 +35,12 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     /// <summary>The result of adding the downloaded model to the network; null until then.</summary>
     public AddModelResult? Added { get; set; }
 
+    /// <summary>The requested files that were found nowhere; null if there are none.</summary>
+    public CommitShortfall? Shortfall { get; internal set; }
+
+    /// <summary>Whether the owner has told the job not to wait for absent holders. Not persisted.</summary>
+    internal bool SkipsAbsentHolders { get; set; }
+
     /// <summary>The result of a metadata lookup job; null until it succeeds.</summary>
     internal HuggingFaceLookupResult? Found { get; set; }
 

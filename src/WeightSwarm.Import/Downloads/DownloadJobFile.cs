@@ -13,12 +13,14 @@ internal sealed record DownloadJobFile(
     StoredHuggingFaceLookup? Lookup,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] AddTrigger Trigger,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ModelId,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Anywhere)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Anywhere,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] StoredCommitSearch? Search)
 {
     public static DownloadJobFile From(StoredDownloadJob job) => new(
         job.Number, job.Model, job.Revision, job.Source, job.Licence, job.Copies, job.Force, job.Donation, job.Bytes,
         job.StartedMs, job.EndedMs, job.Problem, job.CodeName, job.Exit, (job as HubJob)?.Proxy,
-        (job as HubLookupJob)?.Lookup, job.Trigger, (job as CataloguedTorrentJob)?.ModelId, job is FoundCommitJob);
+        (job as HubLookupJob)?.Lookup, job.Trigger, (job as CataloguedTorrentJob)?.ModelId, job is FoundCommitJob,
+        (job as FoundCommitJob)?.Search);
 
     /// <exception cref="JsonException">A required field is missing.</exception>
     public StoredDownloadJob ToJob() => CreateKind() with
@@ -43,7 +45,7 @@ internal sealed record DownloadJobFile(
     {
         if (Hub is null || Model is null) throw new JsonException("it names no source or no model");
         if (Lookup is not null) return new HubLookupJob(Hub, Proxy, Lookup);
-        if (Anywhere) return new FoundCommitJob(Hub);
+        if (Anywhere) return new FoundCommitJob(Hub) { Search = Search };
         if (ModelId is not null) return new CataloguedTorrentJob(Hub, ModelId);
         return MagnetLink.IsMagnetLink(Hub) ? new ThirdPartyTorrentJob(Hub) : new HubDownloadJob(Hub, Proxy);
     }

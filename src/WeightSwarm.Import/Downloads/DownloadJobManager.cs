@@ -177,8 +177,8 @@ public sealed partial class DownloadJobManager(
                 // A rule must not redirect a user's download, and a user's command takes over a rule's.
                 if (plan.Job.Trigger < job.Stored.Trigger)
                     store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
-                if (job.Stored is FoundCommitJob
-                    || (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false }))
+                if (plan.Job is FoundCommitJob repeated) Repeat(job, repeated);
+                if (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
                 {
                     // The command may name other seeders, so the attempt restarts with them.
                     Prepare(job, plan, space.Choose(plan, job.Stored.Donation));
@@ -210,6 +210,18 @@ public sealed partial class DownloadJobManager(
             if (lookup is not null) Forget(lookup);
             return job;
         }
+    }
+
+    /// <summary>Applies a later <c>add --anywhere</c> to its running job. A waiting job searches at once.</summary>
+    private void Repeat(DownloadJob job, FoundCommitJob repeated)
+    {
+        if (job.Stored is not FoundCommitJob stored) return;
+        var isWaiting = job.Progress.Current.WaitReason.Length > 0;
+        var licence = repeated.Licence.Length > 0 ? repeated.Licence : stored.Licence;
+        job.Stored = stored with { Search = repeated.Search, Licence = licence };
+        store.Save(job.Stored);
+        job.SkipsAbsentHolders |= isWaiting && repeated.Force;
+        if (isWaiting || stored.Search is null) job.Restart();
     }
 
     /// <summary>Finds a rule's failed download of another commit of the repository that a rule now downloads.</summary>
@@ -280,7 +292,8 @@ public sealed partial class DownloadJobManager(
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
         var added = job.Added = await runner.RunAsync(job, cancellation);
-        SaveResult(job, stored => stored is TorrentJob ? stored with { Revision = added.Commit.Revision } : stored);
+        SaveResult(job, stored => stored is TorrentJob
+            ? stored with { Revision = added.Commit.Revision, Problem = job.Shortfall?.Note ?? "" } : stored);
         LogAdded(job.Stored.Model, job.Stored.Source);
     }
 

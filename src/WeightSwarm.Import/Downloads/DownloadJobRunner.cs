@@ -95,8 +95,8 @@ public sealed class DownloadJobRunner(
             history.Changed.Set();
             return result;
         }
-        catch (CommandException e) when (e.Code is ErrorCode.DonationReturned
-            or ErrorCode.NoSeeder or ErrorCode.Rejected)
+        catch (CommandException e) when (e.Code is ErrorCode.DonationReturned or ErrorCode.Rejected
+            || (e.Code == ErrorCode.NoSeeder && job.Stored is not FoundCommitJob))
         {
             await cleaner.DiscardAsync(job.Stored);
             throw;

@@ -60,6 +60,13 @@ public sealed class DownloadSpace(
             donation.Disk.RunOr(false, () => DiskFiles.FolderExists(wanted.GetDownloadFolder(donation.Path).Files));
     }
 
+    /// <exception cref="CommandException">The rest of the job cannot fit in its donated folder.</exception>
+    internal void CheckRoom(StoredDownloadJob job, ModelDownloadFolder folder)
+    {
+        if (ListRoom(job).Last().TryGetValue(job.Donation, out var room)
+            && job.Bytes - folder.GetAllocatedBytes() > room) throw CreateNoRoomError(job, hasDonation: true);
+    }
+
     private CommandException CreateNoRoomError(StoredDownloadJob job, bool hasDonation)
     {
         var free = ListRoom(job).Last().Values.DefaultIfEmpty(0).ToList();
@@ -68,7 +75,8 @@ public sealed class DownloadSpace(
         if (free.Count > 1 && job is HubDownloadJob)
             reason += $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them";
         var remedy = "donate more with `weightswarm donate SIZE PATH`";
-        if (job is HubDownloadJob { IsFollowed: false }) remedy += ", or download only some files with --files";
+        if (job is HubDownloadJob { IsFollowed: false } or FoundCommitJob)
+            remedy += ", or download only some files with --files";
         return new CommandException(
             CommandExitCode.NoSpace, ErrorCode.NoRoom,
             $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
@@ -125,7 +133,11 @@ public sealed class DownloadSpace(
         StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, ModelDownloadFolder folder)
     {
         if (job is TorrentJob)
-            return new([new("", job.Bytes, Math.Max(0, job.Bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
+        {
+            // A found commit grows with each copy that has other files.
+            var bytes = job is FoundCommitJob ? files.Sum(file => file.Bytes) : job.Bytes;
+            return new([new("", bytes, Math.Max(0, bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
+        }
         var (present, isUnited) = (ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present), false);
         var layout = CreateLayout(job, files.Select(file =>
         {
@@ -217,8 +229,13 @@ public sealed class DownloadSpace(
     /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
     private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, Donation donation)
     {
-        if (job is TorrentJob) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
+        if (files.Count == 0 && job is TorrentJob) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
         var held = operations.GetHeldFiles(donation.Id);
+        if (job is TorrentJob)
+        {
+            var linked = files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
+            return new([new("", job.Bytes, Math.Max(0, job.Bytes - linked), donation.Id)], 0);
+        }
         return CreateLayout(job, files.Select(
             file => new DownloadFile(file.Path, file.Bytes, held.Contains(file.Sha256) ? 0 : file.Bytes, donation.Id)));
     }

@@ -74,7 +74,7 @@ public sealed class DownloadAttempt(
 
     /// <summary>
     /// Waits for space and a slot. Returns the reservation of each file that is not empty, by path. A torrent has no
-    /// file list and one reservation. Call it at most once.
+    /// file list and one reservation. Call <see cref="Release"/> before calling it again.
     /// </summary>
     internal async Task<Dictionary<string, SpaceReservation>> ReserveAsync(
         IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation) =>

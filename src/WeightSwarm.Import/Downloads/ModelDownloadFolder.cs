@@ -30,6 +30,9 @@ public sealed record ModelDownloadFolder(string Path)
     /// <summary>Path of a torrent's saved progress.</summary>
     internal string Pieces => System.IO.Path.Combine(Path, "pieces");
 
+    /// <summary>Path of the list of files that strangers have offered.</summary>
+    internal string Offers => System.IO.Path.Combine(Path, "offers.json");
+
     /// <summary>Scratch folder for git.</summary>
     internal string Git => System.IO.Path.Combine(Path, "git");
 

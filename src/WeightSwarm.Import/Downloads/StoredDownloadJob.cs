@@ -1,4 +1,6 @@
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
@@ -49,7 +51,7 @@ public abstract record StoredDownloadJob(string Source)
     /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
     public long EndedMs { get; init; }
 
-    /// <summary>The error message; empty unless the job failed.</summary>
+    /// <summary>The error of a failed job, or the files that a successful one did not find.</summary>
     public string Problem { get; init; } = "";
 
     /// <summary>The stable error code, for scripts.</summary>
@@ -154,10 +156,33 @@ internal sealed record CataloguedTorrentJob(string Source, string ModelId) : Tor
     internal override string FollowKey => ModelId;
 }
 
-/// <summary>Downloads a commit that was found by name. Several commits may share one torrent.</summary>
+/// <summary>Collects a commit from the nodes of any network. Its source is only the first copy found.</summary>
 internal sealed record FoundCommitJob(string Source) : TorrentJob(Source)
 {
-    internal override string FolderKey => $"{Hash256.Compute(Encoding.UTF8.GetBytes($"{Source} {Revision}"))}"[..40];
+    /// <summary>Null in a job of an older version, which has a <see cref="SavedFoundCommit"/> instead.</summary>
+    public StoredCommitSearch? Search { get; init; }
+
+    internal override string FolderKey => Search?.FolderKey ?? CreateFolderKey($"{Source} {Revision}");
+
+    internal static string CreateFolderKey(string text) => $"{Hash256.Compute(Encoding.UTF8.GetBytes(text))}"[..40];
+}
+
+/// <summary>The saved arguments of an <c>add --anywhere</c>.</summary>
+/// <param name="Repository">ORG/MODEL or datasets/ORG/NAME.</param>
+/// <param name="Files">The sorted patterns of the files to add; empty for all files.</param>
+/// <param name="FolderKey">Stored, because the job may continue in the folder of an older version's job.</param>
+internal sealed record StoredCommitSearch(string Repository, IReadOnlyList<string> Files, string FolderKey)
+{
+    public static StoredCommitSearch Create(NameQuery query)
+    {
+        var files = query.Globs.Select(glob => glob.Pattern).Distinct().Order(StringComparer.Ordinal).ToArray();
+        return new(query.Repository, files, FoundCommitJob.CreateFolderKey(query.Commit + string.Join('\n', files)));
+    }
+
+    public NameQuery ToQuery(string revision) => new(Repository, GitCommitProofVerifier.GetCommitId(revision) ?? "")
+    {
+        Globs = [.. Files.Select(pattern => new FileGlob(pattern))],
+    };
 }
 
 /// <summary>The saved arguments of an <c>add</c> whose metadata lookup is delayed by the server's rate limit.</summary>

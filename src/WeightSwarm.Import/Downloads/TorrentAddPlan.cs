@@ -21,11 +21,8 @@ public sealed record SavedTorrentDownload(
     /// <summary>Null for a third-party torrent.</summary>
     public CataloguedDownload? Catalogued { get; init; }
 
-    /// <summary>Null unless the torrent was found by a model's name.</summary>
+    /// <summary>Null unless an older version found the torrent by a model's name.</summary>
     public SavedFoundCommit? Found { get; init; }
-
-    /// <summary>1 for each piece to download, otherwise 0; null to download all.</summary>
-    public byte[]? Priorities { get; init; }
 }
 
 /// <summary>
@@ -53,8 +50,8 @@ public sealed record TorrentAddPlan(
     public DownloadPlan ToDownload(AddOptions options)
     {
         var entry = Source.Catalogued?.ReadEntry();
-        StoredDownloadJob job = Source.Found is not null ? new FoundCommitJob(Magnet)
-            : entry is null ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
+        StoredDownloadJob job = entry is null
+            ? new ThirdPartyTorrentJob(Magnet) : new CataloguedTorrentJob(Magnet, $"{entry.ModelId}");
         job = job.WithOptions(options) with { Model = Name.ToString(), Licence = Licence, Bytes = Bytes };
         if (entry is not null) job = job with { Revision = entry.Revision };
         else if (job.Revision.Length == 0) job = job with { Revision = Commit };

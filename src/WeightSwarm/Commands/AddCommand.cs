@@ -5,7 +5,6 @@ using WeightSwarm.Cli.Service;
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -68,7 +67,7 @@ internal static class AddCommand
         var origin = CreateTextOption(
             "--origin", "URL",
             "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
-            "while too few nodes have them");
+            "while too few nodes have them. A hub's URL also states that the commit was public");
         var include = CreateGlobOption(
             "--include", "Include skipped files, such as .env, or links to outside the model; may be repeated");
         var exclude = CreateGlobOption("--exclude", "Exclude matching files, such as original/; may be repeated");
@@ -139,13 +138,14 @@ internal static class AddCommand
     {
         foreach (var model in options.Anywhere ? options.Models : [])
             await AnywhereSearch.RequireCommitAsync(
-                model, StandaloneSession.ReadOptions(session.Terminal), session,
-                (name, found) => $"weightswarm add {ShellQuoting.Quote($"{name}@{found.Commit}")} --anywhere");
+                model, CommonOptions.SelectFiles(model, options.Files),
+                StandaloneSession.ReadOptions(session.Terminal), session);
         if (!options.Anywhere && options.Models.Any(model => FollowSource.IsGroup(model, options.Hub)))
             return await FollowCommand.AddOnceAsync(options, session);
         if (options.Group.Gated || options.Group.Options.CalculateSize() > 0)
             throw CliException.Usage(
                 "--budget, --max-size, --min-likes and --gated apply only to 'ORG/GLOB' or a collection's URL");
+        if (PublicOriginRunner.Applies(options)) return await PublicOriginRunner.RunAsync(options, session);
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if ((options.Hub.Length > 0 && !options.WithNeeded) || options.Files.Length > 0)
             throw CliException.Usage(

@@ -200,7 +200,8 @@ internal static class HuggingFaceAddRunner
         AddedModelsReport.Print(
             session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()],
             [.. requests.Where((_, index) => outcomes[index].Result is not null).Select(request => request.Path)]);
-        return worst;
+        var isIncomplete = outcomes.Any(outcome => outcome.Result is { Missing.Count: > 0 });
+        return worst == ExitCode.Ok && isIncomplete ? ExitCode.Incomplete : worst;
     }
 
     private static async Task<ModelAddOutcome> AddAsync(
@@ -244,7 +245,7 @@ internal static class HuggingFaceAddRunner
             return new AddRequest(options.Request)
             {
                 Path = model,
-                FromAnywhere = new AnywhereSource { Model = model, Files = { options.Files } },
+                FromAnywhere = new() { Model = model, Files = { CommonOptions.SelectFiles(model, options.Files) } },
             };
         var isTorrent = TorrentArgument.IsTorrent(model);
         var request = options.Request;

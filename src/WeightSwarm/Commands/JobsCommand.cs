@@ -55,6 +55,7 @@ internal static class JobsCommand
             JobState.Running => job.Phase + share + CopyProgressFormatter.FormatTimeLeft(job),
             JobState.Waiting => $"waits{share}: {job.Reason}",
             JobState.Failed => $"failed: {job.Reason}",
+            JobState.Done when job.Reason.Length > 0 => $"{job.State}; {job.Reason}",
             _ => job.State,
         };
     }

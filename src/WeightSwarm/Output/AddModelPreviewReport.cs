@@ -11,9 +11,9 @@ internal static class AddModelPreviewReport
     public static ExitCode Print(CliSession session, PreviewReply preview)
     {
         session.Print(preview, text => Write(text, preview));
-        return preview.Models.FirstOrDefault(model => model.Problem is not null) is { } bad
-            ? (ExitCode)bad.Problem.ExitCode
-            : ExitCode.Ok;
+        if (preview.Models.FirstOrDefault(model => model.Problem is not null) is { } bad)
+            return (ExitCode)bad.Problem.ExitCode;
+        return preview.Models.Any(model => model.Missing.Count > 0) ? ExitCode.Incomplete : ExitCode.Ok;
     }
 
     public static void Write(TextOutput text, PreviewReply preview)

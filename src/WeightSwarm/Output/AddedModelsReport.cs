@@ -25,6 +25,7 @@ internal static class AddedModelsReport
         var added = results.Select(result => result.Model.Name).Concat(references).ToList();
         if (ModelListSummary.Applies(text, results.Count)) WriteRows(text, results);
         else foreach (var result in results) Write(text, result);
+        FindabilityReport.Write(text, results);
         foreach (var needed in results.SelectMany(result => result.Needed).Where(ReplyStateReader.IsMissing)
             .Where(needed => !added.Exists(name => IsSameName(name, needed.GetReference())))
             .DistinctBy(needed => needed.GetReference()))

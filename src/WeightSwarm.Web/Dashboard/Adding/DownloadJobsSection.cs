@@ -39,10 +39,11 @@ internal static class DownloadJobsSection
             "cancel", label, $"weightswarm jobs cancel {job.Number}", Html.Of($"""
             {DashboardActionControls.Hidden("job", $"{job.Number}")}{DashboardActionControls.Hidden("model", job.Model)}
             """));
+        var shortfall = job.Reason.Length > 0 ? $"; {job.Reason}" : "";
         var details = job.GetState() switch
         {
             JobState.Done => Html.Of($"""
-                <p class="small">Downloaded, {ByteSize.Format(job.Bytes)}.
+                <p class="small">Downloaded, {ByteSize.Format(job.Bytes)}{shortfall}.
                 <a href="{new CatalogueQuery(job.Model).ToUrl()}">Show in the catalogue</a></p>
                 """),
             JobState.Failed => Html.Of($"""
