@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Import.Sites;
 
 namespace WeightSwarm.Import.Anywhere;
 
@@ -11,7 +12,10 @@ namespace WeightSwarm.Import.Anywhere;
 /// <param name="Coverage">What the proof says about its file list.</param>
 public sealed record FoundCopy(IPEndPoint Holder, IPEndPoint Seeder, ModelCommit Commit, CommitCoverage Coverage)
 {
-    private IpAddressPrefix? Subnet => IpAddressPrefix.GetSubnet(Holder.Address);
+    /// <summary>The gateways at the holder's address. If there is one, the seeder may have none of the data.</summary>
+    public IReadOnlyList<GatewayUrl> Gateways { get; init; } = [];
+
+    internal IpAddressPrefix? Subnet => IpAddressPrefix.GetSubnet(Holder.Address);
 
     /// <summary>Orders copies by how much they have, and then by how many subnets have the same torrent.</summary>
     internal static List<FoundCopy> Rank(List<FoundCopy> copies)

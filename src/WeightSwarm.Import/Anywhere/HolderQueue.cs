@@ -11,7 +11,7 @@ internal sealed class HolderQueue
 {
     public const int MaxAsked = 200;
 
-    private const int MaxKnown = 8192;
+    public const int MaxKnown = 8192;
 
     private readonly HashSet<IPEndPoint> _known = [];
     private readonly Dictionary<IpAddressPrefix, int> _perSubnet = [];

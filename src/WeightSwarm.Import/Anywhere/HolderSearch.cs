@@ -1,7 +1,7 @@
 using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Import.Anywhere;
 
@@ -18,11 +18,14 @@ internal static class HolderSearch
     /// <summary>Returns the number of addresses that were asked. <paramref name="ask"/> runs concurrently.</summary>
     /// <exception cref="CommandException">The DHT cannot be reached.</exception>
     public static async Task<int> RunAsync(
-        TorrentEngineOptions options, string repository, Func<IPEndPoint, Task> ask, TimeProvider time,
-        CancellationToken cancellation)
+        TemporaryEngineFactory engines, string repository, IEnumerable<IPEndPoint> known, Func<IPEndPoint, Task> ask,
+        TimeProvider time, CancellationToken cancellation)
     {
-        await using var engine = await LibtorrentEngine.CreateAsync(options);
+        await using var temporary = await engines.StartAsync(EngineAudience.Strangers([]), cancellation);
+        var engine = temporary.Engine;
         var (key, queue, asking) = (FinderProtocol.GetDhtKey(repository), new HolderQueue(), new List<Task>());
+        // These are asked even if the DHT has forgotten them, or cannot be reached.
+        queue.Add(known);
         var started = time.GetTimestamp();
         TimeSpan? endsAfter = null;
         var lookup = engine.DhtLookupAsync(key, _lookupTime, cancellation);

@@ -1,12 +1,9 @@
 using System.Collections.Concurrent;
 using Grpc.Net.Client;
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
@@ -18,16 +15,14 @@ namespace WeightSwarm.Import.Anywhere;
 /// dropped, and the search goes on.
 /// </summary>
 public sealed class NameSearch(
-    NameQuery query, DaemonOptions network, TimeProvider time, Func<int, CancellationToken, Task>? onReceived = null)
-    : IDisposable
+    NameQuery query, TemporaryEngineFactory engines, TimeProvider time,
+    Func<int, CancellationToken, Task>? onReceived = null) : ICopySearch, IDisposable
 {
-    // For the file lists and proofs of one node, since 32 nodes are read at once.
-    private const int MaxCheckedBytes = 2 << 20;
+    // Addresses from earlier searches leave most turns to those from the DHT.
+    private const int MaxAskedAgain = 32;
 
-    private static readonly TimeSpan _holderTimeout = TimeSpan.FromSeconds(15);
-
-    private readonly FinderClient _client = new(network, time) { OnReceived = onReceived };
-    private readonly Lock _checking = new();
+    private readonly FinderClient _client = new(engines.Network, time) { OnReceived = onReceived };
+    private readonly HolderTimeLimits _limits = new();
 
     // A node limits new connections, and a commit may have a thousand small files.
     private (IPEndPoint Address, GrpcChannel Channel)? _files;
@@ -35,32 +30,51 @@ public sealed class NameSearch(
     /// <summary>The search query.</summary>
     public NameQuery Query => query;
 
-    /// <summary>Lists the commits that nodes claim to have; never none.</summary>
+    private HolderReader Reader => field ??= new(query, _client, engines.Network, time);
+
+    /// <summary>Lists the commits that nodes claim to have, never none, and the proved copies of the newest.</summary>
     /// <exception cref="CommandException">Nothing was found, or the DHT cannot be used.</exception>
-    public Task<List<CommitClaim>> ListClaimsAsync(CancellationToken cancellation) =>
-        SearchAsync<CommitClaim>(AskForClaimsAsync, cancellation);
+    public async Task<(List<CommitClaim> Claims, List<FoundCopy> Copies)> SurveyAsync(CancellationToken cancellation)
+    {
+        var answers = new ConcurrentQueue<HolderAnswer>();
+        var asked = await AskAllAsync([], answers.Enqueue, cancellation);
+        var claims = answers.SelectMany(answer => answer.Claims).ToList();
+        if (claims.Count == 0) throw CreateNotFoundError(asked);
+        return (claims, RankCopies(answers));
+    }
 
     /// <summary>Lists the proved copies of the commit, the most promising first; never none.</summary>
     /// <exception cref="CommandException">Nothing was found, or the DHT cannot be used.</exception>
-    public async Task<List<FoundCopy>> ListCopiesAsync(CancellationToken cancellation) =>
-        FoundCopy.Rank(await SearchAsync<FoundCopy>(AskForCopiesAsync, cancellation));
+    public async Task<List<FoundCopy>> ListCopiesAsync(CancellationToken cancellation)
+    {
+        var answers = new ConcurrentQueue<HolderAnswer>();
+        var asked = await AskAllAsync([], answers.Enqueue, cancellation);
+        if (!RankCopies(answers).Exists(IsUsable))
+            await Task.WhenAll(ListSlow().Select(address => AskAsync(address, answers.Enqueue, cancellation)));
+        return RankCopies(answers) is { Count: > 0 } copies ? copies : throw CreateNotFoundError(asked);
+    }
 
-    /// <summary>Lists the copies that have every wanted file, the most promising first; never none.</summary>
+    /// <summary>Lists the copies that have a wanted file, the most promising first; never none.</summary>
     /// <exception cref="CommandException">There is none, or the DHT cannot be used.</exception>
     public async Task<List<FoundCopy>> ListUsableAsync(CancellationToken cancellation)
     {
         var copies = await ListCopiesAsync(cancellation);
-        if (copies.FindAll(copy => copy.Coverage.HasWanted) is { Count: > 0 } usable) return usable;
-        var fullest = copies[0].Coverage;
-        if (fullest.Missing.IsEmpty)
-            throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchFile,
-                $"no file of {query} matches {string.Join(" or ", query.Globs.Select(glob => $"'{glob.Pattern}'"))}; " +
-                "correct the pattern, or leave out --files");
-        throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.Incomplete,
-            $"only part of {query} was found: the fullest copy lacks {SentenceFormatter.JoinFirst(fullest.Missing)}. " +
-            $"Try again later, or take what it has with `{NameQuery.FormatFiles(fullest.Patterns)}`");
+        return copies.FindAll(IsUsable) is { Count: > 0 } usable ? usable
+            : throw CommitErrors.ExplainNoMatch(query, CommitCoverage.Combine(query, copies));
+    }
+
+    async Task ICopySearch.SearchAsync(
+        IReadOnlyList<IPEndPoint> known, Action<HolderAnswer> report, CancellationToken cancellation)
+    {
+        var isFound = false;
+        var asked = await AskAllAsync([.. known.Distinct().Take(MaxAskedAgain), .. ListSlow()], Report, cancellation);
+        if (!isFound) throw CreateNotFoundError(asked);
+
+        void Report(HolderAnswer answer)
+        {
+            if (answer.Copies.Count > 0) isFound = true;
+            report(answer);
+        }
     }
 
     /// <summary>Reads a copy's torrent, file lists and proof.</summary>
@@ -78,8 +92,9 @@ public sealed class NameSearch(
                 ?? throw Fail("sent a file list that does not belong to its torrent");
         return (content, await RequireAsync(copy.Commit.ProofHash!.Value));
 
-        async Task<byte[]> RequireAsync(Hash256 hash, long maxBytes = MaxCheckedBytes) =>
-            await ReadAsync(holder, new(hash, maxBytes), cancellation) ?? throw Fail("did not send the metadata");
+        async Task<byte[]> RequireAsync(Hash256 hash, long maxBytes = HolderReader.MaxCheckedBytes) =>
+            await Reader.ReadAsync(holder, query.Commit, hash, maxBytes, cancellation)
+                ?? throw Fail("did not send the metadata");
 
         CommandException Fail(string what) => new(
             CommandExitCode.Incomplete, ErrorCode.NoMetainfo, $"{query}: {copy.Holder} {what}; try again later");
@@ -94,7 +109,8 @@ public sealed class NameSearch(
             _files?.Channel.Dispose();
             _files = (address, _client.Open(address));
         }
-        return await ReadAsync(_files!.Value.Channel, file, cancellation) ?? throw new CommandException(
+        var bytes = await _client.ReadAsync(_files!.Value.Channel, query.Repository, query.Commit, file, cancellation);
+        return bytes ?? throw new CommandException(
             CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
             $"{query}: {address} did not send a small file of this commit; try again later");
     }
@@ -106,91 +122,46 @@ public sealed class NameSearch(
         _client.Dispose();
     }
 
-    private Task<byte[]?> ReadAsync(GrpcChannel holder, AttachedContent content, CancellationToken cancellation) =>
-        _client.ReadAsync(holder, query.Repository, query.Commit, content, cancellation);
+    private static bool IsUsable(FoundCopy copy) => !copy.Coverage.Files.IsEmpty;
 
-    private async Task<List<T>> SearchAsync<T>(
-        Func<IPEndPoint, Action<T>, CancellationToken, Task> ask, CancellationToken cancellation)
+    private static List<FoundCopy> RankCopies(ConcurrentQueue<HolderAnswer> answers) =>
+        FoundCopy.Rank([.. answers.SelectMany(answer => answer.Copies)]);
+
+    private IEnumerable<IPEndPoint> ListSlow() => _limits.ListSlow().Shuffle().Take(MaxAskedAgain);
+
+    private async Task<int> AskAllAsync(
+        List<IPEndPoint> known, Action<HolderAnswer> report, CancellationToken cancellation)
     {
+        var network = engines.Network;
         if (network.IsLoopbackOnly)
             throw new CommandException(
                 CommandExitCode.Refused, ErrorCode.AddressRefused,
                 $"--anywhere needs the internet, but {SettingTable.Listen.Name} confines this machine to " +
                 $"{network.Listen}; set it to ::");
-        var found = new ConcurrentQueue<T>();
-        var engine = TorrentEngineHost.CreateTemporaryOptions(network) with
-        {
-            Blocked = TorrentEngineHost.ListBlocked(network, []),
-            Settings = ["enable_upnp=0", "enable_natpmp=0", "enable_lsd=0"],
-        };
-        var asked = await HolderSearch.RunAsync(engine, query.Repository, AskInTimeAsync, time, cancellation);
-        return found.IsEmpty ? throw CreateNotFoundError(asked) : [.. found];
-
-        async Task AskInTimeAsync(IPEndPoint address)
-        {
-            using var timeout = new CancellationTokenSource(_holderTimeout, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-            try
-            {
-                await ask(address, found.Enqueue, either.Token);
-            }
-            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-            {
-                // What it has sent so far still counts.
-            }
-        }
+        return await HolderSearch.RunAsync(
+            engines, query.Repository, known, address => AskAsync(address, report, cancellation), time, cancellation);
     }
 
-    private async Task AskForClaimsAsync(IPEndPoint address, Action<CommitClaim> add, CancellationToken cancellation)
+    private async Task AskAsync(IPEndPoint address, Action<HolderAnswer> report, CancellationToken cancellation)
     {
-        using var holder = _client.Open(address);
-        var answer = await _client.ListAsync(holder, query.Repository, commit: "", cancellation);
-        foreach (var commit in answer?.Entries.ListCommits() ?? [])
-            if (commit.ProofHash is not null && CommitClaim.From(address, commit) is { Commit.Length: > 0 } claim)
-                add(claim);
-    }
-
-    private async Task AskForCopiesAsync(IPEndPoint address, Action<FoundCopy> add, CancellationToken cancellation)
-    {
-        using var holder = _client.Open(address);
-        var answer = await _client.ListAsync(holder, query.Repository, query.Commit, cancellation);
-        if (answer is not var (entries, seeder)) return;
-        var bytesLeft = MaxCheckedBytes;
-        foreach (var commit in entries.Select(Rename).ListCommits().Where(IsWanted).Take(FinderProtocol.MaxEntries))
+        if (_limits.TryBegin(address) is not { } limit) return;
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var (claims, copies, status) = (new List<CommitClaim>(), new List<FoundCopy>(), HolderStatus.Silent);
+        try
         {
-            if (await ReadWithinLimitAsync(commit.ManifestHash) is not { } listed
-                || await ReadWithinLimitAsync(commit.ProofHash!.Value) is not { } proof) continue;
-            // Parsed metadata is several times as large.
-            lock (_checking)
-                if (Manifest.Parse(listed).Manifest is { } manifest
-                    && (manifest.Files.Length, manifest.Bytes) == (commit.Files, commit.Bytes)
-                    && CommitCoverage.Compute(query, manifest, proof) is { } coverage)
-                    add(new FoundCopy(address, seeder, commit, coverage));
+            status = await Reader.AskAsync(address, claims.Add, copies.Add, either.Token);
         }
-
-        async Task<byte[]?> ReadWithinLimitAsync(Hash256 hash)
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            var bytes = await ReadAsync(holder, new(hash, bytesLeft), cancellation);
-            // A failed read may have used all of the limit. Halving it bounds the total, and still tries the others.
-            bytesLeft -= bytes?.Length ?? bytesLeft / 2;
-            return bytes;
+            // What it has sent so far still counts.
+            status = HolderStatus.Slow;
         }
-    }
-
-    private bool IsWanted(ModelCommit commit) =>
-        commit.ProofHash is not null && GitCommitProofVerifier.GetCommitId(commit.Revision) == query.Commit;
-
-    /// <summary>Gives an entry the name that the user typed. A holder may only correct its case.</summary>
-    private CatalogueEntry Rename(CatalogueEntry entry)
-    {
-        var typed = DatasetName.ToCatalogueName(query.Repository);
-        var name = typed.Equals(entry.Model, StringComparison.OrdinalIgnoreCase) ? entry.Model : typed;
-        return entry with
+        finally
         {
-            Model = name,
-            Source = DatasetName.ToSource(query.Repository) ?? "",
-            Attachments = [.. entry.Attachments.Select(one => one with { Model = name })],
-        };
+            status = _limits.End(address, status);
+        }
+        report(new HolderAnswer(address, status, copies) { Claims = claims });
     }
 
     private CommandException CreateNotFoundError(int asked)
@@ -201,7 +172,7 @@ public sealed class NameSearch(
             ? $"; `{(query with { Commit = "" }).FindCommand}` lists other commits" : "";
         return new CommandException(
             CommandExitCode.NotFound, ErrorCode.NotFound,
-            $"{query} was not found anywhere: {reason}. A holder must be online with open ports, so check the name " +
-            $"and try again later{others}");
+            $"{query} was not found anywhere: {reason}. A holder must be online with open ports or a gateway, so " +
+            $"check the name and try again later{others}");
     }
 }

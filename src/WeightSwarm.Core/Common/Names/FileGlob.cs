@@ -34,6 +34,18 @@ public sealed class FileGlob
         return covered[names.Length];
     }
 
+    /// <summary>Whether the pattern could match a file at any depth in a folder whose contents are unknown.</summary>
+    public bool MayMatchBelow(string folder)
+    {
+        var names = folder.Split('/');
+        for (var n = 0; n < Math.Min(names.Length, _segments.Length); n++)
+        {
+            if (_segments[n] == "**") return true;
+            if (!MatchesName(_segments[n], names[n])) return false;
+        }
+        return _segments.Length > names.Length;
+    }
+
     private static bool[] Advance(bool[] covered, string segment, string[] names)
     {
         var next = new bool[covered.Length];

@@ -45,6 +45,14 @@ public sealed class CommitFileListing
         _ => null,
     };
 
+    /// <summary>Whether the commit is known to have a folder at a path.</summary>
+    public bool IsFolder(string path) => GetState(path, out var item) == PathExistence.Present && item!.IsFolder;
+
+    /// <summary>Lists the names in a folder; null if the path is not a folder, or its tree is unavailable.</summary>
+    public IReadOnlyCollection<string>? ListFolder(string path) =>
+        GetState(path, out var item) == PathExistence.Present && item is { IsFolder: true }
+            ? _trees.GetValueOrDefault(item.Id)?.Keys : null;
+
     private PathExistence GetState(string path, out GitTreeEntry? item)
     {
         item = null;

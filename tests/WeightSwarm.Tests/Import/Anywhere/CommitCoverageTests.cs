@@ -23,6 +23,9 @@ public sealed class CommitCoverageTests
     [InlineData(false, "*.json")]
     [InlineData(false, "*.gguf", "onnx/*")]
     [InlineData(false, "*.bin")]
+    [InlineData(false, "**/*.gguf")]
+    [InlineData(false, "*.gguf", "o*/model.onnx")]
+    [InlineData(true, "*.gguf", "other/**")]
     public void Compute_PartialCopy_IsUsableOnlyIfItHasTheWholeSelection(bool isUsable, params string[] patterns)
     {
         var coverage = Compute(_cache.Revision, patterns)!;
@@ -32,14 +35,15 @@ public sealed class CommitCoverageTests
     }
 
     [Fact]
-    public void Compute_WithTheSuggestedPatterns_SelectsAllThatTheCopyHas()
+    public void Combine_CopiesOfDifferentFolders_LacksOnlyWhatBothLack()
     {
-        var patterns = Compute(_cache.Revision, [])!.Patterns;
+        var commit = new TestCommit();
 
-        var coverage = Compute(_cache.Revision, [.. patterns])!;
+        var both = CommitCoverage.Combine(
+            commit.Query, [commit.CreateCopy(1, "a", "config.json"), commit.CreateCopy(2, "b", "notes/a.md")]);
 
-        Assert.Equal("*.gguf config.json index.json", string.Join(' ', patterns));
-        Assert.Equal((true, 4, 1_200_000_000), (coverage.HasWanted, coverage.Wanted.Files, coverage.ProvedBytes));
+        Assert.Equal("config.json notes/a.md", string.Join(' ', both.Paths));
+        Assert.Equal("README.md a.safetensors b.safetensors", string.Join(' ', both.MissingWanted));
     }
 
     [Fact]
