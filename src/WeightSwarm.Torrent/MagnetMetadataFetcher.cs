@@ -1,5 +1,4 @@
 using System.Net;
-using WeightSwarm.Torrent.Engine;
 
 namespace WeightSwarm.Torrent;
 
@@ -10,23 +9,31 @@ public static class MagnetMetadataFetcher
         _searchInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Returns the .torrent, or null if no peer sent it in time. Uses a dedicated session and writes nothing to disk.
+    /// Returns the .torrent, or null if no peer sent it in time. Needs an empty engine, and writes nothing to disk.
     /// Asks <paramref name="peers"/> as well as those from trackers, the DHT and any other sources that the link names.
+    /// <paramref name="findPeers"/> looks up their current addresses during a long wait.
     /// </summary>
     /// <exception cref="TorrentEngineException">The text is not a magnet link.</exception>
     public static async Task<byte[]?> FindAsync(
-        TorrentEngineOptions options, string magnet, IReadOnlyList<IPEndPoint> peers, TimeSpan timeout,
+        LibtorrentEngine engine, string magnet, IReadOnlyList<IPEndPoint> peers,
+        Func<CancellationToken, Task<IReadOnlyCollection<IPEndPoint>>>? findPeers, TimeSpan timeout,
         CancellationToken cancellation)
     {
-        var created = NetworkInterfaceBinder.CreateSession(options);
-        using var session = created.Session;
-        using var binder = created.Binder;
-        var torrent = session.AddMagnet(tag: 1, magnet);
-        for (var left = timeout; left > TimeSpan.Zero; left -= _pollInterval)
+        var torrent = engine.AddMagnet(magnet);
+        var refresher = new SeederRefresher(findPeers);
+        HashSet<IPEndPoint> named = [];
+        for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
         {
             // The first search may run before any DHT node is known, and the engine would wait minutes for the next.
-            if ((timeout - left).Ticks % _searchInterval.Ticks == 0) torrent.Announce(externalPort: 0);
-            foreach (var peer in peers) torrent.Connect(peer);
+            if (waited.Ticks % _searchInterval.Ticks == 0)
+            {
+                torrent.Announce(externalPort: 0);
+                named.Clear();
+            }
+            if (waited >= _searchInterval)
+                await refresher.UpdateAsync((long)waited.TotalMilliseconds, cancellation).ConfigureAwait(false);
+            foreach (var peer in peers.Concat(refresher.Found))
+                if (named.Add(peer)) torrent.Connect(peer);
             await Task.Delay(_pollInterval, cancellation).ConfigureAwait(false);
             if (torrent.GetMetainfo() is { Length: > 0 } metainfo) return metainfo;
         }

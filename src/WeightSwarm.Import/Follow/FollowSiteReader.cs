@@ -113,7 +113,7 @@ public sealed class FollowSiteReader(
         CatalogueEntry entry, CancellationToken cancellation)
     {
         (IPEndPoint[] seeders, SiteModelMetadata? metadata) = ([], null);
-        foreach (var follower in store.All.Where(one => one.Site?.Models.ContainsKey($"{entry.ModelId}") == true))
+        foreach (var follower in ListFollowers(entry))
         {
             seeders = [.. seeders, .. await ResolveAsync(follower, cancellation)];
             try
@@ -126,6 +126,14 @@ public sealed class FollowSiteReader(
             }
         }
         return (seeders, metadata);
+    }
+
+    async Task<IReadOnlyCollection<IPEndPoint>> IFollowedWebSeeds.FindSeedersAsync(
+        CatalogueEntry entry, CancellationToken cancellation)
+    {
+        List<IPEndPoint> seeders = [];
+        foreach (var follower in ListFollowers(entry)) seeders.AddRange(await ResolveAsync(follower, cancellation));
+        return seeders;
     }
 
     IEnumerable<SiteWebSeed> IFollowedWebSeeds.Find(ModelContent content) => store.All.SelectMany(follower =>
@@ -151,6 +159,9 @@ public sealed class FollowSiteReader(
                     : (model.IsVanished ? 0 : 3) + (model.Copies <= 1 ? 0 : model.Copies < model.Target ? 1 : 2)),
             })),
     ];
+
+    private IEnumerable<Follower> ListFollowers(CatalogueEntry entry) =>
+        store.All.Where(one => one.Site?.Models.ContainsKey($"{entry.ModelId}") == true);
 
     private async Task<SiteModelMetadata> ReadModelAsync(
         Follower follower, CatalogueEntry entry, CancellationToken cancellation)

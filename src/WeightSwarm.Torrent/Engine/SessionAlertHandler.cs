@@ -19,6 +19,8 @@ internal sealed class SessionAlertHandler(Action? onUploading)
 
     public RouterPortMappingTracker Ports { get; } = new();
 
+    public PublicAddressTracker Address { get; } = new();
+
     /// <summary>Waits until both the TCP and UDP sockets are open, and returns their port.</summary>
     public async Task<int> WaitUntilListeningAsync()
     {
@@ -66,6 +68,9 @@ internal sealed class SessionAlertHandler(Action? onUploading)
                 break;
             case NativeAlertType.DhtPeers:
                 AddPeers(alert.DhtKey, alert.ReadDhtPeers());
+                break;
+            case NativeAlertType.PublicAddress:
+                Address.OnReported(new IPAddress(alert.Data.Bytes), alert.Text.Text);
                 break;
             case NativeAlertType.PortMapped:
                 Ports.OnMapped(

@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 10;
+    public const int AbiVersion = 11;
 
     private const string Library = "weightswarm_torrent";
 
@@ -115,6 +115,9 @@ internal static unsafe partial class NativeMethods
     [LibraryImport(Library)]
     public static partial int ws_dht_get_peers(
         LibtorrentSessionHandle session, ReadOnlySpan<byte> key, out NativeError error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_dht_probe_address(LibtorrentSessionHandle session, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_metainfo_describe(

@@ -181,6 +181,8 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
     public void DhtGetPeers(ReadOnlySpan<byte> key) =>
         Check(ws_dht_get_peers(_handle, key, out var error), error, "look up peers in the DHT");
 
+    public void DhtProbeAddress() => Check(ws_dht_probe_address(_handle, out var error), error, "ping DHT nodes");
+
     [UnmanagedCallersOnly]
     private static void OnUnknownTorrent(nint context, byte* infoHash, NativeEndpoint* peer) =>
         GCHandle<Handlers>.FromIntPtr(context).Target.Load(

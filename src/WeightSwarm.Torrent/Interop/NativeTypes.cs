@@ -95,6 +95,7 @@ internal enum NativeAlertType
     Dropped = 18,
     ResumeRejected = 19,
     Uploading = 20,
+    PublicAddress = 21,
 }
 
 [StructLayout(LayoutKind.Sequential)]

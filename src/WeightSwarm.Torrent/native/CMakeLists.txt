@@ -13,7 +13,7 @@ if(LibtorrentRasterbar_VERSION VERSION_LESS 2.0.8 OR LibtorrentRasterbar_VERSION
 endif()
 
 add_library(weightswarm_torrent SHARED
-  alerts.cpp binding.cpp cut_files.cpp dht.cpp error.cpp linger.cpp magnet.cpp metainfo.cpp
+  absent_sources.cpp alerts.cpp binding.cpp cut_files.cpp dht.cpp error.cpp linger.cpp magnet.cpp metainfo.cpp
   metainfo_create.cpp on_demand.cpp outsiders.cpp read_ahead.cpp reconnect.cpp save_folders.cpp session.cpp settings.cpp
   spanning_disk.cpp torrent_add.cpp torrent_calls.cpp torrent_state.cpp)
 target_link_libraries(weightswarm_torrent PRIVATE LibtorrentRasterbar::torrent-rasterbar)

@@ -56,6 +56,8 @@ private:
             failed(torrent(WS_ALERT_RESUME_REJECTED, *rejected), rejected->error).text = keep(rejected->file_path());
         else if (auto const* peers = alert_cast<dht_get_peers_reply_alert>(alert))
             dht_peers(*peers);
+        else if (auto const* reply = alert_cast<dht_direct_response_alert>(alert))
+            public_address(*reply);
         else if (auto const* counters = alert_cast<session_stats_alert>(alert))
             count(*counters);
         else if (auto const* mapped = alert_cast<portmap_alert>(alert))
@@ -150,6 +152,21 @@ private:
             bytes.insert(bytes.end(), raw, raw + sizeof endpoint);
         }
         plain(WS_ALERT_DHT_PEERS).data = keep(std::string_view(bytes.data(), bytes.size()));
+    }
+
+    // BEP 42: a reply has the address and port from which the query came.
+    void public_address(lt::dht_direct_response_alert const& alert)
+    {
+        constexpr std::size_t address_size = 4, port_size = 2;
+        auto const reply = alert.response();
+        if (reply.type() != lt::bdecode_node::dict_t)
+            return;
+        auto const seen = reply.dict_find_string_value("ip");
+        if (seen.size() != address_size + port_size)
+            return;
+        auto& out = plain(WS_ALERT_PUBLIC_ADDRESS);
+        out.data = keep(std::string_view(seen.data(), address_size));
+        out.text = keep(alert.endpoint.address().to_string());
     }
 
     void count(lt::session_stats_alert const& alert)

@@ -1,7 +1,12 @@
 // The mainline DHT (BEP 5): nodes, announces and look-ups.
 #include "internal.hpp"
 
+#include <algorithm>
+#include <random>
+
+#include <libtorrent/entry.hpp>
 #include <libtorrent/kademlia/announce_flags.hpp>
+#include <libtorrent/session_params.hpp>
 #include <libtorrent/sha1_hash.hpp>
 
 namespace {
@@ -39,6 +44,23 @@ int32_t ws_dht_get_peers(ws_session* session, uint8_t const* key, ws_error* erro
 {
     return ws::guarded(error, [&] {
         session->session->dht_get_peers(key_of(key));
+        return 0;
+    });
+}
+
+int32_t ws_dht_probe_address(ws_session* session, ws_error* error) noexcept
+{
+    return ws::guarded(error, [&] {
+        constexpr std::size_t max_asked = 3;
+        auto nodes = session->session->session_state(lt::session_handle::save_dht_state).dht_state.nodes;
+        auto const is_v6 = [](auto const& node) { return node.address().is_v6(); };
+        nodes.erase(std::remove_if(nodes.begin(), nodes.end(), is_v6), nodes.end());
+        std::shuffle(nodes.begin(), nodes.end(), std::minstd_rand(std::random_device()()));
+        nodes.resize(std::min(nodes.size(), max_asked));
+        lt::entry ping;
+        ping["q"] = "ping";
+        for (auto const& node : nodes)
+            session->session->dht_direct_request(node, ping);
         return 0;
     });
 }

@@ -121,6 +121,11 @@ ws_buffer to_buffer(void const* data, std::size_t length);
 ws_endpoint to_endpoint(lt::tcp::endpoint const& endpoint) noexcept;
 lt::tcp::endpoint from_endpoint(ws_endpoint const& endpoint);
 
+// Runs a step on the network thread, after libtorrent has finished the current one. Errors are ignored, because the
+// torrent may have been removed by then.
+void post_step(lt::session_handle session, std::function<void()> step);
+
+void add_absent_source_plugin(lt::session_handle session);
 void add_reconnect_plugin(lt::session_handle session);
 // Dials a torrent's new peers without waiting for libtorrent's next round. Does nothing with the system's libtorrent.
 void hasten_dial(lt::session_handle session, lt::torrent_handle torrent);

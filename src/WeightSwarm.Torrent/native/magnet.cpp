@@ -14,7 +14,8 @@ int32_t ws_magnet_add(ws_session* session, uint64_t tag, ws_span magnet, ws_erro
         auto const text = ws::text_of(magnet);
         auto params = lt::parse_magnet_uri(lt::string_view(text.data(), text.size()));
         // No file data is requested, and nothing can be created below the save path.
-        params.flags = lt::torrent_flags::default_dont_download | lt::torrent_flags::duplicate_is_error;
+        params.flags = lt::torrent_flags::default_dont_download | lt::torrent_flags::duplicate_is_error
+            | lt::torrent_flags::apply_ip_filter;
         params.save_path = "/dev/null";
         ws::add(*session, tag, std::move(params));
         return 0;

@@ -16,9 +16,7 @@
 
 namespace ws {
 
-// Runs a step on the network thread, after libtorrent has finished the current one. Errors are ignored, because the
-// torrent may have been removed by then.
-static void post_step(lt::session_handle session, std::function<void()> step)
+void post_step(lt::session_handle session, std::function<void()> step)
 {
     if (!session.is_valid())
         return;

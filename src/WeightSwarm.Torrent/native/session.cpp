@@ -20,6 +20,7 @@ void add_extensions(lt::session& session, bool plain_peers)
     session.add_extension(&lt::create_ut_metadata_plugin);
     session.add_extension(&ws::create_linger_plugin);
     ws::add_reconnect_plugin(session);
+    ws::add_absent_source_plugin(session);
     if (!plain_peers)
         session.add_extension(&lt::create_ut_pex_plugin);
 }

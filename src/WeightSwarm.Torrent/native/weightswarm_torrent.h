@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 10
+#define WS_ABI_VERSION 11
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -76,6 +76,7 @@ enum ws_alert_type {
     WS_ALERT_DROPPED = 18,           /* the queue overflowed: any other alert may be missing */
     WS_ALERT_RESUME_REJECTED = 19,   /* tag, code, text = file, message; a check of all files follows */
     WS_ALERT_UPLOADING = 20,         /* payload was sent; at most one in five seconds */
+    WS_ALERT_PUBLIC_ADDRESS = 21,    /* data = an IPv4 address in 4 bytes, text = the DHT node that reports it */
 };
 
 typedef struct ws_alert {
@@ -242,6 +243,8 @@ WS_API int32_t ws_dht_add_node(ws_session* session, const ws_endpoint* node, ws_
 WS_API int32_t ws_dht_announce(ws_session* session, const uint8_t* key, int32_t port, int32_t seed,
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_dht_get_peers(ws_session* session, const uint8_t* key, ws_error* error) WS_NOEXCEPT;
+/* Pings a few DHT nodes. Each reply that says where the ping came from posts WS_ALERT_PUBLIC_ADDRESS. */
+WS_API int32_t ws_dht_probe_address(ws_session* session, ws_error* error) WS_NOEXCEPT;
 
 /* Metainfo. */
 WS_API int32_t ws_metainfo_describe(ws_span metainfo, ws_metainfo* out, ws_error* error) WS_NOEXCEPT;

@@ -122,6 +122,10 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => Task.FromResult<byte[]>([]);
 
+    public IPAddress? PublicAddress => null;
+
+    public Task ProbeAddressAsync(CancellationToken cancellation) => Task.CompletedTask;
+
     public Task BootstrapDhtAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     public Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation)

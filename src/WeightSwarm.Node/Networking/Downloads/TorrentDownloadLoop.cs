@@ -28,21 +28,31 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000, PeerHeadStartMs = 15_000;
     private const int MaxRechecks = 3;
 
+    // Longer than a request for uTP lasts. While it does, a seeder that once answered uTP is never dialled with TCP.
+    private const long UtpIntervalMs = 50_000;
+
+    // The engine redials a seeder itself, but pings it whenever it is named.
+    private const long IdleNamingIntervalMs = 20_000;
+
     private static readonly TimeSpan _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
 
     private readonly TorrentPeerUnbanScheduler _bans = new();
     private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
+    private readonly HashSet<IPEndPoint> _named = [];
     private Task? _reading;
     private bool _isChecked;
     private long _connectAtMs, _searchAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
-    private long _doneAtRecheck = -1;
+    private long _doneAtRecheck = -1, _utpAtMs, _nameAllAtMs;
     private long? _originAtMs;
     private int _searches, _rechecks;
 
     private enum RoundOutcome { Done, Stalled, AddAgain }
 
-    /// <summary>Addresses to dial, and to dial again whenever they are not connected.</summary>
-    public IReadOnlyCollection<IPEndPoint> Seeders { get; init; } = [];
+    /// <summary>Addresses to dial, and to dial again whenever they are not connected. Any thread may set it.</summary>
+    public IReadOnlyCollection<IPEndPoint> Seeders { get; set; } = [];
+
+    /// <summary>Looks up more addresses to dial, repeatedly while no data arrives. It must check them itself.</summary>
+    public Func<CancellationToken, Task<IReadOnlyCollection<IPEndPoint>>>? FindSeeders { get; init; }
 
     /// <summary>The longest gap between extra searches for seeders while no data arrives; null for none.</summary>
     public long? MaxSearchIntervalMs { get; init; }
@@ -80,6 +90,8 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     /// <summary>The bytes passed on so far, if pieces are forwarded instead of kept; otherwise null.</summary>
     protected virtual long? ForwardedBytes => null;
 
+    private SeederRefresher Refresher => field ??= new(FindSeeders);
+
     /// <summary>
     /// Returns true once the download is complete, or false if no data arrives for <paramref name="timeout"/>. Progress
     /// is saved on cancellation too. A file error throws the result of <see cref="CreateError"/>.
@@ -91,6 +103,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         {
             // Adding the torrent again is the only way to lift its bans.
             _isChecked = false;
+            _named.Clear();
             var key = await engine.AddAsync(await CreateSpecAsync(cancellation), cancellation);
             try
             {
@@ -190,7 +203,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     {
         // The engine dials no peer while it checks the folder.
         if (_isChecked) _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
-        foreach (var seeder in Seeders) await engine.ConnectPeerAsync(key, seeder, cancellation);
+        await NameSeedersAsync(key, cancellation);
         var needsOrigin = NeedsOrigin(await ConnectOthersAsync(key, cancellation));
         if (Origin is var (webSeed, content))
             await webSeed.UpdateAsync(key, content, needsOrigin, cancellation);
@@ -198,11 +211,28 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 
         if (MaxSearchIntervalMs is not { } maxIntervalMs || IdleMs < SearchAfterMs) return;
         // TCP is faster, but some seeders behind NAT can be reached only over UDP.
-        if (IdleMs >= UtpAfterMs) await engine.PreferUtpAsync(cancellation);
+        if (IdleMs >= UtpAfterMs && clock.Now.MonotonicMs >= _utpAtMs)
+        {
+            _utpAtMs = clock.Now.MonotonicMs + UtpIntervalMs;
+            await engine.PreferUtpAsync(cancellation);
+        }
         if (clock.Now.MonotonicMs < _searchAtMs) return;
         // The engine's own search may have run before any DHT node was known, and it waits minutes for the next.
         _searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(SearchAfterMs, _searches++, maxIntervalMs);
         await engine.AnnounceAsync(key, cancellation);
+    }
+
+    private async Task NameSeedersAsync(string key, CancellationToken cancellation)
+    {
+        var nowMs = clock.Now.MonotonicMs;
+        if (IdleMs >= SearchAfterMs) await Refresher.UpdateAsync(nowMs, cancellation);
+        if (IdleMs < IdleNamingIntervalMs || nowMs >= _nameAllAtMs)
+        {
+            _named.Clear();
+            _nameAllAtMs = nowMs + IdleNamingIntervalMs;
+        }
+        foreach (var seeder in Seeders.Concat(Refresher.Found))
+            if (_named.Add(seeder)) await engine.ConnectPeerAsync(key, seeder, cancellation);
     }
 
     private bool NeedsOrigin(OriginUse use)

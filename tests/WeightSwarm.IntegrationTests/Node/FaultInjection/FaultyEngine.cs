@@ -139,6 +139,10 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => engine.SaveStateAsync(cancellation);
 
+    public IPAddress? PublicAddress => engine.PublicAddress;
+
+    public Task ProbeAddressAsync(CancellationToken cancellation) => engine.ProbeAddressAsync(cancellation);
+
     public Task BootstrapDhtAsync(CancellationToken cancellation) => engine.BootstrapDhtAsync(cancellation);
 
     public Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation) =>
