@@ -149,8 +149,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
             if (status.HasHashConflict) return PrepareRecheck(key, status);
             (FetchedBytes, Peers) = (earlierBytes + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State != TorrentState.Checking;
-            if (!_isChecked || status.TotalWantedDoneBytes > _doneBytes)
-                (_doneBytes, _progressAtMs) = (status.TotalWantedDoneBytes, clock.Now.MonotonicMs);
+            var doneBytes = ForwardedBytes ?? status.TotalWantedDoneBytes;
+            if (!_isChecked || doneBytes > _doneBytes)
+                (_doneBytes, _progressAtMs) = (doneBytes, clock.Now.MonotonicMs);
             if (await OnStatusAsync(key, status, cancellation)) return RoundOutcome.Done;
 
             var nowMs = clock.Now.MonotonicMs;
