@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;

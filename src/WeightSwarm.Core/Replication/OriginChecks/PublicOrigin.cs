@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 
