@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Diagnostics;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;

@@ -5,7 +5,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;

@@ -3,7 +3,7 @@ using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Scanning;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;

@@ -2,7 +2,7 @@ using WeightSwarm.Control.Restoring;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;

@@ -1,6 +1,8 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Collecting;
+using WeightSwarm.Import.Anywhere.Searching;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Torrents;

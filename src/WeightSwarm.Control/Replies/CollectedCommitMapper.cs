@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Collecting;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.State.Diagnostics;
 

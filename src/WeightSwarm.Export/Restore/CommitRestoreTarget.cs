@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Collecting;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Storage.Donations;
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Platform.Threading;

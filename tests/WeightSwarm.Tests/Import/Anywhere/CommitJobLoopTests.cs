@@ -1,4 +1,6 @@
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Collecting;
+using WeightSwarm.Import.Anywhere.Jobs;
+using WeightSwarm.Import.Anywhere.Searching;
 
 namespace WeightSwarm.Tests.Import.Anywhere;
 

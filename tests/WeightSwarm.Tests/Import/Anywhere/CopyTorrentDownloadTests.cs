@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;

@@ -3,7 +3,8 @@ using System.Text.Json;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Jobs;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Downloads;
 
 namespace WeightSwarm.Tests.Import.Anywhere;

@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Origins;

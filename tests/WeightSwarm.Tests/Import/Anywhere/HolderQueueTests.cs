@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 
 namespace WeightSwarm.Tests.Import.Anywhere;
 

@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 
 namespace WeightSwarm.Tests.Import.Anywhere;
 

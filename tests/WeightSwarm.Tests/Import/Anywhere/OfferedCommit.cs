@@ -1,6 +1,6 @@
 using System.Net;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Tests.Core.Content.Provenance;
 using WeightSwarm.Tests.Support;

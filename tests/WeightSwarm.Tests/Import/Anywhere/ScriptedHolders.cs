@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using System.Net;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Collecting;
+using WeightSwarm.Import.Anywhere.Searching;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Platform.Runtime;
 

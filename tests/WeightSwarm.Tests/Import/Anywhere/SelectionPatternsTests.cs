@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Common.Names;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 
 namespace WeightSwarm.Tests.Import.Anywhere;
 

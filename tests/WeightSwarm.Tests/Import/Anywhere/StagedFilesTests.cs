@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Tests.Torrent;
 
 namespace WeightSwarm.Tests.Import.Anywhere;

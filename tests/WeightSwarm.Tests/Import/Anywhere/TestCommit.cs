@@ -3,7 +3,7 @@ using System.Text;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Tests.Core.Content.Provenance;
 using WeightSwarm.Tests.Support;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Import.Anywhere;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Tests.Torrent;
 
 namespace WeightSwarm.Tests.Import.Anywhere;

@@ -1,0 +1,132 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Anywhere.Searching;
+using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Anywhere.Jobs;
+
+/// <summary>A job's experience of a copy. The values are stored, and a copy's state only rises.</summary>
+internal enum OfferState
+{
+    Listed,
+    HasSent,
+    Refuted,
+}
+
+/// <summary>The wanted files of one copy, at whichever address.</summary>
+/// <param name="Key">Identifies the torrent and the list of files.</param>
+/// <param name="Paths">The files.</param>
+/// <param name="HasPlainRevision">Whether exactly these files are catalogued under the commit without a suffix.</param>
+/// <param name="Licence">The holder's unchecked claim.</param>
+/// <param name="State">The experience so far.</param>
+internal sealed record CommitOffer(string Key, string[] Paths, bool HasPlainRevision, string Licence, OfferState State)
+{
+    public static string GetKey(string torrent, IEnumerable<ManifestFile> files) =>
+        $"{torrent} {Manifest.FromFiles(files).Hash}";
+
+    public static CommitOffer From(FoundCopy copy) => new(
+        GetKey($"{copy.Commit.ModelId}", copy.Coverage.Files), [.. copy.Coverage.Files.Select(file => file.Path)],
+        ModelName.IsCommit(copy.Commit.Revision) && copy.Coverage.Files.Length == copy.Commit.Files,
+        copy.Commit.Entry.Licence, OfferState.Listed);
+}
+
+/// <summary>
+/// Remembers across restarts which files a job was offered, so that it can tell an absent holder from a lost file.
+/// Thread-safe.
+/// </summary>
+/// <param name="path">The file that stores them; null to keep them only in memory.</param>
+internal sealed class CommitOffers(string? path)
+{
+    private const int MaxOffers = 32;
+
+    private readonly Lock _lock = new();
+    private readonly string? _path = path;
+    private volatile CommitOffer[] _offers = Read(path);
+
+    /// <summary>The first valid licence that an unrefuted holder claims, preferring senders; may be empty.</summary>
+    public string Licence =>
+        Unrefuted.Select(offer => ParseLicence(offer.Licence)).FirstOrDefault(id => id.Length > 0) ?? "";
+
+    private IEnumerable<CommitOffer> Unrefuted => _offers.Where(offer => offer.State != OfferState.Refuted);
+
+    /// <summary>Adds offers or raises their states. Writes to the disk only if that changes anything.</summary>
+    public void Record(IEnumerable<CommitOffer> offers)
+    {
+        lock (_lock)
+        {
+            var merged = _offers.Concat(offers).OrderByDescending(offer => offer.State).DistinctBy(offer => offer.Key);
+            // Liars must not displace a holder that has sent data.
+            Save([.. merged.OrderByDescending(offer => offer.State == OfferState.HasSent).Take(MaxOffers)]);
+        }
+    }
+
+    public void Clear()
+    {
+        lock (_lock) Save([]);
+    }
+
+    public bool IsRefuted(string key) => _offers.Any(offer => offer.Key == key && offer.State == OfferState.Refuted);
+
+    /// <summary>Lists the missing files of copies that have sent data, or that are absent by their key.</summary>
+    public HashSet<string> ListAwaited(IEnumerable<string> arrived, Func<string, bool> isAbsent) =>
+    [
+        .. Unrefuted.Where(offer => offer.State == OfferState.HasSent || isAbsent(offer.Key))
+            .SelectMany(offer => offer.Paths).Except(arrived),
+    ];
+
+    /// <summary>Chooses the revision under which files of a commit are catalogued.</summary>
+    public (string Revision, ModelFileSetCompleteness Extent) ChooseRevision(string commit, CommitCoverage coverage)
+    {
+        var paths = coverage.Files.Select(file => file.Path).ToHashSet();
+        var isWhole = coverage.Missing.IsEmpty && paths.SetEquals(coverage.Paths);
+        if (isWhole) return (commit, ModelFileSetCompleteness.Commit);
+        // A partial copy keeps the form of its revision, on which the name of its torrent and so its ID depend.
+        return Unrefuted.FirstOrDefault(offer => paths.SetEquals(offer.Paths)) is { HasPlainRevision: true }
+            ? (commit, ModelFileSetCompleteness.Unconfirmed)
+            : (CommitSubsetRevisionName.GetRevision(commit, paths), ModelFileSetCompleteness.Selection);
+    }
+
+    private void Save(CommitOffer[] offers)
+    {
+        if (offers.SequenceEqual(_offers)) return;
+        if (_path is not null)
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes(offers, CommitOfferJsonContext.Default.CommitOfferArray);
+            DiskFiles.WriteAtomically(_path, json, UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
+        }
+        _offers = offers;
+    }
+
+    private static CommitOffer[] Read(string? file)
+    {
+        if (file is null || !DiskFiles.FileExists(file)) return [];
+        try
+        {
+            var json = DiskFiles.ReadAllBytes(file);
+            return JsonSerializer.Deserialize(json, CommitOfferJsonContext.Default.CommitOfferArray) ?? [];
+        }
+        catch (JsonException)
+        {
+            return [];
+        }
+    }
+
+    private static string ParseLicence(string claimed)
+    {
+        try
+        {
+            return new AddOptions { Licence = claimed }.ParseLicence();
+        }
+        catch (CommandException)
+        {
+            return "";
+        }
+    }
+}
+
+[JsonSerializable(typeof(CommitOffer[]))]
+internal sealed partial class CommitOfferJsonContext : JsonSerializerContext;

@@ -1,0 +1,29 @@
+using WeightSwarm.Import.Anywhere.Transfer;
+using WeightSwarm.Platform.Disks;
+
+namespace WeightSwarm.Import.Anywhere.Jobs;
+
+/// <summary>Records which copies send data, and which send a file that is not kept in the commit's folder.</summary>
+internal sealed class OfferRecordingTransfer(ICopyTransfer inner, CommitOffers offers, string folder) : ICopyTransfer
+{
+    public Task RunAsync(CopyRequest request, CancellationToken cancellation)
+    {
+        var offer = CommitOffer.From(request.Copy);
+        offers.Record([offer]);
+        var observed = request with
+        {
+            Report = status =>
+            {
+                if (status.ReceivedBytes > 0) offers.Record([offer with { State = OfferState.HasSent }]);
+                request.Report(status);
+            },
+            OnArrived = async (file, root, ended) =>
+            {
+                await request.OnArrived(file, root, ended);
+                if (!DiskFiles.FileExists(Path.Combine(folder, file.Path)))
+                    offers.Record([offer with { State = OfferState.Refuted }]);
+            },
+        };
+        return inner.RunAsync(observed, cancellation);
+    }
+}
