@@ -23,7 +23,7 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await using var tab = await SignInAsync(node);
         await tab.CheckLayoutAsync("welcome");
         await tab.PressAsync("Catalogue");
-        await tab.ExpectAsync("stores no models");
+        await tab.ExpectAsync("The catalogue has no models yet");
 
         await node.AskAsync("network", "create", "home");
         await tab.PressAsync("Overview");

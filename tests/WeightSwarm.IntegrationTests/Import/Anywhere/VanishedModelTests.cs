@@ -50,7 +50,9 @@ public sealed class VanishedModelTests
             one => GetText(one, "commit"), one => string.Join(' ', one.GetProperty("addresses").EnumerateArray()));
         Assert.Equal($"{GetAddress(Whole)} {GetAddress(Cache)}", found[first.Commit]);
         Assert.Equal((GetAddress(Whole), GetAddress(Impostor)), (found[edited.Commit], found[other.Commit]));
-        Assert.Contains($"weightswarm restore {pinned} DIR --anywhere", (await unpinned).Failed(2, "ambiguous").Error);
+        Assert.Contains(
+            $"weightswarm restore {pinned} {work.At("none")} --anywhere",
+            (await unpinned).Failed(2, "ambiguous").Error);
         Assert.False(Directory.Exists(work.At("none")));
         AssertRestored(await restored, first, work.At("got"));
         AssertRestored(await restoredEdit, edited, work.At("got-edit"));
