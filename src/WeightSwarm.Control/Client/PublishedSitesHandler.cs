@@ -41,12 +41,12 @@ public sealed class PublishedSitesHandler : IDisposable
     /// <summary>Reads the catalogues concurrently. Dead or parked sites go to <paramref name="warn"/>.</summary>
     /// <exception cref="CommandException">A URL is invalid, a site fails verification, or none responds.</exception>
     public static async Task<PublishedSitesHandler> OpenAsync(
-        IEnumerable<string> urls, ProxyEnvironmentVariables proxies, bool onlyIPv4, TimeProvider time,
+        IEnumerable<string> urls, ProxyEnvironmentVariables proxies, DaemonOptions network, TimeProvider time,
         Action<string> warn, CancellationToken cancellation)
     {
         var (handler, errors) = (new PublishedSitesHandler(warn), new List<CommandException>());
         var addresses = urls.Select(SiteAddress.Parse).Distinct().ToList();
-        var openings = addresses.ConvertAll(one => PublishedSite.OpenAsync(one, proxies, onlyIPv4, time, cancellation));
+        var openings = addresses.ConvertAll(one => PublishedSite.OpenAsync(one, proxies, network, time, cancellation));
         foreach (var opening in openings)
         {
             try
@@ -60,6 +60,8 @@ public sealed class PublishedSitesHandler : IDisposable
         }
         var fatal = errors.Find(error => IsForgery(error) || handler._sites.Count == 0);
         foreach (var error in errors.Where(error => error != fatal)) warn(error.Message);
+        if (network.IsBound && errors.Exists(error => error.Code == ErrorCode.SiteUnreachable))
+            warn(StandaloneOptions.DescribeBinding(network));
         if (fatal is null) return handler;
         handler.Dispose();
         throw fatal;

@@ -30,11 +30,11 @@ public sealed record PublishedSite(
     /// <summary>Reads a site's catalogue. The caller must dispose <see cref="Client"/>.</summary>
     /// <exception cref="CommandException">The site is unreachable, or fails verification.</exception>
     public static async Task<PublishedSite> OpenAsync(
-        SiteAddress address, ProxyEnvironmentVariables variables, bool onlyIPv4, TimeProvider time,
+        SiteAddress address, ProxyEnvironmentVariables variables, DaemonOptions network, TimeProvider time,
         CancellationToken cancellation)
     {
         var url = address.Root;
-        var connector = new InterfaceBoundConnector(new DaemonOptions { StateFolder = "", OnlyIPv4 = onlyIPv4 });
+        var connector = new InterfaceBoundConnector(network);
         IPAddress[] addresses = [];
         try
         {

@@ -37,6 +37,11 @@ public sealed record StandaloneOptions(
             DhtNodes = DhtNodes,
         };
     }
+
+    /// <summary>Explains that a command kept to one interface or address, and how to lift that.</summary>
+    public static string DescribeBinding(DaemonOptions network) =>
+        $"network.listen restricts this command to {network.ListenText}; to use any interface, bypassing a VPN, run " +
+        "it with WEIGHTSWARM_LISTEN=::";
 }
 
 /// <summary>Downloads a restore's pieces from seeders, with a temporary engine and no membership or state.</summary>
@@ -163,6 +168,6 @@ public sealed class StandaloneDownloader
                 : IsLoopbackOnly ? "only this machine was searched, because the site, link or daemon is on loopback"
                 : "the DHT was searched too, which needs outgoing UDP") +
             ". Run the same command again later, wait longer with --timeout 1h, or name a seeder with --peer " +
-            "HOST:PORT");
+            "HOST:PORT" + (_network.IsBound ? $". The setting {StandaloneOptions.DescribeBinding(_network)}" : ""));
     }
 }

@@ -7,7 +7,9 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary>Finds the <c>network.listen</c> of this machine's node, for a command that downloads by itself.</summary>
 internal static class ListenSettingReader
 {
-    public const string AllIPv4 = "0.0.0.0", All = "::";
+    public const string All = "::";
+
+    private const string AllIPv4 = "0.0.0.0";
 
     private static readonly TimeSpan _briefTimeout = TimeSpan.FromSeconds(5);
 

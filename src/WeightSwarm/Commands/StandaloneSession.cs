@@ -64,13 +64,13 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
 
     /// <summary>Uses the address of this machine's node, if there is one, since it may be that of a VPN.</summary>
     public async Task<StandaloneOptions> ConfineAsync(StandaloneOptions options) =>
-        options with { Listen = await GetListenAsync() };
+        options with { Listen = _listen ??= ReadListenVariable(session.Terminal) ?? await ReadNodeListenAsync() };
 
     public async Task<PublishedSitesHandler> OpenSitesAsync()
     {
-        var onlyIPv4 = await GetListenAsync() == ListenSettingReader.AllIPv4;
+        var options = await ConfineAsync(new StandaloneOptions([], [], null, session.Terminal.Clock));
         return _sites ??= await RunAsync(_ => PublishedSitesHandler.OpenAsync(
-            sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), onlyIPv4,
+            sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), options.ToNetwork(),
             session.Terminal.Clock, Warnings.Add, session.Cancellation));
     }
 
@@ -139,9 +139,6 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
 
     private static string? ReadListenVariable(Terminal terminal) =>
         terminal.Environment(SettingTable.Listen.Variable) is { Length: > 0 } listen ? listen : null;
-
-    private async Task<string> GetListenAsync() =>
-        _listen ??= ReadListenVariable(session.Terminal) ?? await ReadNodeListenAsync();
 
     private async Task<string> ReadNodeListenAsync()
     {
