@@ -34,6 +34,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     // The engine redials a seeder itself, but pings it whenever it is named.
     private const long IdleNamingIntervalMs = 20_000;
 
+    // A download may wait for weeks, so the gap between its searches grows to a fraction of the time it has waited.
+    private const long IdleToSearchGapRatio = 60, LongWaitSearchGapMs = 300_000;
+
     private static readonly TimeSpan _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
 
     private readonly TorrentPeerUnbanScheduler _bans = new();
@@ -54,7 +57,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     /// <summary>Looks up more addresses to dial, repeatedly while no data arrives. It must check them itself.</summary>
     public Func<CancellationToken, Task<IReadOnlyCollection<IPEndPoint>>>? FindSeeders { get; init; }
 
-    /// <summary>The longest gap between extra searches for seeders while no data arrives; null for none.</summary>
+    /// <summary>The longest gap between extra searches for seeders, early in a wait; null for no searches.</summary>
     public long? MaxSearchIntervalMs { get; init; }
 
     /// <summary>The web seed for the model's origin, and the model; null to download from peers only.</summary>
@@ -218,8 +221,9 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
             await engine.PreferUtpAsync(cancellation);
         }
         if (clock.Now.MonotonicMs < _searchAtMs) return;
+        var maxGapMs = Math.Max(maxIntervalMs, Math.Min(IdleMs / IdleToSearchGapRatio, LongWaitSearchGapMs));
         // The engine's own search may have run before any DHT node was known, and it waits minutes for the next.
-        _searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(SearchAfterMs, _searches++, maxIntervalMs);
+        _searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(SearchAfterMs, _searches++, maxGapMs);
         await engine.AnnounceAsync(key, cancellation);
     }
 
