@@ -55,8 +55,9 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
         var bandwidth = new BandwidthLimiter(host, store, settings, monthly, new(), clock);
         await bandwidth.SetAsync(new RateLimitSchedule([new RateLimitRule([], null, Limit)]), default);
-        await using var guest = await CreateEngineAsync();
-        using var membership = await bandwidth.JoinAsync(guest, default);
+        var factory = new TemporaryEngineFactory(options, new LibtorrentEngineFactory(), bandwidth);
+        await using var temporary = await factory.StartAsync(EngineAudience.Members, CancellationToken.None);
+        var guest = temporary.Engine;
 
         ITorrentEngine[] engines = [host.Engine, guest];
         string[] keys =
