@@ -202,7 +202,7 @@ public sealed record TorrentEngineOptions
     /// <summary>Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.</summary>
     public bool PrivateDht { get; init; }
 
-    /// <summary>Whether to join the DHT, if <see cref="UsesInternet"/> or <see cref="PrivateDht"/> is set.</summary>
+    /// <summary>Whether the DHT and peer exchange may be used. If false, it overrides the other options.</summary>
     public bool UsesDht { get; init; } = true;
     /// <summary>Whether to look for peers on the LAN, if <see cref="UsesInternet"/> is set.</summary>
     public bool UsesLocalDiscovery { get; init; } = true;

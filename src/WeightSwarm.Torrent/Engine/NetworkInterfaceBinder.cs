@@ -34,7 +34,7 @@ internal sealed class NetworkInterfaceBinder : IDisposable
         var initial = options.FindInterface?.Invoke();
         var session = NativeTorrentSession.Create(
             LibtorrentSettingsBuilder.FromOptions(options, initial), options.SavedState,
-            plainPeers: !options.UsesInternet);
+            plainPeers: !options.UsesInternet || !options.UsesDht);
         if (options.Blocked.Count > 0) session.Block(options.Blocked);
         // These periods follow libtorrent's own timeouts, which run in real time.
         var utp = new OutgoingUtpToggle(session.Apply, options, callback => new Timer(callback));
