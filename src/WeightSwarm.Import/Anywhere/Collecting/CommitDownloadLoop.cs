@@ -126,7 +126,7 @@ internal sealed class CommitDownloadLoop(
         offer.FirstTurn ??= _now;
         var copy = offer.Copy;
         var attempt = new CopyAttempt(copy, files, () => _offers.ListSources(copy), transfer, target);
-        return new Turn(offer, attempt, new CopyTrial(offer, _now, policy.Timeout));
+        return new Turn(offer, attempt, new CopyTrial(offer, files.Sum(one => one.File.Bytes), _now, policy.Timeout));
     }
 
     private async Task WatchTurnAsync()

@@ -26,16 +26,13 @@ internal sealed class CopyAttempt : IAsyncDisposable
         ICopyTransfer transfer, ICommitTarget target)
     {
         (_files, _target) = (files.ToDictionary(match => match.File.Path), target);
-        Files = [.. files.Select(match => match.File)];
-        _task = RunAsync(transfer, new CopyRequest(copy, Files, target.StagingFolder)
+        _task = RunAsync(transfer, new CopyRequest(copy, [.. files.Select(match => match.File)], target.StagingFolder)
         {
             ListSources = listSources,
             OnArrived = ReceiveAsync,
             Report = status => Volatile.Write(ref _unread, _status = status),
         });
     }
-
-    public ImmutableArray<ManifestFile> Files { get; }
 
     /// <summary>The files that have arrived. <c>Proved</c> is null for a false one, which has been deleted.</summary>
     public ConcurrentQueue<(ManifestFile Listed, CommitFileMatch? Proved)> Arrivals { get; } = new();

@@ -12,8 +12,6 @@ internal sealed class CopyOffer(FoundCopy copy)
 
     private const long MaxDiscardedBytes = 256 << 20;
 
-    private double _rate = double.PositiveInfinity;
-
     public FoundCopy Copy { get; set; } = copy;
 
     /// <summary>The wanted files by path that are neither in the folder nor known to be false in this copy.</summary>
@@ -42,7 +40,13 @@ internal sealed class CopyOffer(FoundCopy copy)
 
     public TimeSpan LastSetback { get; private set; }
 
+    /// <summary>Bytes per second when it last yielded; infinite before that.</summary>
+    public double LastRate { get; private set; } = double.PositiveInfinity;
+
     public long ReceivedBytes { get; set; }
+
+    /// <summary>The bytes that it has sent since it last completed a piece or a file.</summary>
+    public long BytesSinceProgress { get; set; }
 
     public long StagedBytes { get; set; }
 
@@ -67,14 +71,14 @@ internal sealed class CopyOffer(FoundCopy copy)
     public void SetOnline(bool isOnline)
     {
         // Its absence explains the last measurement.
-        if (isOnline && !IsOnline) _rate = Math.Max(_rate, 2 * GoodRate);
+        if (isOnline && !IsOnline) LastRate = Math.Max(LastRate, 2 * GoodRate);
         (IsOnline, IsResting) = (isOnline, false);
         WasOffline |= !isOnline;
     }
 
     public void RecordSetback(double rate, TimeSpan now)
     {
-        (_rate, LastSetback) = (rate, now);
+        (LastRate, LastSetback) = (rate, now);
         Setbacks++;
     }
 
@@ -91,7 +95,7 @@ internal sealed class CopyOffer(FoundCopy copy)
     public double EstimateRate(TimeSpan now)
     {
         var isExpired = now - LastSetback >= TimeSpan.FromSeconds(30L << Math.Min(Setbacks, 10));
-        var rate = isExpired ? Math.Max(_rate, 2 * GoodRate) : _rate;
+        var rate = isExpired ? Math.Max(LastRate, 2 * GoodRate) : LastRate;
         return IsRefuted ? Math.Min(rate, PoorRate) : rate;
     }
 }

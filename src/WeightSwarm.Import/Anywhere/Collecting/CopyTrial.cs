@@ -6,18 +6,25 @@ namespace WeightSwarm.Import.Anywhere.Collecting;
 /// Measures one transfer, and decides when it yields. A proof does not cover piece hashes, so a false file shows only
 /// once it has arrived, and its seeder could put that off for ever. Times exclude this machine's own hashing.
 /// </summary>
-internal sealed class CopyTrial(CopyOffer offer, TimeSpan started, TimeSpan? timeout)
+internal sealed class CopyTrial(CopyOffer offer, long requestedBytes, TimeSpan started, TimeSpan? timeout)
 {
-    private const int MaxSlowWindows = 4;
-    private static readonly TimeSpan _stallTime = TimeSpan.FromSeconds(12), _window = TimeSpan.FromSeconds(15),
-        _pauseTime = TimeSpan.FromSeconds(5), _reportGap = TimeSpan.FromSeconds(3);
+    // A switch loses the unfinished pieces, so a copy at a home's speed keeps its turn unless there is much to gain.
+    private const int ShortTurnWindows = 4, LongTurnWindows = 40, FinishSeconds = 120;
+    private const int MaxResends = 4;
 
-    private readonly TimeSpan _patience = timeout < _stallTime ? timeout.Value : _stallTime;
+    // A gateway sends nothing until it has a whole piece from its holder.
+    private static readonly TimeSpan _stallTime = TimeSpan.FromSeconds(12), _gatewayTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _window = TimeSpan.FromSeconds(15), _pauseTime = TimeSpan.FromSeconds(5),
+        _reportGap = TimeSpan.FromSeconds(3);
+
+    // The other holders of the torrent, with the time since which they have been dialled.
+    private readonly Dictionary<CopyOffer, TimeSpan> _twins = [];
     private TimeSpan _now = started, _lastData = started, _windowStart = started, _lastReport;
     private TransferStatus? _status;
     private double _rate = double.PositiveInfinity;
     private long _windowBytes;
     private int _slowWindows;
+    private bool _hasStarted, _isRateNew, _usesGateway;
 
     /// <summary>Whether nothing has arrived for some seconds.</summary>
     public bool IsPaused => _now - _lastData >= _pauseTime;
@@ -25,7 +32,13 @@ internal sealed class CopyTrial(CopyOffer offer, TimeSpan started, TimeSpan? tim
     /// <summary>Whether so little arrives that other holders should be searched for.</summary>
     public bool IsStarved => IsPaused || _rate < CopyOffer.PoorRate;
 
-    private bool IsStalled => _now - _lastData >= _patience;
+    private TimeSpan StallTime => _usesGateway ? _gatewayTime : _stallTime;
+
+    private TimeSpan Patience => timeout < StallTime ? timeout.Value : StallTime;
+
+    private bool IsStalled => _now - _lastData >= Patience;
+
+    private long BytesLeft => requestedBytes - (_status?.DoneBytes ?? 0);
 
     private bool IsTorrentRunning => _status is not null && _now - _lastReport < _reportGap;
 
@@ -38,16 +51,22 @@ internal sealed class CopyTrial(CopyOffer offer, TimeSpan started, TimeSpan? tim
         {
             received = Math.Max(0, status.ReceivedBytes - (_status?.ReceivedBytes ?? 0));
             offer.ReceivedBytes += received;
-            if (_status is { IsChecking: false }) offer.StagedBytes += status.DoneBytes - _status.DoneBytes;
+            var staged = _status is { IsChecking: false } ? status.DoneBytes - _status.DoneBytes : 0;
+            offer.StagedBytes += staged;
+            offer.BytesSinceProgress = staged > 0 || hasNewFile ? 0 : offer.BytesSinceProgress + received;
             (_status, _lastReport) = (status, now);
         }
-        if (offer.SendsGarbage) received = 0;
+        var repeatsItself = BytesLeft > 0 && offer.BytesSinceProgress / MaxResends > BytesLeft;
+        if (offer.SendsGarbage || repeatsItself) received = 0;
         var hasData = hasNewFile || received > 0;
-        if (hasData) _lastData = now;
+        // The wait for a connection says nothing about its speed.
+        if (!_hasStarted || IsStalled) (_windowStart, _windowBytes) = (now, 0);
+        if (hasData) (_lastData, _hasStarted) = (now, true);
         offer.HasSent |= received > 0;
         _windowBytes += received;
         if (now - _windowStart >= _window)
         {
+            _isRateNew = true;
             _rate = _windowBytes / (now - _windowStart).TotalSeconds;
             _slowWindows = _rate < CopyOffer.GoodRate ? _slowWindows + 1 : 0;
             (_windowStart, _windowBytes) = (now, 0);
@@ -58,13 +77,30 @@ internal sealed class CopyTrial(CopyOffer offer, TimeSpan started, TimeSpan? tim
     /// <summary>Returns whether another copy should have a turn, and if so records this one's rate.</summary>
     public bool TryYield(IReadOnlyList<CopyOffer> offers)
     {
-        // All holders of a torrent seed it together, so it is as slow for the others. Before it runs, the holder may
-        // be dragging out the metadata, which they have too.
-        var together = offers.Where(other => IsTorrentRunning && other.HasSameContent(offer.Copy)).ToHashSet();
-        together.Add(offer);
-        if (!offers.Any(other => other.IsReady && !together.Contains(other) && ShouldYieldTo(other))) return false;
-        foreach (var one in together) one.RecordSetback(IsStalled ? 0 : _rate, _now);
+        TrackTwins(offers);
+        var yields = offers.Any(
+            other => other != offer && other.IsReady && !_twins.ContainsKey(other) && ShouldYieldTo(other));
+        _isRateNew = false;
+        if (!yields) return false;
+        // A holder that has only just been found, as at a new address, is not to blame.
+        var tried = _twins.Where(twin => _now - twin.Value >= Patience / 2).Select(twin => twin.Key);
+        foreach (var one in tried.Append(offer)) one.RecordSetback(IsStalled ? 0 : _rate, _now);
         return true;
+    }
+
+    // All holders of a torrent seed it together, so they share its turn. Before it runs, the holder may be dragging out
+    // the metadata, which the others have too.
+    private void TrackTwins(IReadOnlyList<CopyOffer> offers)
+    {
+        var twins = offers.Where(
+            other => IsTorrentRunning && other != offer && other.IsOnline && other.HasSameContent(offer.Copy)).ToList();
+        foreach (var gone in _twins.Keys.Except(twins).ToList()) _twins.Remove(gone);
+        foreach (var twin in twins)
+        {
+            _twins.TryAdd(twin, _now);
+            twin.FirstTurn ??= _now;
+        }
+        _usesGateway = twins.Append(offer).Any(one => one is { IsOnline: true, Copy.Gateways.Count: > 0 });
     }
 
     private bool ShouldYieldTo(CopyOffer other)
@@ -75,9 +111,14 @@ internal sealed class CopyTrial(CopyOffer offer, TimeSpan started, TimeSpan? tim
         {
             // Copies that are all slow to start must not interrupt each other for ever.
             var factor = 1 << Math.Min(offer.Setbacks, IsTorrentRunning ? 1 : 4);
-            return expected > 0 || _now - _lastData >= _patience * factor;
+            return expected > 0 || _now - _lastData >= Patience * factor;
         }
-        var isSlow = _rate < CopyOffer.PoorRate || _slowWindows >= MaxSlowWindows;
-        return isSlow && expected > 2 * _rate;
+        if (!_isRateNew || expected <= 2 * _rate) return false;
+        if (_slowWindows >= LongTurnWindows) return true;
+        // Between the bursts of a gateway, one window may be empty.
+        if (_rate < CopyOffer.PoorRate && !_usesGateway) return true;
+        var endsSoon = BytesLeft < _rate * FinishSeconds;
+        return _slowWindows >= ShortTurnWindows && !endsSoon && other.LastRate > 2 * _rate
+            && other.Pending.Keys.Any(offer.Pending.ContainsKey);
     }
 }

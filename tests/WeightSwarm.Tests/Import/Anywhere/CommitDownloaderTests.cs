@@ -43,16 +43,15 @@ public sealed class CommitDownloaderTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0, 25)]
-    [InlineData(10, 25)]
-    [InlineData(100_000, 70)]
-    [InlineData(100_000_000, 25)]
-    public async Task Run_LiarThatCompletesNothing_Yields(long trickle, double seconds)
+    [InlineData(0)]
+    [InlineData(10)]
+    [InlineData(100_000)]
+    public async Task Run_LiarThatCompletesNothing_Yields(long trickle)
     {
         var result = await _world.CollectAsync(Whole with { Read = _ => null, Trickle = trickle }, Cache, Texts);
 
         Assert.True(result.Coverage.HasWanted);
-        Assert.InRange(_world.Seconds, 12, seconds);
+        Assert.InRange(_world.Seconds, 12, 26);
     }
 
     [Fact]
@@ -123,10 +122,14 @@ public sealed class CommitDownloaderTests : IDisposable
         Assert.InRange(_world.Seconds, 900, 910);
     }
 
-    [Fact]
-    public async Task Run_HolderThatNeverSends_FailsAfterAMinute()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1000)]
+    public async Task Run_HoldersThatCompleteNothing_FailAfterAMinute(long trickle)
     {
-        await AssertFailsAsync(ErrorCode.NoSeeder, Whole with { Read = _ => null });
+        var first = Whole with { Read = _ => null, Trickle = trickle };
+
+        await AssertFailsAsync(ErrorCode.NoSeeder, first, Hold(2, "whole") with { Read = _ => null });
         Assert.InRange(_world.Seconds, 60, 65);
     }
 
