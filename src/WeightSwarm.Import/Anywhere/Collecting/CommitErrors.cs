@@ -35,6 +35,6 @@ internal static class CommitErrors
 
     // Only the size of a Git LFS file is proved before it arrives.
     private static bool MayHaveInflatedSizes(CopyOffer offer) =>
-        offer.Error?.Exit == CommandExitCode.NoSpace && !offer.Pending.Values.Any(match => match.IsPointer)
-        && offer.Pending.Values.Sum(match => match.File.Bytes) > MaxPlausibleBytes;
+        offer.Error?.Exit == CommandExitCode.NoSpace && offer.ClaimedBytes > MaxPlausibleBytes
+        && offer.ClaimedBytes > offer.Pending.Values.Where(match => match.IsPointer).Sum(match => match.File.Bytes);
 }

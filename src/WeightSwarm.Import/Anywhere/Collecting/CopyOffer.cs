@@ -35,6 +35,9 @@ internal sealed class CopyOffer(FoundCopy copy)
     /// <summary>The error that excludes the copy from this download.</summary>
     public CommandException? Error { get; private set; }
 
+    /// <summary>The unproved sizes of the files that were pending when the error occurred.</summary>
+    public long ClaimedBytes { get; private set; }
+
     /// <summary>The number of transfers that were given up.</summary>
     public int Setbacks { get; private set; }
 
@@ -86,6 +89,7 @@ internal sealed class CopyOffer(FoundCopy copy)
     public void RecordError(CommandException error, TimeSpan now)
     {
         RecordSetback(0, now);
+        ClaimedBytes = Pending.Values.Where(match => !match.IsPointer).Sum(match => match.File.Bytes);
         IsRefuted |= error.Code == ErrorCode.VerificationFailed;
         if (error.Code == ErrorCode.NoMetainfo) IsResting = true;
         else Error = error;

@@ -45,6 +45,14 @@ public static class StagedFiles
     public static void Adopt(string stagingFolder, ManifestFile file, string path) =>
         MoveIfPresent(path, GetDataPath(stagingFolder, file.Path, FormatVersion(file)));
 
+    /// <summary>Deletes the versions that contradict these files. Returns whether there were any.</summary>
+    internal static bool DiscardOtherVersions(string stagingFolder, IEnumerable<ManifestFile> files)
+    {
+        var others = files.SelectMany(file => ListOtherVersions(stagingFolder, file)).ToList();
+        foreach (var folder in others) ScratchFiles.DeleteFolder(folder);
+        return others.Exists(folder => !DiskFiles.FolderExists(folder));
+    }
+
     internal static string GetSaveFolder(string stagingFolder) => Path.Combine(GetFolder(stagingFolder), "active");
 
     /// <summary>Moves the staged versions of a torrent's files to where its engine expects them.</summary>
@@ -103,11 +111,13 @@ public static class StagedFiles
     // Liars can invent any number of versions. To displace an honest one, each must send more than its holder did.
     private static void DeleteSurplusVersions(string stagingFolder, ManifestFile active)
     {
-        var surplus = ListFolders(GetVersionsFolder(stagingFolder, active.Path))
-            .Where(folder => Path.GetFileName(folder) != FormatVersion(active))
-            .OrderByDescending(SumAllocatedBytes).Skip(MaxInactiveVersions);
-        foreach (var folder in surplus) ScratchFiles.DeleteFolder(folder);
+        var others = ListOtherVersions(stagingFolder, active).OrderByDescending(SumAllocatedBytes);
+        foreach (var folder in others.Skip(MaxInactiveVersions)) ScratchFiles.DeleteFolder(folder);
     }
+
+    private static IEnumerable<string> ListOtherVersions(string stagingFolder, ManifestFile file) =>
+        ListFolders(GetVersionsFolder(stagingFolder, file.Path))
+            .Where(folder => Path.GetFileName(folder) != FormatVersion(file));
 
     private static void MoveIfPresent(string from, string to)
     {

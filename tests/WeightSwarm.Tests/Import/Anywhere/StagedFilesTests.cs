@@ -49,6 +49,17 @@ public sealed class StagedFilesTests : IDisposable
     }
 
     [Fact]
+    public void DiscardOtherVersions_KeepsTheRequestedOne()
+    {
+        new TorrentCopy(seed: 2).Stage(Staging, 3 * MiB);
+        _honest.Stage(Staging, MiB);
+
+        Assert.True(StagedFiles.DiscardOtherVersions(Staging, _honest.Files));
+        Assert.False(StagedFiles.DiscardOtherVersions(Staging, _honest.Files));
+        Assert.Equal(1, _honest.Resume(Staging).Found);
+    }
+
+    [Fact]
     public void AdoptedFile_KeepsItsIntactPieces()
     {
         var earlier = _folder.Make("earlier");
