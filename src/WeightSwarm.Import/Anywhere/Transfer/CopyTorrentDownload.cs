@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Platform.Disks;
@@ -15,15 +16,16 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
     /// <summary>Disables uploads, because files are moved away without the engine's knowledge.</summary>
     public static readonly ImmutableArray<string> EngineSettings = ["unchoke_slots_limit=0", "allowed_fast_set_size=0"];
 
-    private const long SaveIntervalMs = 20_000, ReportIntervalMs = 200;
+    private const long SaveIntervalMs = 20_000, ReportIntervalMs = 200, RetryAfterQuietMs = 20_000;
 
     private readonly Metainfo _metainfo;
     private readonly CopyRequest _request;
     private readonly Clock _clock;
     private readonly long _totalBytes;
+    private readonly ConcurrentDictionary<int, bool> _failedPieces = new();
     private SmallFirstPriorities? _order;
     private byte[] _priorities = [];
-    private long _doneBytes, _saveAtMs, _reportAtMs;
+    private long _doneBytes, _saveAtMs, _reportAtMs, _activeAtMs;
 
     // Proving a large file takes minutes, so it runs beside the polling. While it does, it owns the next two fields.
     private Task _handover = Task.CompletedTask;
@@ -72,6 +74,9 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
         var verified = await Task.Run(() => FindStagedPieces(cancellation), cancellation);
         (_hasLostPieces, _saveAtMs) = (false, _clock.Now.MonotonicMs + SaveIntervalMs);
         _order = new SmallFirstPriorities(_metainfo, _pending);
+        // A holder is banned for one bad piece. If that came first again, an edited README would block the weights.
+        _order.Postpone(_failedPieces.Keys, verified);
+        _activeAtMs = _clock.Now.MonotonicMs;
         _priorities = _order.Compute(verified, bytesPerSecond: 0);
         return new TorrentSpec
         {
@@ -87,7 +92,7 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
     {
         Seeders = [.. NamedSeeders.Union(_request.ListSources().Select(copy => copy.Seeder))];
         var verified = status.State == TorrentState.Checking ? null : await Engine.GetPiecesAsync(key, cancellation);
-        if (verified is not null) _doneBytes = _totalBytes - CountMissingBytes(verified);
+        if (verified is not null) _doneBytes = _totalBytes - _order!.CountMissingBytes(verified);
         var isChecking = _isRechecking || status.State != TorrentState.Downloading;
         _request.Report(new(_doneBytes, FetchedBytes, isChecking, status.Peers, status.DownloadBytesPerSecond));
         if (verified is null) return false;
@@ -96,6 +101,7 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
         if (!priorities.AsSpan().SequenceEqual(_priorities))
             await Engine.SetPiecePrioritiesAsync(key, priorities, cancellation);
         _priorities = priorities;
+        if (status.DownloadBytesPerSecond > 0 || ReceivedCorruptPiece) _activeAtMs = _clock.Now.MonotonicMs;
 
         if (!_handover.IsCompleted) return false;
         await _handover;
@@ -103,10 +109,13 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
         if (_pending.Count == 0 || _hasLostPieces) return true;
         SaveIfDue(verified);
         var complete = _pending.FindAll(file => file.IsComplete(verified));
-        if (complete.Count > 0 && await TryFlushAsync(key, cancellation))
+        if (complete.Count == 0) return TryEndPostponement(status);
+        if (await TryFlushAsync(key, cancellation))
             _handover = Task.Run(() => HandOverAsync(complete, cancellation), cancellation);
         return false;
     }
+
+    protected override void OnPieceFailed(int piece) => _failedPieces[piece] = true;
 
     protected override Exception CreateError(TorrentFileError error)
     {
@@ -136,8 +145,14 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
         }
     }
 
-    private long CountMissingBytes(bool[] verified) => Enumerable.Range(0, verified.Length)
-        .Where(piece => _priorities[piece] > 0 && !verified[piece]).Sum(piece => _metainfo.GetPieceBytes(piece));
+    /// <summary>Returns whether to add the torrent again with its failed pieces, since nothing else arrives.</summary>
+    private bool TryEndPostponement(TorrentStatus status)
+    {
+        var isQuiet = IsComplete(status) || _clock.Now.MonotonicMs - _activeAtMs >= RetryAfterQuietMs;
+        if (!isQuiet || _order!.Postponed.Count == 0) return false;
+        _failedPieces.Clear();
+        return true;
+    }
 
     private void SaveIfDue(bool[] verified)
     {

@@ -80,4 +80,15 @@ public sealed class StagedFilesTests : IDisposable
         Assert.Equal("1 7 7 1 1", string.Join(' ', order.Compute([true, false, false, false, true], 0)));
         Assert.Equal("7 7 7 7 7", string.Join(' ', order.Compute(new bool[5], MiB)));
     }
+
+    [Fact]
+    public void Priorities_OmitAFailedPiece_UntilNoOtherIsMissing()
+    {
+        var order = new SmallFirstPriorities(_honest.Info, StagedFiles.Activate(Staging, _honest.Info, _honest.Files));
+
+        order.Postpone([4], new bool[5]);
+        Assert.Equal("7 7 1 1 0", string.Join(' ', order.Compute(new bool[5], 0)));
+        order.Postpone([4], [true, true, true, true, false]);
+        Assert.Empty(order.Postponed);
+    }
 }
