@@ -24,9 +24,6 @@ public sealed record CommitCoverage(long ProvedBytes, ImmutableArray<string> Mis
     /// <summary>The number and size of <see cref="Files"/>.</summary>
     public (int Files, long Bytes) Wanted => (Files.Length, Files.Sum(file => file.Bytes));
 
-    /// <summary>The hash of the manifest of just those files; null if there are none.</summary>
-    internal Hash256? WantedManifest => Files.IsEmpty ? null : Manifest.FromFiles(Files).Hash;
-
     /// <summary>All files that the copy has, with their Git ids.</summary>
     internal ImmutableArray<CommitFileMatch> Matches { get; init; } = [];
 
