@@ -40,8 +40,8 @@ public sealed record AnywhereAddPlan(string Model, string Revision, string Licen
         var held = own.Where(copy => copy.IsHeld).Select(copy => copy.Coverage).ToList();
         var parts = held.Concat(copies.Select(copy => copy.Coverage)).ToList();
         var all = CommitCoverage.Combine(query, parts);
-        var offers = new CommitOffers(path: null);
-        offers.Record(copies.Select(CommitOffer.From));
+        var offers = new OfferJournal(path: null);
+        offers.Record(copies.Select(SavedOffer.From));
         // The size of a small file is a claim, with which one liar must not make the commit too large to add.
         var bytes = parts.SelectMany(part => part.Files).GroupBy(file => file.Path, file => file.Bytes)
             .Sum(sizes => sizes.Min());

@@ -63,7 +63,7 @@ public sealed class AnywhereAdder(
         var download = new DownloadPlan(stored, Access: null, plan.Held.ConvertAll(StoredFileReuser.Describe), folder =>
         {
             DiskFiles.CreateFolder(folder.Files);
-            new CommitOffers(folder.Offers).Record(plan.Copies.Select(CommitOffer.From));
+            new OfferJournal(folder.Offers).Record(plan.Copies.Select(SavedOffer.From));
         });
         searches.HandOver(stored, plan.Copies);
         try

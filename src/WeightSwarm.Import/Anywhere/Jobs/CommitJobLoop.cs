@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Platform.Runtime;
@@ -8,17 +9,19 @@ namespace WeightSwarm.Import.Anywhere.Jobs;
 /// Repeats a job's download until no absent holder has a missing file, because publishing is permanent. Between two
 /// downloads it only searches, so it reserves no space and lets the disk sleep.
 /// </summary>
-internal sealed class CommitJobLoop(CommitOffers offers, TimeProvider time)
+internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
 {
+    // One file may take longer than any limit. A liar must send this much to prolong the wait.
+    private const long MinAdvanceBytes = 1 << 30;
+
     private static readonly TimeSpan _firstSearch = TimeSpan.FromSeconds(20), _maxSearch = TimeSpan.FromMinutes(5);
 
     // For holders that answer but do not send. Each download begins by hashing the folder.
     private static readonly TimeSpan _firstRetry = TimeSpan.FromMinutes(2), _maxRetry = TimeSpan.FromHours(6);
 
-    // Anyone can list files and leave.
-    private static readonly TimeSpan _maxWaitForListed = TimeSpan.FromDays(1);
-
-    private long? _waitingSince;
+    // Anyone can list a lost file, send a byte and leave, and the files that have arrived have no copies meanwhile.
+    private static readonly TimeSpan _maxWaitForDispensable = TimeSpan.FromHours(1),
+        _maxWaitForListed = TimeSpan.FromDays(1), _maxWaitForSender = TimeSpan.FromDays(30);
 
     /// <summary>Lists the usable copies; empty if there are none or the search fails.</summary>
     public required Func<CancellationToken, Task<List<FoundCopy>>> Search { get; init; }
@@ -29,14 +32,12 @@ internal sealed class CommitJobLoop(CommitOffers offers, TimeProvider time)
     /// <summary>Receives the files that are waited for.</summary>
     public required Action<IReadOnlyCollection<string>> OnWaiting { get; init; }
 
-    private bool WaitsForListed => _waitingSince is not { } since || time.GetElapsedTime(since) < _maxWaitForListed;
-
     /// <exception cref="CommandException">Nothing has arrived or is expected, or this node cannot store it.</exception>
     public async Task<CollectedCommit> RunAsync(List<FoundCopy> copies, CancellationToken cancellation)
     {
         for (var retry = _firstRetry; ; retry = Backoff.Next(retry, _maxRetry))
         {
-            offers.Record(copies.Select(CommitOffer.From));
+            offers.Record(copies.Select(SavedOffer.From));
             List<FoundCopy>? next;
             CollectedCommit collected;
             try
@@ -45,7 +46,7 @@ internal sealed class CommitJobLoop(CommitOffers offers, TimeProvider time)
             }
             catch (CommandException e) when (!IsLocalFault(e))
             {
-                next = await WaitAsync([], copies, retry, cancellation);
+                next = await WaitAsync(collected: null, copies, retry, cancellation);
                 if (next is null)
                 {
                     // A later command must not wait for these holders.
@@ -55,7 +56,7 @@ internal sealed class CommitJobLoop(CommitOffers offers, TimeProvider time)
                 copies = next;
                 continue;
             }
-            next = await WaitAsync([.. collected.Files.Select(file => file.Path)], copies, retry, cancellation);
+            next = await WaitAsync(collected, copies, retry, cancellation);
             if (next is null) return collected;
             copies = next;
         }
@@ -65,23 +66,32 @@ internal sealed class CommitJobLoop(CommitOffers offers, TimeProvider time)
         or ErrorCode.DonationGone or ErrorCode.NoRoom or ErrorCode.AddressRefused;
 
     private static (IPEndPoint Holder, string Key) Identify(FoundCopy copy) =>
-        (copy.Holder, CommitOffer.From(copy).Key);
+        (copy.Holder, SavedOffer.From(copy).Key);
+
+    // A model loads without its other quantisations, but those are worth the full wait.
+    private static bool AreDispensable(HashSet<string> awaited, CollectedCommit? collected) =>
+        collected is not null && !awaited.Any(ModelFileNames.MayBeWeights)
+        && !MissingFiles.AreNeeded(collected.Coverage with { MissingWanted = [.. awaited] });
 
     /// <summary>Returns the copies for another download once one may succeed; null if no file is expected.</summary>
     private async Task<List<FoundCopy>?> WaitAsync(
-        List<string> arrived, List<FoundCopy> tried, TimeSpan retry, CancellationToken cancellation)
+        CollectedCommit? collected, List<FoundCopy> tried, TimeSpan retry, CancellationToken cancellation)
     {
+        var arrived = collected?.Files.Select(file => file.Path).ToList() ?? [];
         if (offers.ListAwaited(arrived, isAbsent: _ => true).Count == 0) return null;
         var started = time.GetTimestamp();
-        _waitingSince ??= started;
+        var since = offers.RecordWait(arrived.Count, collected?.FetchedBytes >= MinAdvanceBytes, time.GetUtcNow());
         // The copies that have answered every search since before the download, and so have had their chance.
         var present = tried.Select(Identify).ToHashSet();
         for (var delay = _firstSearch; ; delay = Backoff.Next(delay, _maxSearch))
         {
             var copies = await Search(cancellation);
             present.IntersectWith(copies.Select(Identify));
-            var awaited = offers.ListAwaited(arrived, key => WaitsForListed && present.All(one => one.Key != key));
-            if (awaited.Count == 0) return null;
+            var waited = time.GetUtcNow() - since;
+            var awaited = offers.ListAwaited(
+                arrived, key => waited < _maxWaitForListed && present.All(one => one.Key != key));
+            var limit = AreDispensable(awaited, collected) ? _maxWaitForDispensable : _maxWaitForSender;
+            if (awaited.Count == 0 || waited >= limit) return null;
             var useful = copies.Where(copy => copy.Coverage.Files.Any(file => awaited.Contains(file.Path)))
                 .Select(Identify).Where(one => !offers.IsRefuted(one.Key));
             var isRetryDue = time.GetElapsedTime(started) >= retry;

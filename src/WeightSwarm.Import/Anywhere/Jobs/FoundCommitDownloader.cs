@@ -33,7 +33,7 @@ internal sealed class FoundCommitDownloader(
         if (wanted is null || !DiskFiles.FolderExists(attempt.Folder.Files)) throw attempt.CreateFolderGoneError();
         var query = wanted.ToQuery(stored.Revision);
         var target = new JobCommitTarget(attempt);
-        var offers = new CommitOffers(attempt.Folder.Offers);
+        var offers = new OfferJournal(attempt.Folder.Offers);
         job.Progress.Set(AddPhase.Checking, 0, stored.Bytes);
         DiskFiles.CreateFolder(target.Folder);
         if (stored.Search is null && earlier is not null) offers.Record([earlier.Offer]);
@@ -105,7 +105,7 @@ internal sealed class FoundCommitDownloader(
     }
 
     private static AddModelRequest Describe(
-        AddModelRequest request, NameQuery query, CollectedCommit collected, CommitOffers offers)
+        AddModelRequest request, NameQuery query, CollectedCommit collected, OfferJournal offers)
     {
         var (revision, extent) = offers.ChooseRevision(query.Commit, collected.Coverage);
         return request with

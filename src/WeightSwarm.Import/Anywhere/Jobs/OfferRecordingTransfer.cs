@@ -4,24 +4,25 @@ using WeightSwarm.Platform.Disks;
 namespace WeightSwarm.Import.Anywhere.Jobs;
 
 /// <summary>Records which copies send data, and which send a file that is not kept in the commit's folder.</summary>
-internal sealed class OfferRecordingTransfer(ICopyTransfer inner, CommitOffers offers, string folder) : ICopyTransfer
+/// <remarks>The downloader's result would come too late: a restart or a pause ends a download without one.</remarks>
+internal sealed class OfferRecordingTransfer(ICopyTransfer inner, OfferJournal offers, string folder) : ICopyTransfer
 {
     public Task RunAsync(CopyRequest request, CancellationToken cancellation)
     {
-        var offer = CommitOffer.From(request.Copy);
+        var offer = SavedOffer.From(request.Copy);
         offers.Record([offer]);
         var observed = request with
         {
             Report = status =>
             {
-                if (status.ReceivedBytes > 0) offers.Record([offer with { State = OfferState.HasSent }]);
+                if (status.ReceivedBytes > 0) offers.Record([offer with { State = OfferTrust.HasSent }]);
                 request.Report(status);
             },
             OnArrived = async (file, root, ended) =>
             {
                 await request.OnArrived(file, root, ended);
                 if (!DiskFiles.FileExists(Path.Combine(folder, file.Path)))
-                    offers.Record([offer with { State = OfferState.Refuted }]);
+                    offers.Record([offer with { State = OfferTrust.Refuted }]);
             },
         };
         return inner.RunAsync(observed, cancellation);

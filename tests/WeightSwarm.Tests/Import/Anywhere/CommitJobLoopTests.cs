@@ -21,7 +21,7 @@ public sealed class CommitJobLoopTests : IDisposable
     public async Task Run_AfterARestart_WaitsOnlyForAHolderThatMayStillSend(string state, bool answers, bool waits)
     {
         var (part, whole) = (_commit.CreateCopy(1, "a.bin"), _commit.CreateCopy(2, "a.bin", "b.bin"));
-        new CommitOffers(OffersPath).Record([CommitOffer.From(whole) with { State = Enum.Parse<OfferState>(state) }]);
+        new OfferJournal(OffersPath).Record([SavedOffer.From(whole) with { State = Enum.Parse<OfferTrust>(state) }]);
         List<FoundCopy> online = answers ? [part, whole] : [part];
         var loop = CreateLoop(online, _ => part);
 
@@ -30,10 +30,27 @@ public sealed class CommitJobLoopTests : IDisposable
         Assert.Equal(waits ? "waits for b.bin" : null, error?.Message);
     }
 
+    [Theory]
+    [InlineData("README.md", 0, true)]
+    [InlineData("README.md", 2, false)]
+    [InlineData("b.bin", 29 * 24, true)]
+    [InlineData("b.bin", 31 * 24, false)]
+    public async Task Run_SenderLeftBeforeARestart_WaitsLongerForWeights(string path, int hours, bool waits)
+    {
+        var (part, journal) = (_commit.CreateCopy(1, "a.bin"), new OfferJournal(OffersPath));
+        journal.Record([SavedOffer.From(_commit.CreateCopy(2, path)) with { State = OfferTrust.HasSent }]);
+        _ = journal.RecordWait(files: 1, hasAdvanced: false, TimeProvider.System.GetUtcNow().AddHours(-hours));
+        var loop = CreateLoop([part], _ => part);
+
+        var error = await Record.ExceptionAsync(() => loop.RunAsync([part], CancellationToken.None));
+
+        Assert.Equal(waits ? $"waits for {path}" : null, error?.Message);
+    }
+
     [Fact]
     public async Task Run_AnotherHolderAppears_DownloadsAgain()
     {
-        new CommitOffers(OffersPath).Record([CommitOffer.From(_commit.CreateCopy(2, "b.bin"))]);
+        new OfferJournal(OffersPath).Record([SavedOffer.From(_commit.CreateCopy(2, "b.bin"))]);
         var loop = CreateLoop([_commit.CreateCopy(3, "a.bin", "b.bin")], copies => copies[0]);
 
         var collected = await loop.RunAsync([_commit.CreateCopy(1, "a.bin")], CancellationToken.None);
@@ -44,7 +61,7 @@ public sealed class CommitJobLoopTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     private CommitJobLoop CreateLoop(List<FoundCopy> online, Func<List<FoundCopy>, FoundCopy> chooseSender) =>
-        new(new CommitOffers(OffersPath), TimeProvider.System)
+        new(new OfferJournal(OffersPath), TimeProvider.System)
         {
             Search = _ => Task.FromResult(online),
             Download = (copies, _) => Task.FromResult(Collect(chooseSender(copies))),

@@ -38,7 +38,7 @@ public sealed class EarlierFoundDownloadTests : IDisposable
         Assert.Equal($"{Hash256.Compute(Encoding.UTF8.GetBytes($"{job.Source} {job.Revision}"))}"[..40], job.FolderKey);
         Assert.Equal($"{_commit.Query}", $"{earlier.Search.ToQuery(job.Revision)}");
         Assert.Empty(earlier.Search.Files);
-        Assert.Equal(CommitOffer.From(copy).Key, earlier.Offer.Key);
+        Assert.Equal(SavedOffer.From(copy).Key, earlier.Offer.Key);
         Assert.Equal(("aaaa", "bb.."), (ReadOnlyFile(target), ReadOnlyFile(staging)));
     }
 

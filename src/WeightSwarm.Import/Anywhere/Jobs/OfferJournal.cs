@@ -10,7 +10,7 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Anywhere.Jobs;
 
 /// <summary>A job's experience of a copy. The values are stored, and a copy's state only rises.</summary>
-internal enum OfferState
+internal enum OfferTrust
 {
     Listed,
     HasSent,
@@ -23,15 +23,15 @@ internal enum OfferState
 /// <param name="HasPlainRevision">Whether exactly these files are catalogued under the commit without a suffix.</param>
 /// <param name="Licence">The holder's unchecked claim.</param>
 /// <param name="State">The experience so far.</param>
-internal sealed record CommitOffer(string Key, string[] Paths, bool HasPlainRevision, string Licence, OfferState State)
+internal sealed record SavedOffer(string Key, string[] Paths, bool HasPlainRevision, string Licence, OfferTrust State)
 {
     public static string GetKey(string torrent, IEnumerable<ManifestFile> files) =>
         $"{torrent} {Manifest.FromFiles(files).Hash}";
 
-    public static CommitOffer From(FoundCopy copy) => new(
+    public static SavedOffer From(FoundCopy copy) => new(
         GetKey($"{copy.Commit.ModelId}", copy.Coverage.Files), [.. copy.Coverage.Files.Select(file => file.Path)],
         ModelName.IsCommit(copy.Commit.Revision) && copy.Coverage.Files.Length == copy.Commit.Files,
-        copy.Commit.Entry.Licence, OfferState.Listed);
+        copy.Commit.Entry.Licence, OfferTrust.Listed);
 }
 
 /// <summary>
@@ -39,42 +39,57 @@ internal sealed record CommitOffer(string Key, string[] Paths, bool HasPlainRevi
 /// Thread-safe.
 /// </summary>
 /// <param name="path">The file that stores them; null to keep them only in memory.</param>
-internal sealed class CommitOffers(string? path)
+internal sealed class OfferJournal(string? path)
 {
     private const int MaxOffers = 32;
 
     private readonly Lock _lock = new();
     private readonly string? _path = path;
-    private volatile CommitOffer[] _offers = Read(path);
+    private volatile OfferJournalFile _saved = Read(path) ?? new([], 0, null);
 
     /// <summary>The first valid licence that an unrefuted holder claims, preferring senders; may be empty.</summary>
     public string Licence =>
         Unrefuted.Select(offer => ParseLicence(offer.Licence)).FirstOrDefault(id => id.Length > 0) ?? "";
 
-    private IEnumerable<CommitOffer> Unrefuted => _offers.Where(offer => offer.State != OfferState.Refuted);
+    private IEnumerable<SavedOffer> Unrefuted => _saved.Offers.Where(offer => offer.State != OfferTrust.Refuted);
 
     /// <summary>Adds offers or raises their states. Writes to the disk only if that changes anything.</summary>
-    public void Record(IEnumerable<CommitOffer> offers)
+    public void Record(IEnumerable<SavedOffer> offers)
     {
         lock (_lock)
         {
-            var merged = _offers.Concat(offers).OrderByDescending(offer => offer.State).DistinctBy(offer => offer.Key);
+            var merged = _saved.Offers.Concat(offers).OrderByDescending(offer => offer.State)
+                .DistinctBy(offer => offer.Key);
             // Liars must not displace a holder that has sent data.
-            Save([.. merged.OrderByDescending(offer => offer.State == OfferState.HasSent).Take(MaxOffers)]);
+            var kept = merged.OrderByDescending(offer => offer.State == OfferTrust.HasSent).Take(MaxOffers).ToArray();
+            if (!kept.SequenceEqual(_saved.Offers)) Save(_saved with { Offers = kept });
+        }
+    }
+
+    /// <summary>Returns when the wait began. It begins again if the job has more files, or has advanced.</summary>
+    public DateTimeOffset RecordWait(int files, bool hasAdvanced, DateTimeOffset now)
+    {
+        lock (_lock)
+        {
+            var isSameWait = !hasAdvanced && files <= _saved.Files;
+            if (isSameWait && _saved.WaitingSince is { } since && since <= now) return since;
+            Save(_saved with { Files = files, WaitingSince = now });
+            return now;
         }
     }
 
     public void Clear()
     {
-        lock (_lock) Save([]);
+        lock (_lock) Save(new([], 0, null));
     }
 
-    public bool IsRefuted(string key) => _offers.Any(offer => offer.Key == key && offer.State == OfferState.Refuted);
+    public bool IsRefuted(string key) =>
+        _saved.Offers.Any(offer => offer.Key == key && offer.State == OfferTrust.Refuted);
 
     /// <summary>Lists the missing files of copies that have sent data, or that are absent by their key.</summary>
     public HashSet<string> ListAwaited(IEnumerable<string> arrived, Func<string, bool> isAbsent) =>
     [
-        .. Unrefuted.Where(offer => offer.State == OfferState.HasSent || isAbsent(offer.Key))
+        .. Unrefuted.Where(offer => offer.State == OfferTrust.HasSent || isAbsent(offer.Key))
             .SelectMany(offer => offer.Paths).Except(arrived),
     ];
 
@@ -90,28 +105,27 @@ internal sealed class CommitOffers(string? path)
             : (CommitSubsetRevisionName.GetRevision(commit, paths), ModelFileSetCompleteness.Selection);
     }
 
-    private void Save(CommitOffer[] offers)
+    private void Save(OfferJournalFile next)
     {
-        if (offers.SequenceEqual(_offers)) return;
         if (_path is not null)
         {
-            var json = JsonSerializer.SerializeToUtf8Bytes(offers, CommitOfferJsonContext.Default.CommitOfferArray);
+            var json = JsonSerializer.SerializeToUtf8Bytes(next, OfferJournalJsonContext.Default.OfferJournalFile);
             DiskFiles.WriteAtomically(_path, json, UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
         }
-        _offers = offers;
+        _saved = next;
     }
 
-    private static CommitOffer[] Read(string? file)
+    private static OfferJournalFile? Read(string? file)
     {
-        if (file is null || !DiskFiles.FileExists(file)) return [];
+        if (file is null || !DiskFiles.FileExists(file)) return null;
         try
         {
             var json = DiskFiles.ReadAllBytes(file);
-            return JsonSerializer.Deserialize(json, CommitOfferJsonContext.Default.CommitOfferArray) ?? [];
+            return JsonSerializer.Deserialize(json, OfferJournalJsonContext.Default.OfferJournalFile);
         }
         catch (JsonException)
         {
-            return [];
+            return null;
         }
     }
 
@@ -128,5 +142,8 @@ internal sealed class CommitOffers(string? path)
     }
 }
 
-[JsonSerializable(typeof(CommitOffer[]))]
-internal sealed partial class CommitOfferJsonContext : JsonSerializerContext;
+/// <summary>The stored journal. <c>Files</c> had arrived when the wait began.</summary>
+internal sealed record OfferJournalFile(SavedOffer[] Offers, int Files, DateTimeOffset? WaitingSince);
+
+[JsonSerializable(typeof(OfferJournalFile))]
+internal sealed partial class OfferJournalJsonContext : JsonSerializerContext;
