@@ -38,6 +38,9 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     /// <summary>The requested files that were found nowhere; null if there are none.</summary>
     public CommitShortfall? Shortfall { get; internal set; }
 
+    /// <summary>Whether the job has waited for a holder since data last arrived. Not persisted.</summary>
+    internal bool IsWaitingForHolder { get; set; }
+
     /// <summary>Whether the owner has told the job not to wait for absent holders. Not persisted.</summary>
     internal bool SkipsAbsentHolders { get; set; }
 

@@ -216,7 +216,7 @@ public sealed partial class DownloadJobManager(
     private void Repeat(DownloadJob job, FoundCommitJob repeated)
     {
         if (job.Stored is not FoundCommitJob stored) return;
-        var isWaiting = job.Progress.Current.WaitReason.Length > 0;
+        var isWaiting = job.IsWaitingForHolder;
         var licence = repeated.Licence.Length > 0 ? repeated.Licence : stored.Licence;
         job.Stored = stored with { Search = repeated.Search, Licence = licence };
         store.Save(job.Stored);
@@ -292,6 +292,9 @@ public sealed partial class DownloadJobManager(
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
         var added = job.Added = await runner.RunAsync(job, cancellation);
+        // The planned size was that of the files on offer.
+        if (job.Stored is FoundCommitJob)
+            lock (_lock) job.Stored = job.Stored with { Bytes = added.Commit.Bytes };
         SaveResult(job, stored => stored is TorrentJob
             ? stored with { Revision = added.Commit.Revision, Problem = job.Shortfall?.Note ?? "" } : stored);
         LogAdded(job.Stored.Model, job.Stored.Source);

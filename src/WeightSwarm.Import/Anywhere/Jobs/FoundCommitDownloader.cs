@@ -51,6 +51,15 @@ internal sealed class FoundCommitDownloader(
         };
         var collected = job.SkipsAbsentHolders
             ? await DownloadOnceAsync(copies, cancellation) : await loop.RunAsync(copies, cancellation);
+        job.IsWaitingForHolder = false;
+        if (LacksAllWeights(query, collected.Coverage))
+        {
+            offers.Clear();
+            throw new CommandException(
+                CommandExitCode.Incomplete, ErrorCode.Incomplete,
+                $"no weights of {query.Repository} have arrived in full, so nothing was published: the download " +
+                $"{MissingFiles.DescribeLack(query, collected.Coverage)}. Run the same command later to resume");
+        }
         target.DeleteOthers(collected.Files);
         job.Shortfall = AnywhereAddPlan.FindShortfall(query, collected.Coverage);
         return Describe(attempt.CreateAddRequest(target.Folder), query, collected, offers);
@@ -103,6 +112,11 @@ internal sealed class FoundCommitDownloader(
             .RunAsync(copies.Where(copy => copy.IsHeld).SelectMany(copy => copy.Coverage.Files), cancellation);
         return proofs;
     }
+
+    // Publishing would preserve no model, and would delete the unfinished weights.
+    private static bool LacksAllWeights(NameQuery query, CommitCoverage coverage) =>
+        !DatasetName.IsDataset(query.Repository) && coverage.MissingWanted.Any(ModelFileNames.IsWeightsName)
+        && !coverage.Files.Any(file => ModelFileNames.MayBeWeights(file.Path));
 
     private static AddModelRequest Describe(
         AddModelRequest request, NameQuery query, CollectedCommit collected, OfferJournal offers)

@@ -64,6 +64,7 @@ internal sealed class JobCommitTarget(DownloadAttempt attempt) : ICommitTarget
         var phase = progress.Phase == CommitPhase.Verifying ? AddPhase.Checking : AddPhase.Downloading;
         attempt.Job.Progress.Set(phase, progress.Bytes, progress.TotalBytes);
         if (progress.Phase == CommitPhase.Waiting) ReportWaiting(progress.File);
+        else if (progress.BytesPerSecond > 0) attempt.Job.IsWaitingForHolder = false;
         if (progress.Phase == CommitPhase.Fetching && attempt.Reservations is [var reservation])
             reservation.ReportWritten(reservation.Bytes - (_expectedBytes - progress.Bytes));
     }
@@ -72,9 +73,10 @@ internal sealed class JobCommitTarget(DownloadAttempt attempt) : ICommitTarget
     public void ReportWaiting(string file)
     {
         var subject = file.Length > 0 ? $"'{PlainText.Sanitise(file)}'" : "the rest";
-        attempt.Job.Progress.SetWaiting(
-            $"searching for a holder that sends {subject}; to add only what is available, repeat the command with " +
-            "--force");
+        var advice = attempt.Job.SkipsAbsentHolders
+            ? "" : "; to add only what is available, repeat the command with --force";
+        attempt.Job.IsWaitingForHolder = true;
+        attempt.Job.Progress.SetWaiting($"searching for a holder that sends {subject}{advice}");
     }
 
     /// <summary>Deletes all but the proved files, because the whole folder is published.</summary>
