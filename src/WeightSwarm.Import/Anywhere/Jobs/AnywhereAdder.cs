@@ -16,6 +16,8 @@ public sealed class AnywhereAdder(
     CommitSearches searches, PreservedCommits preserved, DownloadJobManager jobs, CatalogueService catalogue,
     SwarmHandle swarm)
 {
+    private const long SmallFilesBytes = 16 << 20;
+
     /// <summary>Describes the files that would be added, or this network's commit if it has them already.</summary>
     public async Task<AnywhereAddPlan> PreviewAsync(NameQuery query, AddOptions options, CancellationToken cancellation)
     {
@@ -68,7 +70,7 @@ public sealed class AnywhereAdder(
         searches.HandOver(stored, plan.Copies);
         try
         {
-            var job = await jobs.StartAsync(download, lookup: null, cancellation);
+            var job = await StartAsync(download, plan.ProvedBytes, cancellation);
             await watch(job);
             return (job, null, job.Shortfall);
         }
@@ -95,6 +97,22 @@ public sealed class AnywhereAdder(
             Licence = options.ParseLicence(),
             Bytes = plan.Bytes,
         };
+    }
+
+    private async Task<DownloadJob> StartAsync(DownloadPlan download, long provedBytes, CancellationToken cancellation)
+    {
+        var plausible = provedBytes + SmallFilesBytes;
+        try
+        {
+            return await jobs.StartAsync(download, lookup: null, cancellation);
+        }
+        catch (CommandException e)
+            when (e.Code == ErrorCode.NoRoom && provedBytes > 0 && plausible < download.Job.Bytes)
+        {
+            // A liar's sizes for lost files must not keep out the weights. Each transfer checks its own room.
+            var smaller = download with { Job = download.Job with { Bytes = plausible } };
+            return await jobs.StartAsync(smaller, lookup: null, cancellation);
+        }
     }
 
     /// <summary>Finds a running or failed job for the same files. An older version's has only a revision.</summary>
