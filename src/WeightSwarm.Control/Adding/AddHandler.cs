@@ -64,6 +64,10 @@ public sealed class AddHandler(
             result = await replies.MapDownloadAsync(job, known, options, [], cancellation);
             if (shortfall is not null)
             {
+                if (!request.FromAnywhere.ReadsMissing)
+                    throw new CommandException(
+                        CommandExitCode.Incomplete, ErrorCode.Incomplete,
+                        $"the available files were added; {shortfall.Note}");
                 result.Missing.AddRange(shortfall.Paths);
                 result.CanLoad = shortfall.CanLoad;
                 result.Notes.Add(shortfall.Note);

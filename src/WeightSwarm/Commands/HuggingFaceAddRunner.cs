@@ -245,7 +245,12 @@ internal static class HuggingFaceAddRunner
             return new AddRequest(options.Request)
             {
                 Path = model,
-                FromAnywhere = new() { Model = model, Files = { CommonOptions.SelectFiles(model, options.Files) } },
+                FromAnywhere = new()
+                {
+                    Model = model,
+                    Files = { CommonOptions.SelectFiles(model, options.Files) },
+                    ReadsMissing = true,
+                },
             };
         var isTorrent = TorrentArgument.IsTorrent(model);
         var request = options.Request;
