@@ -93,8 +93,8 @@ public static partial class GgufQuantisationSelector
     public static bool IsProjector(string path) =>
         IsGguf(path) && path.Contains("mmproj", StringComparison.OrdinalIgnoreCase);
 
-    // Calibration data. Weights that were made with it also name their quantisation.
-    private static bool IsImportanceMatrix(string path) =>
+    /// <summary>Whether a path is that of calibration data. Weights made with it also name a quantisation.</summary>
+    public static bool IsImportanceMatrix(string path) =>
         ModelPath.GetFileName(path).Contains("imatrix", StringComparison.OrdinalIgnoreCase)
         && !QuantisationRegex().IsMatch(path);
 

@@ -22,6 +22,10 @@ public static class ModelFileNames
     public static bool IsCodeName(string path) => GetExtension(path) is ".py" or ".pyc" or ".pyd" or ".so" or ".dll"
         or ".dylib" or ".exe" or ".sh" or ".bat" or ".cmd" or ".ps1" or ".jar" or ".whl" or ".llamafile";
 
+    /// <summary>Whether the name indicates a document, picture or log, which only people read.</summary>
+    public static bool IsDocumentationName(string path) => GetExtension(path) is ".md" or ".pdf" or ".html" or ".png"
+        or ".jpg" or ".jpeg" or ".gif" or ".svg" or ".webp" or ".mp4" or ".ipynb" or ".log";
+
     /// <summary>Whether loaders treat a file with this name as containing pickles.</summary>
     public static bool IsPickledName(string path) =>
         IsPickleExtension(GetExtension(path)) || GetExtension(path) == ".nemo";
@@ -48,8 +52,8 @@ public static class ModelFileNames
         var extension = GetExtension(path);
         var isAmbiguous = extension == ".model" && !IsSideFile(path);
         if (IsConfigOrScriptName(path) && !isAmbiguous) return false;
-        var hasOtherExtension = extension is ".md" or ".txt" or ".pdf" or ".html" or ".png" or ".jpg" or ".jpeg"
-            or ".gif" or ".svg" or ".webp" or ".mp4" or ".jinja" or ".ipynb" or ".sh" or ".log" or ".csv" or ".parquet";
+        var hasOtherExtension = IsDocumentationName(path)
+            || extension is ".txt" or ".jinja" or ".sh" or ".csv" or ".parquet";
         var hasOtherName = ModelPath.GetFileName(path).ToLowerInvariant()
             is ['.', ..] or "license" or "licence" or "notice" or "cal_data.safetensors" or "hidden_states.safetensors";
         return !hasOtherExtension && !hasOtherName && !ChecksumListParser.IsList(path);

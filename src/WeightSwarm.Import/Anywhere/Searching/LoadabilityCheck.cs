@@ -30,8 +30,9 @@ internal sealed class LoadabilityCheck
         ["tokenizer.json", "tokenizer.model", "vocab.json", "vocab.txt", "spiece.model", "tekken.json"];
 
     private readonly IReadOnlyList<string> _absent;
-    private readonly bool _isDataset, _hasProjector;
-    private readonly HashSet<string> _present, _weightFolders, _series, _shardIndexes, _wholeGgufModels;
+    private readonly bool _isDataset, _hasProjector, _hasExport, _isPipeline;
+    private readonly HashSet<string> _present, _weightFolders, _series, _shardIndexes, _wholeGgufModels, _sets,
+        _wholeVariants;
     private readonly Dictionary<string, bool> _duplicateSets = [];
 
     public LoadabilityCheck(IReadOnlyList<string> present, IReadOnlyList<string> absent, bool isDataset)
@@ -39,14 +40,19 @@ internal sealed class LoadabilityCheck
         (_absent, _isDataset) = (absent, isDataset);
         var weights = present.Where(IsMainWeights).ToList();
         var brokenSets = absent.Select(ModelFileNames.GetSetKey).ToHashSet();
-        var wholeGgufs = GgufQuantisationSelector.ListWeights(present)
-            .Where(path => !brokenSets.Contains(ModelFileNames.GetSetKey(path)));
+        var wholeGgufs = GgufQuantisationSelector.ListWeights(present).Where(IsWhole);
         _present = [.. present];
         _weightFolders = [.. weights.Select(ModelPath.GetFolder)];
         _series = [.. weights.Select(RemoveDigits)];
         _shardIndexes = [.. weights.Select(GetIndex)];
         _wholeGgufModels = [.. wholeGgufs.Select(GetGgufModel)];
         _hasProjector = present.Any(GgufQuantisationSelector.IsProjector);
+        _sets = [.. weights.Select(ModelFileNames.GetSetKey)];
+        _wholeVariants = [.. weights.Where(IsHalfPrecision).Where(IsWhole).Select(GetComponent)];
+        _hasExport = _wholeGgufModels.Count > 0 || _weightFolders.Any(ModelFileNames.IsAlternativeFormatFolder);
+        _isPipeline = _present.Contains("model_index.json") && _weightFolders.Count > 0 && !_weightFolders.Contains("");
+
+        bool IsWhole(string path) => !brokenSets.Contains(ModelFileNames.GetSetKey(path));
     }
 
     public Loadability Judge() => _absent.Select(JudgeWithout).DefaultIfEmpty(Loadability.Yes).Max();
@@ -58,8 +64,12 @@ internal sealed class LoadabilityCheck
         // Any kind of file may be data.
         if (_isDataset) return Loadability.Unknown;
         if (_weightFolders.Count > 0 && IsDispensable(path)) return Loadability.Yes;
-        var isExport = ModelFileNames.IsAlternativeFormatFolder(path);
-        if (isExport && IsDuplicate(path.Split('/')[0] + "/")) return Loadability.Yes;
+        if (_wholeGgufModels.Count > 0 && IsDispensableForGguf(path)) return Loadability.Yes;
+        if (IsOtherVocabulary(path)) return Loadability.Yes;
+        var top = path.Split('/')[0];
+        if (!Path.HasExtension(top) && IsDuplicate($"{top}/")) return Loadability.Yes;
+        var isComponent = path is "unet" or "transformer" or "vae" or "text_encoder" or "tokenizer" or "scheduler";
+        if (_isPipeline && isComponent) return Loadability.No;
         if (ModelFileNames.ClassifyByName(path) == ModelFileKind.ShardIndex) return JudgeWithoutIndex(path);
         if (ModelFileNames.IsWeightsName(path)) return JudgeWithoutWeights(path);
         // A GGUF file contains its configuration and tokenizer.
@@ -83,8 +93,12 @@ internal sealed class LoadabilityCheck
         // Loaders prefer an index of safetensors to any other format, even if its shards are absent.
         if (extension == ".safetensors" && _present.Contains(GetIndex(path))) return Loadability.No;
         if (IsDuplicate(path)) return Loadability.Yes;
+        // Diffusers reads one variant in each component's folder, and no single-file checkpoint.
+        var isReplaced = _wholeVariants.Contains(GetComponent(path)) || (_isPipeline && folder.Length == 0);
+        if (isReplaced && !_sets.Contains(ModelFileNames.GetSetKey(path))) return Loadability.Yes;
         if (!IsMainWeights(path)) return Loadability.Unknown;
-        var leavesComponentEmpty = !_weightFolders.Contains(folder) && _present.Contains($"{folder}config.json");
+        var leavesComponentEmpty = !_hasExport && !_weightFolders.Contains(folder)
+            && _present.Contains($"{folder}config.json");
         var isNeeded = _weightFolders.Count == 0 || leavesComponentEmpty || _series.Contains(RemoveDigits(path));
         return isNeeded ? Loadability.No : Loadability.Unknown;
     }
@@ -108,10 +122,44 @@ internal sealed class LoadabilityCheck
         return isModelCode || ModelFileNames.ClassifyByName(path) == ModelFileKind.Config;
     }
 
-    private static bool IsDispensable(string path) =>
-        ModelFileNames.GetExtension(path) is ".md" or ".pdf" or ".png" or ".jpg" or ".jpeg" or ".gif" or ".svg"
-            or ".webp" or ".mp4" or ".ipynb"
-        || path is "generation_config.json" or "training_args.bin" or "trainer_state.json";
+    private bool IsOtherVocabulary(string path)
+    {
+        var name = ModelPath.GetFileName(path);
+        var isVocabulary = _vocabularies.Contains(name) || name == "merges.txt"
+            || name.StartsWith("tokenizer.model.v", StringComparison.Ordinal);
+        return isVocabulary && _present.Contains($"{ModelPath.GetFolder(path)}tokenizer.json");
+    }
+
+    private bool IsDispensable(string path) => path switch
+    {
+        "generation_config.json" or "training_args.bin" or "trainer_state.json" or "all_results.json"
+            or "eval_results.json" or "train_results.json" => true,
+        "images" or "imgs" or "figures" or "docs" or "examples" or "runs" or ".eval_results" => true,
+        // TensorFlow keeps vocabularies there.
+        "assets" => !_present.Contains("saved_model.pb"),
+        // The configuration of consolidated weights.
+        "params.json" => _present.Contains("config.json") && IsDuplicate("consolidated.pth"),
+        _ => ModelFileNames.IsDocumentationName(path),
+    };
+
+    private bool IsDispensableForGguf(string path)
+    {
+        if (path is "config.json" or "template" or "params" or "system") return true;
+        if (GgufQuantisationSelector.IsImportanceMatrix(path)) return true;
+        // Large quantisations have a folder each, named Q8_0 or MODEL-Q8_0.
+        return GetGgufModel($"m-{path}.gguf") == "m-*" || _wholeGgufModels.Contains(GetGgufModel($"{path}.gguf"));
+    }
+
+    private static bool IsHalfPrecision(string path) =>
+        ModelPath.GetFileName(path).Split('.', '-') is [_, "fp16" or "bf16", .., "safetensors" or "bin"];
+
+    /// <summary>Removes the format, variant and shard number.</summary>
+    private static string GetComponent(string path)
+    {
+        var words = ModelPath.GetFileName(path).Split('.', '-')[0].Split('_');
+        var isConventional = words is ["model"] or [.., "pytorch" or "flax" or "openvino", "model"];
+        return isConventional ? ModelPath.GetFolder(path) : path;
+    }
 
     private static bool IsMainWeights(string path) => ModelFileNames.IsWeightsName(path)
         && (!ModelFileNames.IsSideFile(path) || path.StartsWith("adapter_model.", StringComparison.Ordinal));
@@ -124,6 +172,7 @@ internal sealed class LoadabilityCheck
     /// <summary>Removes the quantisation and shard number. One repository may have several models.</summary>
     private static string GetGgufModel(string path)
     {
+        path = path.Replace("fp16", "f16", StringComparison.OrdinalIgnoreCase);
         var name = Path.GetFileNameWithoutExtension(path);
         if (ShardFileName.Parse(path) is not null) name = string.Join('-', name.Split('-').SkipLast(3));
         var tag = GgufQuantisationSelector.ListTags([path]).FirstOrDefault("");
