@@ -25,7 +25,10 @@ internal static class CollectedCommitMapper
         if (coverage.MissingWanted.IsEmpty) return result;
         result.Missing.Add(coverage.MissingWanted.Select(PlainText.Sanitise));
         result.CanLoad = MissingFiles.Judge(query, coverage).ToName();
-        result.Problem = MissingFiles.Describe(query, coverage);
+        var wasMoreOffered = collected.Found.Files.Length > coverage.Files.Length;
+        result.Problem = wasMoreOffered
+            ? $"only part of the commit has arrived: it {MissingFiles.DescribeLack(query, coverage)}"
+            : MissingFiles.Describe(query, coverage);
         return result;
     }
 
@@ -38,6 +41,12 @@ internal static class CollectedCommitMapper
             yield return PlainText.Sanitise($"{hazard.Label}: '{hazard.File}' {hazard.Reason}");
         foreach (var error in found.Errors.Take(1))
             yield return PlainText.Sanitise($"broken: '{error.File}': {error.Message}");
+        var unproved = collected.Coverage.MissingWanted
+            .Where(path => ModelPath.Validate(path) is null && Path.Exists(Path.Combine(folder, path)))
+            .Select(PlainText.Sanitise).ToList();
+        if (unproved.Count > 0)
+            yield return "already in the folder, but not proved to match the commit, so counted as missing: " +
+                SentenceFormatter.JoinFirst(unproved);
         if (!collected.Coverage.MissingWanted.IsEmpty || collected.Found.Missing.IsEmpty) yield break;
         var names = collected.Found.Missing.Select(PlainText.Sanitise).ToList();
         yield return $"only part of the commit was found: it lacks {SentenceFormatter.JoinFirst(names)}";

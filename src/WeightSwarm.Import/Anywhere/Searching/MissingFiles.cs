@@ -58,11 +58,11 @@ public static class MissingFiles
             return new CommandException(
                 CommandExitCode.NotFound, ErrorCode.NoSuchFile,
                 $"no file of {query} matches {string.Join(" or ", query.Globs.Select(glob => $"'{glob.Pattern}'"))}; " +
-                "correct the pattern, or leave out --files");
+                $"the copies have {PlainText.Sanitise(SentenceFormatter.JoinFirst(found.Paths, MaxNamed))}");
         var missing = PlainText.Sanitise(SentenceFormatter.JoinFirst(found.MissingWanted));
         return new CommandException(
             CommandExitCode.Incomplete, ErrorCode.Incomplete,
             $"only part of {query} was found: every copy lacks {missing}. " +
-            "Try again later, or leave out --files to take what there is");
+            $"Try again later; `{query.FindCommand}` prints the command that gets the other files");
     }
 }
