@@ -46,14 +46,13 @@ public static class RestoreFromAnywhereHandler
             throw new CommandException(
                 CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
                 $"the files in {folder} no longer match {query}: {PlainText.Sanitise(proof.Problem)}");
-        var missing = collected.Coverage.MissingWanted;
-        earlier.Discard(collected.Copies.Select(copy => copy.Commit.ModelId), missing);
-        var created = target.Finish(isComplete: missing.IsEmpty);
+        earlier.Discard(collected.Copies.Select(copy => copy.Commit.ModelId), collected.Coverage.Missing);
+        var created = target.Finish(collected.Coverage);
         var outcome = new RestoreOutcome(collected.Files.Length, collected.Files.Sum(file => file.Bytes))
         {
             FetchedBytes = collected.FetchedBytes,
             Kept = collected.Files.Length - collected.Created.Length,
-            Created = [.. collected.Files.Select(file => file.Path).Intersect(created)],
+            Created = [.. created],
             Proof = proof,
         };
         return CollectedCommitMapper.Map(query, collected, folder, outcome);

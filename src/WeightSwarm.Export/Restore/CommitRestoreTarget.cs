@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Anywhere.Collecting;
+using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Storage.Donations;
@@ -72,15 +73,19 @@ public sealed class CommitRestoreTarget : ICommitTarget, IDisposable
     }
 
     /// <summary>
-    /// Deletes the staging folder, unless a missing file can be resumed from it. Returns the paths that this run and
+    /// Deletes the staging folder, unless a later run needs it to get the rest. Returns the paths that this run and
     /// the interrupted ones before it created.
     /// </summary>
-    public IReadOnlyList<string> Finish(bool isComplete)
+    public IReadOnlyList<string> Finish(CommitCoverage restored)
     {
         var created = File.Exists(CreatedList) ? File.ReadAllLines(CreatedList) : [];
         _isFinished = true;
-        if (isComplete || !HasPartialFiles) _staging.Delete();
-        return created;
+        // Every copy can prove the top folder, but a subfolder's proof may vanish with its only holder.
+        var toProveAgain = restored.MissingWanted.IsEmpty ? created.Except(restored.Paths)
+            : created.Concat(restored.Paths);
+        var needsProof = toProveAgain.Any(path => ModelPath.GetFolder(path).Length > 0);
+        if (restored.Missing.IsEmpty || !(HasPartialFiles || needsProof)) _staging.Delete();
+        return [.. restored.Paths.Intersect(created), .. _staging.ListRemainsInCreatedTarget()];
     }
 
     /// <summary>Releases the lock. A run that failed before anything arrived leaves nothing behind.</summary>

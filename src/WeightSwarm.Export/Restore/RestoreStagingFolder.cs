@@ -159,6 +159,18 @@ public sealed class RestoreStagingFolder : IDisposable
         $"{_name}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");
 
+    /// <summary>Lists the relative paths that must change owner with a new target, so that it can be resumed.</summary>
+    internal IEnumerable<string> ListRemainsInCreatedTarget()
+    {
+        if (_isDeleted || !_createdTarget) return [];
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        return Directory.GetFileSystemEntries(Folder, "*", options).Select(path => Path.GetRelativePath(_target, path));
+    }
+
     /// <summary>Deletes the staging folder and releases its lock.</summary>
     public void Delete()
     {

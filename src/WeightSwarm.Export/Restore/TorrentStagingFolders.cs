@@ -18,7 +18,7 @@ public sealed class TorrentStagingFolders(NameQuery query, string target)
 
     /// <summary>Deletes the folders, except those from which an incomplete restore may yet resume a file.</summary>
     /// <param name="torrents">Torrents that are known to have files of the commit.</param>
-    /// <param name="missing">The wanted files and folders that have not arrived.</param>
+    /// <param name="missing">The commit's files and folders that were not restored.</param>
     public void Discard(IEnumerable<Hash256> torrents, IReadOnlyList<string> missing)
     {
         foreach (var torrent in torrents.Union(ListByTorrentName()))

@@ -18,8 +18,9 @@ internal sealed class RestoredFileOwnerChanger(string folder)
     /// <exception cref="IOException">The owner could not be changed.</exception>
     public void TransferOwnership(IReadOnlyList<string> files, uint daemon, uint caller)
     {
-        var folders = files.SelectMany(SymlinkPathResolver.ListParents).Where(parent => parent.Length > 0).Distinct();
-        foreach (var path in files.Concat(folders))
+        var folders = files.SelectMany(SymlinkPathResolver.ListParents).Where(parent => parent.Length > 0);
+        // Contents come first, because a folder's new owner could replace them with links.
+        foreach (var path in files.Union(folders).OrderByDescending(entry => entry.Length))
             FileOwner.Change(Path.Combine(folder, path), daemon, caller);
         foreach (var path in _createdParents) FileOwner.Change(path, daemon, caller);
     }

@@ -1,4 +1,6 @@
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.Anywhere.Searching;
+using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
@@ -24,7 +26,7 @@ public sealed class CommitRestoreTargetTests : IDisposable
         }
         using var second = Open();
 
-        Assert.Equal("config.json", Assert.Single(second.Finish(isComplete: false)));
+        Assert.Equal("config.json", Assert.Single(second.Finish(CreatePart("config.json"))));
         Assert.Single(Directory.GetFileSystemEntries(_folder));
     }
 
@@ -40,6 +42,33 @@ public sealed class CommitRestoreTargetTests : IDisposable
 
         Assert.Equal(other, Assert.Single(Directory.GetDirectories(_folder)));
     }
+
+    [Fact]
+    public void Finish_PartWithASubfolder_KeepsTheProofAndHandsItOver()
+    {
+        var folder = Path.Combine(_folder, "new");
+        using var target = new CommitRestoreTarget(_query, folder, new LinuxVolumeInspector(), _ => { });
+        var proof = Path.Combine(target.StagingFolder, "proof");
+        File.WriteAllText(proof, "trees");
+
+        Assert.Contains(Path.GetRelativePath(folder, proof), target.Finish(CreatePart("unet/config.json")));
+    }
+
+    [Fact]
+    public void Finish_NarrowerSelection_KeepsTheProgressOfOtherFiles()
+    {
+        using var target = Open();
+        var partial = Path.Combine(_folder, "partial");
+        File.WriteAllBytes(partial, new byte[1 << 16]);
+        StagedFiles.Adopt(target.StagingFolder, new("model.bin", 1 << 20, default, default), partial);
+
+        target.Finish(CreatePart("config.json") with { MissingWanted = [] });
+
+        Assert.True(Directory.Exists(target.StagingFolder));
+    }
+
+    private static CommitCoverage CreatePart(string path) =>
+        new(0, ["model.bin"], false) { Paths = [path], MissingWanted = ["model.bin"] };
 
     private CommitRestoreTarget Open() => new(_query, _folder, new LinuxVolumeInspector(), _ => { });
 
