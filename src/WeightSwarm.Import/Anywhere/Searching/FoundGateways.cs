@@ -14,6 +14,9 @@ namespace WeightSwarm.Import.Anywhere.Searching;
 /// </summary>
 public static class FoundGateways
 {
+    // A gateway may be the only source. Its Retry-After grows to minutes for the sake of clients that give up early.
+    private const long MaxBackoffMs = 10_000;
+
     private static readonly OutboundAddressPolicy _public = new(Public: true, Private: false, Loopback: false),
         _nowhere = new(Public: false, Private: false, Loopback: false);
 
@@ -26,7 +29,10 @@ public static class FoundGateways
         foreach (var copy in copies.Where(one => one.Commit.ModelId == content.Entry.ModelId))
             foreach (var gateway in copy.Gateways)
                 if (gateway.GetFolder(content) is { } folder)
-                    yield return new(folder, CreateRouter(gateway, copy.Holder.Address, network), IsOrigin: false);
+                    yield return new(folder, CreateRouter(gateway, copy.Holder.Address, network), IsOrigin: false)
+                    {
+                        MaxBackoffMs = MaxBackoffMs,
+                    };
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using Grpc.Net.Client;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Platform.Runtime;
 
@@ -20,6 +21,7 @@ internal sealed class HolderReader(NameQuery query, FinderClient client, DaemonO
 
     // A holder is asked again by each search and each transfer, and should send its metadata only once.
     private readonly Dictionary<(string Holder, Hash256 Hash), byte[]> _cache = [];
+    private readonly Dictionary<IPEndPoint, IReadOnlyList<GatewayUrl>> _gateways = [];
     private long _cachedBytes;
 
     /// <summary>Adds the copies of the query's commit. Without one, adds the claims and the newest copies.</summary>
@@ -53,7 +55,7 @@ internal sealed class HolderReader(NameQuery query, FinderClient client, DaemonO
         {
             var answer = await client.ListAsync(holder, wanted.Repository, wanted.Commit, cancellation);
             if (answer is not var (entries, seeder)) return false;
-            var gateways = await FoundGateways.SelectAsync(answer, network, time, cancellation);
+            var gateways = await SelectGatewaysAsync(address, answer, cancellation);
             var commits = entries.Select(Rename).ListCommits().Where(
                 one => one.ProofHash is not null && GitCommitProofVerifier.GetCommitId(one.Revision) == wanted.Commit);
             foreach (var commit in commits.Take(FinderProtocol.MaxEntries))
@@ -99,6 +101,20 @@ internal sealed class HolderReader(NameQuery query, FinderClient client, DaemonO
             if (_cache.TryAdd((holder.Target, hash), bytes)) _cachedBytes += bytes.Length;
         }
         return bytes;
+    }
+
+    // The download itself can fill the line so that a probe times out, which must not remove its source.
+    private async Task<IReadOnlyList<GatewayUrl>> SelectGatewaysAsync(
+        IPEndPoint address, FinderListing listing, CancellationToken cancellation)
+    {
+        if (listing.GatewayPort == 0) return [];
+        var selected = await FoundGateways.SelectAsync(listing, network, time, cancellation);
+        lock (_caching)
+        {
+            if (selected.Count == 0) return _gateways.GetValueOrDefault(address, selected);
+            if (_gateways.Count == HolderQueue.MaxAsked) _gateways.Clear();
+            return _gateways[address] = selected;
+        }
     }
 
     /// <summary>Gives an entry the name that the user typed. A holder may only correct its case.</summary>

@@ -30,6 +30,9 @@ internal sealed class ModelOriginState(
     /// <summary>The circuit breaker for this model alone; <see cref="Server"/> has its own.</summary>
     public OriginCircuitBreaker Health { get; } = new();
 
+    /// <inheritdoc cref="SiteWebSeed.MaxBackoffMs"/>
+    public long MaxBackoffMs { get; init; } = long.MaxValue;
+
     public MetainfoFileEntry GetFile(int file) => metadata.Metainfo.Files[file];
 
     /// <summary>

@@ -36,11 +36,12 @@ public sealed class OriginCircuitBreaker
     /// Records a failure at a monotonic time and starts a backoff. The jitter, 0 to 999, keeps nodes that failed
     /// together from retrying together.
     /// </summary>
-    public void RecordFailure(OriginError error, TimingProfile timings, long nowMs, int jitterPerMille)
+    public void RecordFailure(
+        OriginError error, TimingProfile timings, long nowMs, int jitterPerMille, long maxBackoffMs = long.MaxValue)
     {
         lock (_lock)
         {
-            var wait = ComputeBackoffMs(error, _faults, timings);
+            var wait = Math.Min(ComputeBackoffMs(error, _faults, timings), maxBackoffMs);
             wait += wait * jitterPerMille / 4000;
             _faults++;
             // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.

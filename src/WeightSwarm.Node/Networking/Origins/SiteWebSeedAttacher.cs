@@ -8,7 +8,11 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// <param name="Url">The folder of the model's files.</param>
 /// <param name="Router">The site's rules for addresses and proxies, which apply to every server that it names.</param>
 /// <param name="IsOrigin">True for the model's origin, which is asked only if needed; false for a gateway.</param>
-public sealed record SiteWebSeed(OriginUrl Url, OutboundHttpConnector Router, bool IsOrigin);
+public sealed record SiteWebSeed(OriginUrl Url, OutboundHttpConnector Router, bool IsOrigin)
+{
+    /// <summary>Limits the wait after any failure but corrupt data, even if the server asks for more.</summary>
+    public long MaxBackoffMs { get; init; } = long.MaxValue;
+}
 
 /// <summary>
 /// Attaches the gateways and origins that sites name to a temporary engine's torrent, and detaches those that are
@@ -63,6 +67,9 @@ public sealed class SiteWebSeedAttacher(
     {
         if (_servers.TryGetValue($"{seed.Url}", out var known) || _servers.Count == MaxServers) return known;
         var server = origins.GetServer(seed.Url, seed.Router.FindProxy(new Uri($"{seed.Url}")));
-        return _servers[$"{seed.Url}"] = new(content, seed.Url, server, new RestrictedHttpClient(seed.Router));
+        return _servers[$"{seed.Url}"] = new(content, seed.Url, server, new RestrictedHttpClient(seed.Router))
+        {
+            MaxBackoffMs = seed.MaxBackoffMs,
+        };
     }
 }

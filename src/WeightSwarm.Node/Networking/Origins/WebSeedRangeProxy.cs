@@ -72,7 +72,7 @@ internal sealed partial class WebSeedRangeProxy(Func<TimingProfile> timings, Clo
     private void RecordFailure(ModelOriginState model, OriginError error)
     {
         var (health, now) = (error.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
-        health.RecordFailure(error, timings(), now, RandomNumberGenerator.GetInt32(1000));
+        health.RecordFailure(error, timings(), now, RandomNumberGenerator.GetInt32(1000), model.MaxBackoffMs);
         LogDiagnostic(model.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
     }
 

@@ -25,6 +25,14 @@ public sealed class OriginCircuitBreakerTests
                 new OriginError((OriginErrorKind)fault, "x", retryAfterMs), priorFailures, _real));
 
     [Fact]
+    public void MaxBackoff_OverridesRetryAfter()
+    {
+        var health = new OriginCircuitBreaker();
+        health.RecordFailure(new OriginError(OriginErrorKind.Busy, "x", 120_000), _real, Now, 0, maxBackoffMs: 10_000);
+        Assert.Equal(10_000, health.GetRemainingBackoffMs(Now));
+    }
+
+    [Fact]
     public void RecordSuccess_ResetsBackoff()
     {
         var health = new OriginCircuitBreaker();
