@@ -17,10 +17,13 @@ namespace WeightSwarm.Node.Networking.Finding;
 /// </summary>
 public sealed class FinderContentFetcher(
     PeerMetadataFetcher fetcher, ContentAddressedStore store, DeclinedHashMatcher declined, SwarmHandle swarm,
-    ModelSubscriptionTracker subscriptions, IHostApplicationLifetime lifetime, Clock clock)
+    ModelSubscriptionTracker subscriptions, IVolumeInspector volumes, IHostApplicationLifetime lifetime, Clock clock)
 {
     // A fetch holds its content in memory. Files count separately, so that slow ones cannot delay a search.
     private const int MaxFetchesPerKind = 4, MaxAttempts = 2;
+
+    // Fetched files stay. Replicas are deleted below one reserve of free space, and the gateway stops below two.
+    private const int MinFreeReserves = 3;
 
     // A client waits 8 s for a reply.
     private static readonly TimeSpan _callTime = TimeSpan.FromSeconds(4), _retryDelay = TimeSpan.FromSeconds(1);
@@ -93,12 +96,15 @@ public sealed class FinderContentFetcher(
         }
     }
 
+    private bool HasSpaceFor(AttachedContent file) => volumes.GetVolume(store.Folder) is { } volume
+        && volume.FreeBytes - file.MaxBytes >= MinFreeReserves * volume.ReserveBytes;
+
     private async Task RunAsync(Hash256 model, AttachedContent content, FetchLimits limits, CancellationToken stopping)
     {
         using var subscription = subscriptions.Subscribe(model);
         try
         {
-            if (limits != FetchLimits.None) store.RequireSpaceForAttached(content.MaxBytes);
+            if (limits != FetchLimits.None && !HasSpaceFor(content)) return;
             for (var attempt = 0; attempt < MaxAttempts; attempt++)
             {
                 // The subscription may find holders meanwhile. This also limits how often members are asked in vain.
