@@ -86,6 +86,7 @@ internal sealed partial class GatewayHttpServer(
     private Task HandleAsync(HttpContext context)
     {
         clock.ReportActivity();
+        finder.OnRequest(context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress);
         context.Response.OnStarting(() =>
         {
             var headers = context.Response.Headers;

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Finding;
@@ -12,26 +13,43 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// Reports the findable models that no member can send to a stranger. A lone node has no peer to test its ports, and is
 /// left to <see cref="PortDiagnostics"/>.
 /// </summary>
-public sealed class OutsiderReachDiagnostics(FindableSetting findable, LiveSettings settings, DaemonOptions options)
-    : IDiagnosticSource
+public sealed class OutsiderReachDiagnostics(
+    FindableSetting findable, FinderGateway gateway, LiveSettings settings, DaemonOptions options) : IDiagnosticSource
 {
     private const string UsualPort = "6895";
 
     /// <inheritdoc/>
-    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
-        snapshot?.Reach is { } reach && Diagnose(snapshot, reach) is { } note ? [note] : [];
-
-    /// <summary>Returns the note for one model; null if there is none.</summary>
-    public Diagnostic? FindNote(SwarmSnapshot? snapshot, Hash256 model) =>
-        snapshot?.GetReachability(snapshot.Now) is { } reach && reach.View.Find(model) is { } one
-            ? Diagnose(snapshot, reach.WithView(reach.View with { Models = [one] })) : null;
-
-    private Diagnostic? Diagnose(SwarmStatus status, PeerReachability reach)
+    public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
-        if (!findable.IsOn || !reach.Others.Any()) return null;
+        if (!findable.IsOn || snapshot?.Reach is not { } reach || !reach.Others.Any()) return [];
         var outsiders = new OutsiderReach(reach);
-        var names = outsiders.ListUnanswered(status.Nodes).Select(entry => entry.ShortName).Distinct()
-            .Order(StringComparer.Ordinal).ToList();
+        var note = Diagnose(snapshot, reach, outsiders) ?? CheckGateway(snapshot, outsiders);
+        return note is null ? [] : [note];
+    }
+
+    /// <summary>Whether no reachable holder or gateway answers for some findable model.</summary>
+    internal bool HasUnanswered(DiagnosticSnapshot? snapshot) =>
+        findable.IsOn && snapshot?.Reach is { } reach && new OutsiderReach(reach).ListUnanswered(snapshot.Nodes).Any();
+
+    internal static List<string> ListNames(IEnumerable<CatalogueEntry> entries) =>
+        [.. entries.Select(entry => entry.ShortName).Distinct().Order(StringComparer.Ordinal)];
+
+    // Members test only the gossip port, so a firewall in front of the gateway would otherwise go unnoticed.
+    private Diagnostic? CheckGateway(SwarmStatus status, OutsiderReach outsiders)
+    {
+        if (!gateway.IsOn || gateway.HasBeenReached) return null;
+        var count = outsiders.ListNeedingGateway(status.Nodes).Count();
+        return count == 0 ? null : new Diagnostic(
+            DiagnosticKinds.NotFindable with { Brief = "the gateway's port is untested" }, "gateway",
+            $"Strangers need a gateway to get {Plural.Format(count, "model")} by name, and no request from the " +
+            $"internet is known to have reached port {options.GatewayPort} since this node started",
+            "Open that TCP port in the firewall and on any router, or list its reverse proxy in the site that this " +
+            "node keeps published. Any request from outside, even from a browser, then ends this note");
+    }
+
+    private Diagnostic? Diagnose(SwarmStatus status, PeerReachability reach, OutsiderReach outsiders)
+    {
+        var names = ListNames(outsiders.ListUnanswered(status.Nodes));
         if (names.Count == 0) return null;
         var open = outsiders.ListOpenNodes(status.Nodes)
             .OrderBy(node => (status.Nodes[node].FindableGateway, node != status.Self, !reach.IsOnline(node), node))

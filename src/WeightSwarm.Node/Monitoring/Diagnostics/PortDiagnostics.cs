@@ -18,7 +18,7 @@ public sealed class PortDiagnostics(
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         var verdict = GetVerdict(snapshot, snapshot?.Reach);
-        var isHarmless = verdict.State == InboundState.Relayed && !outsiders.Check(snapshot).Any();
+        var isHarmless = verdict.State == InboundState.Relayed && !outsiders.HasUnanswered(snapshot);
         return CheckPorts(verdict, isHarmless) is { } note ? [.. CheckProxy(), note] : CheckProxy();
     }
 
@@ -78,7 +78,7 @@ public sealed class PortDiagnostics(
     internal static Diagnostic? CreateNote(
         InboundVerdict verdict, (int Gossip, int Torrent) local, bool isHarmless = true) => verdict switch
         {
-            { ExcludesOutsiders: true } => CreateOutsiderNote(verdict.PortList),
+            { ExcludesOutsiders: true } => CreateOutsiderNote(verdict),
             { State: InboundState.Relayed } => CreateRelayed(verdict.Ports.Gossip, verdict.Ports.Torrent, isHarmless),
             { State: InboundState.OutgoingOnly } => CreatePortsClosed(
                 verdict.PortList, local,
@@ -90,12 +90,20 @@ public sealed class PortDiagnostics(
             _ => null,
         };
 
-    private static Diagnostic CreateOutsiderNote(string ports) => new(
-        DiagnosticKinds.PortsClosed with { Brief = "outsiders probably cannot connect" }, "",
-        "Outsiders probably cannot connect to this node to download its models: it has only private addresses, " +
-        "the router has mapped no public port, and nobody has connected from the internet since it started",
-        $"Forward the ports {ports} on the router, and open them in this machine's firewall. The first download " +
-        "from outside ends this note");
+    private static Diagnostic CreateOutsiderNote(InboundVerdict verdict)
+    {
+        var names = OutsiderReachDiagnostics.ListNames(verdict.Members?.View.Models.Select(one => one.Entry) ?? []);
+        return new Diagnostic(
+            DiagnosticKinds.PortsClosed with { Brief = "outsiders probably cannot connect" }, "",
+            "Outsiders probably cannot connect to this node to download its models: it has only private addresses, " +
+            "the router has mapped no public port, and nobody has connected from the internet since it started" +
+            (names.Count == 0 ? "" : $". This affects {SentenceFormatter.JoinFirst(names)}"),
+            $"Forward the ports {verdict.PortList} on the router, and open them in this machine's firewall. The " +
+            "first download from outside ends this note")
+        {
+            Items = names,
+        };
+    }
 
     private static string SuggestPublishing(
         bool isHarmless, (int Gossip, int Torrent) outside, (int Gossip, int Torrent) local) =>
