@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Finding;
@@ -38,7 +39,8 @@ public sealed class OutsiderReachDiagnostics(
     private Diagnostic? CheckGateway(SwarmStatus status, OutsiderReach outsiders)
     {
         if (!gateway.IsOn || gateway.HasBeenReached) return null;
-        var count = outsiders.ListNeedingGateway(status.Nodes).Count();
+        var answering = outsiders.ListOpenNodes(status.Nodes).Where(node => !status.Nodes[node].Unfindable).ToHashSet();
+        var count = outsiders.ListShutOut(answering.Contains).Count(entry => entry.FirstCommit.IsProvedPublic());
         return count == 0 ? null : new Diagnostic(
             DiagnosticKinds.NotFindable with { Brief = "the gateway's port is untested" }, "gateway",
             $"Strangers need a gateway to get {Plural.Format(count, "model")} by name, and no request from the " +

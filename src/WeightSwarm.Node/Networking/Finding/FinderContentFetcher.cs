@@ -7,6 +7,7 @@ using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Disks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Finding;
@@ -17,13 +18,13 @@ namespace WeightSwarm.Node.Networking.Finding;
 /// </summary>
 public sealed class FinderContentFetcher(
     PeerMetadataFetcher fetcher, ContentAddressedStore store, DeclinedHashMatcher declined, SwarmHandle swarm,
-    ModelSubscriptionTracker subscriptions, IVolumeInspector volumes, IHostApplicationLifetime lifetime, Clock clock)
+    ModelSubscriptionTracker subscriptions, IHostApplicationLifetime lifetime, Clock clock)
 {
     // A fetch holds its content in memory. Files count separately, so that slow ones cannot delay a search.
     private const int MaxFetchesPerKind = 4, MaxAttempts = 2;
 
-    // Fetched files stay. Replicas are deleted below one reserve of free space, and the gateway stops below two.
-    private const int MinFreeReserves = 3;
+    // Fetched files stay. The gateway's buffer needs two thirds of this free space, and the donated folders a third.
+    private const long MinFreePercent = 6, AmpleFreeBytes = 15L << 30;
 
     // A client waits 8 s for a reply.
     private static readonly TimeSpan _callTime = TimeSpan.FromSeconds(4), _retryDelay = TimeSpan.FromSeconds(1);
@@ -96,8 +97,11 @@ public sealed class FinderContentFetcher(
         }
     }
 
-    private bool HasSpaceFor(AttachedContent file) => volumes.GetVolume(store.Folder) is { } volume
-        && volume.FreeBytes - file.MaxBytes >= MinFreeReserves * volume.ReserveBytes;
+    private bool HasSpaceFor(AttachedContent file)
+    {
+        var (total, free) = Posix.GetSpace(store.Folder);
+        return free - file.MaxBytes >= Math.Min(AmpleFreeBytes, total / 100 * MinFreePercent);
+    }
 
     private async Task RunAsync(Hash256 model, AttachedContent content, FetchLimits limits, CancellationToken stopping)
     {
