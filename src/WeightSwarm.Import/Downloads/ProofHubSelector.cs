@@ -40,6 +40,7 @@ public sealed class ProofHubSelector(
         if (request.Hub is null || result.Proposed || result.Existing
             || List(commit, swarm.RequireCharter().Policy) is not [var first, ..]) return result;
         Adopted.Set();
+        result = result with { IsHubPending = true };
         if (commit.ProofHash is not null) return result;
         return result with { Notes = [.. result.Notes, $"this node will ask {first} for the commit proof"] };
     }
@@ -69,10 +70,11 @@ public sealed class ProofHubSelector(
         if (options.IsLoopbackOnly || !settings.Latest.Get<bool>(SettingTable.WatchOrigins)) yield break;
         var saved = store.Values.AdoptionHub.Get();
         var proxy = ToVariables(saved?.Proxy);
-        yield return new(origin.Hub, Token: "", proxy)
-        {
-            IsFromCatalogue = origin.Hub != $"{HuggingFaceServerUrl.Public}",
-        };
+        var isOtherHub = origin.Hub != $"{HuggingFaceServerUrl.Public}";
+        // A private network announces nothing, and the names in a test network are fictitious.
+        var isRealAndPublic = !swarm.IsPrivate && swarm.Charter?.Policy.Timings == TimingProfile.Real;
+        if (isOtherHub || isRealAndPublic)
+            yield return new(origin.Hub, Token: "", proxy) { IsFromCatalogue = isOtherHub };
         if (!swarm.IsPrivate && FindMirror(saved) is { } mirror) yield return new($"{mirror}", Token: "", proxy);
     }
 

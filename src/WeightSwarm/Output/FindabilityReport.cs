@@ -7,7 +7,7 @@ internal static class FindabilityReport
 {
     public static void Write(TextOutput text, IReadOnlyList<AddResult> results)
     {
-        foreach (var same in results.Where(one => one.Findable is not null).GroupBy(one => one.Findable.State))
+        foreach (var same in results.Where(one => one.Findable is not null).GroupBy(GetReason))
         {
             var (first, others) = (same.First(), same.Count() - 1);
             var line = results.Count == 1 ? first.Findable.Text : $"{first.Model.Name}: {first.Findable.Text}";
@@ -17,4 +17,8 @@ internal static class FindabilityReport
             text.Field("Findable", line);
         }
     }
+
+    // A cache may still get a proof, but a plain folder never does.
+    private static string GetReason(AddResult result) =>
+        result.Findable.State == "no-proof" ? result.Findable.Text : result.Findable.State;
 }

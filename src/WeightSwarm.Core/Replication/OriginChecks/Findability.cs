@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
-/// <summary>Whether strangers can find a commit by name on a node, or why not. The names appear in JSON.</summary>
+/// <summary>Whether strangers can find a commit by name, or why not. The names appear in JSON.</summary>
 public enum Findability
 {
-    /// <summary>The node announces the commit, and answers for it.</summary>
+    /// <summary>This node or another member announces the commit, and answers for it.</summary>
     Findable,
     /// <summary>The network is private, or its rules are unknown.</summary>
     PrivateNetwork,
@@ -29,4 +29,8 @@ public enum Findability
     Paused,
     /// <summary>The node announces the commit, but probably accepts no connections from the internet.</summary>
     Unreachable,
+    /// <summary>The node answers for the commit, but outsiders cannot get the parts that only others have.</summary>
+    Partial,
+    /// <summary>The node is about to ask a hub for the proof, or whether the commit is public.</summary>
+    Pending,
 }

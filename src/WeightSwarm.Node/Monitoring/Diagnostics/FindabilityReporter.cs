@@ -3,6 +3,7 @@ using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -29,6 +30,7 @@ public sealed class FindabilityReporter(
         var listed = commit.IsAttached ? entry?.FindCommit(commit.Model, commit.Revision) : entry?.FirstCommit;
         var state = listed is not null ? Evaluate(snapshot!, listed, isSeeded)
             : isProposed ? Findability.Proposed : Findability.NotCatalogued;
+        if (listed is not null && DescribeMembers(snapshot!, listed, state, isSeeded) is { } shared) return shared;
         var command = listed is null ? "" : FormatCommand(state, listed);
         var text = Explain(state, listed ?? commit);
         return new V1.FindableInfo
@@ -38,6 +40,46 @@ public sealed class FindabilityReporter(
                 : $"{text}. If anyone could download it without a login, run `{command}` on the node that " +
                     "catalogued it",
             Command = command,
+        };
+    }
+
+    /// <summary>Replaces a refusal that a hub's answer may end in a moment.</summary>
+    public static V1.FindableInfo? MarkPending(V1.FindableInfo? info)
+    {
+        var needsHub = info?.State == Findability.NoProof.ToName()
+            || info?.State == Findability.NotKnownPublic.ToName();
+        return !needsHub ? info : new V1.FindableInfo
+        {
+            State = Findability.Pending.ToName(),
+            Text = "not yet: this node is asking a hub about the commit; `weightswarm show MODEL` reports the result",
+        };
+    }
+
+    /// <summary>Returns null unless other members change the answer for this node, which is the given state.</summary>
+    private static V1.FindableInfo? DescribeMembers(
+        SwarmSnapshot snapshot, ModelCommit commit, Findability state, bool isSeeded)
+    {
+        var isHidden = state == Findability.PrivateNetwork || commit.GetFindability() != Findability.Findable;
+        var hasAll = isSeeded || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
+        if (isHidden || (state == Findability.Findable && hasAll)) return null;
+        var (reach, model) = (snapshot.GetReachability(snapshot.Now)!, snapshot.View!.Find(commit.ModelId)!);
+        // This node may be unable to send its copy to a gateway.
+        var isWithheld = state is Findability.Paused or Findability.Declined or Findability.NotHeld;
+        if (isWithheld) model = model with { Holders = model.Holders.RemoveAll(one => one.Node == snapshot.Self) };
+        var outsiders = new OutsiderReach(reach.WithView(reach.View with { Models = [model] }));
+        if (state == Findability.Findable)
+            return !outsiders.ListUnanswered(snapshot.Nodes).Any() ? null : new V1.FindableInfo
+            {
+                State = Findability.Partial.ToName(),
+                Text = "only in part, because some parts are on no findable node with open ports; " +
+                    "`weightswarm doctor` says how to change that",
+            };
+        var names = outsiders.ListOtherSources(model, snapshot.Nodes, snapshot.Self, isSeeded && !isWithheld)
+            .ConvertAll(snapshot.Describe);
+        return names.Count == 0 ? null : new V1.FindableInfo
+        {
+            State = Findability.Findable.ToName(),
+            Text = $"yes, through {(names.Count == 1 ? "node" : "the nodes")} {SentenceFormatter.JoinFirst(names)}",
         };
     }
 
@@ -74,12 +116,12 @@ public sealed class FindabilityReporter(
         Findability.NotHeld => "not on this node, which has no readable copy; only on findable nodes that have one",
         Findability.Paused => "not on this node while it is paused, or has used its monthly traffic for outsiders",
         _ => "probably not on this node, which outsiders cannot connect to. Forward the ports " +
-            $"{ports.GetVerdict(swarm.Current, members: null).PortList}, unless a findable node with open ports has " +
-            "the model or a gateway",
+            $"{ports.GetVerdict(swarm.Current, members: null).PortList}, or let a findable member with open ports " +
+            "store the model or run a gateway",
     };
 
     // The command names the commit instead of its folder, which may be gone, or one of many in a cache.
-    private static string FormatCommand(Findability state, ModelCommit commit)
+    internal static string FormatCommand(Findability state, ModelCommit commit)
     {
         var needsStatement = state is Findability.NotKnownPublic or Findability.FirstCommitHidden;
         if (!needsStatement || commit.Entry.ProofHash is null) return "";

@@ -23,12 +23,25 @@ public sealed class OutsiderReach(PeerReachability reach)
     /// <summary>Lists the complete findable models for which no reachable holder or gateway answers.</summary>
     internal IEnumerable<CatalogueEntry> ListUnanswered(IReadOnlyDictionary<NodeId, V1.Node> records)
     {
-        var answering = ListOpenNodes(records).Where(node => !records[node].Unfindable).ToHashSet();
-        var gateways = answering.Where(node => records[node].FindableGateway)
-            .Select(node => reach.View.Nodes[node]).ToList();
+        var (answering, gateways) = FindAnswering(records);
         return ListShutOut(answering.Contains)
-            .Where(entry => gateways.TrueForAll(gateway => gateway.Declines.FindMatchingRule(entry) is not null))
+            .Where(entry => !gateways.Exists(gateway => Accepts(gateway, entry)))
             .Where(entry => entry.FirstCommit.IsProvedPublic());
+    }
+
+    /// <summary>
+    /// Lists the members other than <paramref name="self"/> from which a stranger gets all of a model: its holders, or
+    /// else gateways. <paramref name="isSeeded"/> means that a complete copy exists, which the view may not show yet.
+    /// </summary>
+    internal List<NodeId> ListOtherSources(
+        ModelView model, IReadOnlyDictionary<NodeId, V1.Node> records, NodeId self, bool isSeeded)
+    {
+        var (answering, gateways) = FindAnswering(records);
+        answering.Remove(self);
+        if (IsOn(model, answering))
+            return [.. model.Holders.Where(one => !one.Verified.IsEmpty).Select(one => one.Node).Intersect(answering)];
+        var isIncomplete = !isSeeded && model.IsWatched && !IsComplete(model);
+        return isIncomplete ? [] : gateways.FindAll(gateway => gateway != self && Accepts(gateway, model.Entry));
     }
 
     /// <summary>Lists the members that accept connections at a public address.</summary>
@@ -38,6 +51,15 @@ public sealed class OutsiderReach(PeerReachability reach)
 
     /// <summary>Whether every slice is on a member that is online or expected back.</summary>
     internal bool IsComplete(ModelView model) => IsOn(model, _expected);
+
+    private (HashSet<NodeId> Nodes, List<NodeId> Gateways) FindAnswering(IReadOnlyDictionary<NodeId, V1.Node> records)
+    {
+        var nodes = ListOpenNodes(records).Where(node => !records[node].Unfindable).ToHashSet();
+        return (nodes, nodes.Where(node => records[node].FindableGateway).ToList());
+    }
+
+    private bool Accepts(NodeId gateway, CatalogueEntry entry) =>
+        reach.View.Nodes[gateway].Declines.FindMatchingRule(entry) is null;
 
     // A node that is away for a night still counts, or a problem would come and go daily.
     private static HashSet<NodeId> ListExpected(PeerReachability members)

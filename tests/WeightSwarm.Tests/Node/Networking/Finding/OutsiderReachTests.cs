@@ -42,13 +42,34 @@ public sealed class OutsiderReachTests
     public void ClosedPorts_NeedAction_IfTheyShutOutsidersOut() => Assert.DoesNotContain(
         "No action", PortDiagnostics.CreateRelayed(6890, 6891, isHarmless: false).Remedy, StringComparison.Ordinal);
 
+    [Fact]
+    public void OtherSources_AreCompleteHolders_OrGatewaysOfACompleteModel()
+    {
+        Assert.True(IsSource(Create().Holds(2, 0, 1), new()));
+        Assert.False(IsSource(Create().Holds(2, 0, 1), new() { Unfindable = true }));
+        Assert.False(IsSource(Create().Holds(1, 0).Holds(2, 1), new()));
+        Assert.True(IsSource(Create().Holds(1, 0, 1), new() { FindableGateway = true }));
+        Assert.False(IsSource(Create(), new() { FindableGateway = true }));
+        Assert.True(IsSource(Create(), new() { FindableGateway = true }, isSeeded: true));
+    }
+
+    private static bool IsSource(SwarmFixture swarm, V1.Node server, bool isSeeded = false)
+    {
+        var view = swarm.SeenBy(1);
+        return new OutsiderReach(PeerReachability.FromView(view, Now))
+            .ListOtherSources(view.Models[0], CreateRecords(server, 6890), Id(1), isSeeded).Contains(Id(2));
+    }
+
     private static SwarmFixture Create(bool wasPublic = true) => new SwarmFixture().Nodes(1, 2)
         .With(Model(0, slices: 2) with { ProofHash = Id(9).Hash, WasPublic = wasPublic });
 
-    private static bool IsReported(SwarmFixture swarm, V1.Node server, uint port = 6890)
+    private static bool IsReported(SwarmFixture swarm, V1.Node server, uint port = 6890) =>
+        new OutsiderReach(PeerReachability.FromView(swarm.SeenBy(1), Now))
+            .ListUnanswered(CreateRecords(server, port)).Any();
+
+    private static Dictionary<NodeId, V1.Node> CreateRecords(V1.Node server, uint port)
     {
         server.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(45, 10, 1, 2), GossipPort = port });
-        var records = new Dictionary<NodeId, V1.Node> { [Id(1)] = new(), [Id(2)] = server };
-        return new OutsiderReach(PeerReachability.FromView(swarm.SeenBy(1), Now)).ListUnanswered(records).Any();
+        return new() { [Id(1)] = new(), [Id(2)] = server };
     }
 }

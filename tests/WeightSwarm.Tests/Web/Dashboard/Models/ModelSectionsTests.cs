@@ -25,6 +25,15 @@ public sealed class ModelSectionsTests
     }
 
     [Fact]
+    public void FindableRow_ShowsTheAnswerAsText()
+    {
+        var show = new ShowReply { Model = new(), Findable = new() { Text = $"yes, through node {Hostile}" } };
+        var page = ModelProvenanceSection.Render(show, proof: null, origin: null, _now).ToString();
+        Assert.Contains("Yes, through node", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("<script", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void PartRow_LargeModel_IsMergedIntoRuns()
     {
         var why = new WhyReply { Model = new ModelInfo { TargetCopies = 2 } };
