@@ -140,6 +140,11 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     /// <summary>Describes an error that stopped the torrent. Its file name is empty if unknown.</summary>
     protected abstract Exception CreateError(TorrentFileError error);
 
+    /// <summary>Called on another thread when a piece has failed its hash check.</summary>
+    protected virtual void OnPieceFailed(int piece)
+    {
+    }
+
     private async Task<RoundOutcome> PollAsync(string key, TimeSpan timeout, CancellationToken cancellation)
     {
         var earlierBytes = FetchedBytes;
@@ -293,6 +298,10 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
             if (engineEvent is TorrentFileError { Message: not TorrentStatus.HashConflict } error)
                 _fileError.TrySetResult(error);
-            else if (engineEvent is PieceHashFailed) _bans.OnPieceFailed();
+            else if (engineEvent is PieceHashFailed failed)
+            {
+                OnPieceFailed(failed.Piece);
+                _bans.OnPieceFailed();
+            }
     }
 }
