@@ -25,6 +25,9 @@ public sealed class PublishedSitesHandler : IDisposable
 
     private PublishedSitesHandler(Action<string> warn) => _warn = warn;
 
+    /// <summary>Whether errors may suggest <c>--anywhere</c>, which a machine on loopback cannot use.</summary>
+    public bool CanSearch { get; set; } = true;
+
     /// <summary>The sites whose catalogues were read.</summary>
     public IEnumerable<CatalogueSite> Sites => _sites.Select(site => new CatalogueSite
     {
@@ -272,7 +275,7 @@ public sealed class PublishedSitesHandler : IDisposable
         $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
         NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
         $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +
-        $"lists the models{NameQuery.Suggest(name)}");
+        $"lists the models{(CanSearch ? NameQuery.Suggest(name) : "")}");
 
     private static ModelOnSite Map(PublishedSite site, SiteModel model, ModelCommit? commit = null)
     {

@@ -23,6 +23,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
     private PublishedSitesHandler? _sites;
     private RestoreFromDisksHandler? _disks;
     private string? _listen;
+    private bool _isNodeOnLoopback;
     private int _printedWarnings;
 
     public List<string> Warnings { get; } = [];
@@ -69,9 +70,11 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
     public async Task<PublishedSitesHandler> OpenSitesAsync()
     {
         var options = await ConfineAsync(new StandaloneOptions([], [], null, session.Terminal.Clock));
-        return _sites ??= await RunAsync(_ => PublishedSitesHandler.OpenAsync(
+        _sites ??= await RunAsync(_ => PublishedSitesHandler.OpenAsync(
             sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), options.ToNetwork(),
             session.Terminal.Clock, Warnings.Add, session.Cancellation));
+        _sites.CanSearch = !_isNodeOnLoopback && !options.ToNetwork().IsLoopbackOnly;
+        return _sites;
     }
 
     public async Task<RestoreFromDisksHandler> OpenDisksAsync() => _disks ??=
@@ -144,8 +147,8 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
     {
         // A site needs no node, so neither a faulty one nor a trial on loopback may stand in its way.
         var listen = await ListenSettingReader.ReadAsync(session, ignoresFaultyDaemon: HasSites);
-        var isLoopback = IPAddress.TryParse(listen, out var address) && IPAddress.IsLoopback(address);
-        return HasSites && isLoopback ? ListenSettingReader.All : listen;
+        _isNodeOnLoopback = IPAddress.TryParse(listen, out var address) && IPAddress.IsLoopback(address);
+        return HasSites && _isNodeOnLoopback ? ListenSettingReader.All : listen;
     }
 
     private static string DescribeWait(RestoreProgress at) => at.File.Length == 0 ? Waiting
