@@ -1,7 +1,6 @@
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.HuggingFace;
-using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Anywhere.Collecting;
 

@@ -1,6 +1,5 @@
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.HuggingFace;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Anywhere.Collecting;
