@@ -41,8 +41,11 @@ public:
             post_step(session_, [self = shared_from_this(), peer] { self->forgive(peer); });
     }
 
+    std::int64_t count_answers() const { return answers_; }
+
     void on_answered(lt::tcp::endpoint const& peer)
     {
+        ++answers_;
         if (auto const found = sources_.find(peer); found != sources_.end())
             found->second.is_absent = false;
     }
@@ -119,6 +122,7 @@ private:
     lt::session_handle session_;
     lt::torrent_handle torrent_;
     std::map<lt::tcp::endpoint, source> sources_;
+    std::int64_t answers_ = 0;
     bool is_finished_ = false, is_updating_ = false;
 };
 
@@ -162,17 +166,35 @@ public:
         if (!expects_data || remote_.address().is_loopback() || ++silent_seconds_ < probe_seconds)
             return;
         silent_seconds_ = 0;
+        if (is_superseded())
+            return peer_.disconnect(lt::errors::timed_out_inactivity, lt::operation_t::bittorrent);
         char const keep_alive[4] = {};
         peer_.send_buffer(keep_alive, sizeof keep_alive);
     }
 
 private:
-    static constexpr int probe_seconds = 10;
+    static constexpr int probe_seconds = 10, max_unanswered_probes = 2;
+
+    // Whether requests get no byte in reply, while another dial was answered. That may be the same seeder at a new
+    // address, which libtorrent does not use until this connection has closed.
+    bool is_superseded()
+    {
+        lt::peer_info info;
+        peer_.get_peer_info(info);
+        bool const is_waiting = info.download_queue_length > 0 && (info.read_state & lt::peer_info::bw_network);
+        if (is_waiting && info.total_download == probed_bytes_)
+            return ++unanswered_probes_ >= max_unanswered_probes && sources_->count_answers() > probed_answers_;
+        probed_bytes_ = info.total_download;
+        probed_answers_ = sources_->count_answers();
+        unanswered_probes_ = 0;
+        return false;
+    }
 
     lt::peer_connection_handle peer_;
     std::shared_ptr<source_list> sources_;
     lt::tcp::endpoint remote_;
-    int silent_seconds_ = 0;
+    std::int64_t probed_bytes_ = -1, probed_answers_ = 0;
+    int silent_seconds_ = 0, unanswered_probes_ = 0;
     bool is_dialling_tcp_ = false, has_sent_ = false;
 };
 
