@@ -176,7 +176,7 @@ private:
     static constexpr int probe_seconds = 10, max_unanswered_probes = 2;
 
     // Whether requests get no byte in reply, while another dial was answered. That may be the same seeder at a new
-    // address, which libtorrent does not use until this connection has closed.
+    // address, which should get these requests.
     bool is_superseded()
     {
         lt::peer_info info;

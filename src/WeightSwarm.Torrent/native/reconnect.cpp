@@ -11,6 +11,7 @@
 #include <libtorrent/bdecode.hpp>
 #include <libtorrent/extensions.hpp>
 #include <libtorrent/peer_connection_handle.hpp>
+#include <libtorrent/peer_info.hpp>
 #include <libtorrent/torrent_status.hpp>
 #include <libtorrent/version.hpp>
 
@@ -236,6 +237,40 @@ private:
     std::list<lt::peer_connection_handle> dials_;
 };
 
+// After this node's address has changed, libtorrent rejects a downloader's new connection as a duplicate of the dead
+// one for two minutes. This ends a silent upload when its address calls again.
+class silent_uploads final : public lt::torrent_plugin {
+public:
+    std::shared_ptr<lt::peer_plugin> new_connection(lt::peer_connection_handle const& peer) override
+    {
+        auto const address = peer.remote().address();
+        if (peer.type() != lt::connection_type::bittorrent || address.is_loopback())
+            return nullptr;
+        peers_.remove_if([](auto const& other) { return !other.native_handle() || other.is_disconnecting(); });
+        for (auto& other : peers_)
+            if (!peer.is_outgoing() && other.remote().address() == address && is_silent(other))
+                other.disconnect(lt::errors::timed_out_inactivity, lt::operation_t::bittorrent);
+        peers_.push_back(peer);
+        return nullptr;
+    }
+
+private:
+    // Longer than the gap between the keep-alives of a waiting download.
+    static constexpr std::chrono::seconds min_silence{15};
+
+    static bool is_silent(lt::peer_connection_handle const& peer)
+    {
+        if (!peer.is_peer_interested() || peer.is_choked())
+            return false;
+        lt::peer_info info;
+        peer.get_peer_info(info);
+        bool const is_throttled = bool((info.read_state | info.write_state) & lt::peer_info::bw_limit);
+        return info.last_active >= min_silence && !is_throttled;
+    }
+
+    std::list<lt::peer_connection_handle> peers_;
+};
+
 #ifdef LIBTORRENT_WEIGHTSWARM_PATCH
 
 void hasten_dial(lt::session_handle session, lt::torrent_handle torrent)
@@ -326,6 +361,9 @@ void add_reconnect_plugin(lt::session_handle session)
 {
     session.add_extension([](lt::torrent_handle const&, lt::client_data_t) {
         return std::make_shared<pending_dials>();
+    });
+    session.add_extension([](lt::torrent_handle const&, lt::client_data_t) {
+        return std::make_shared<silent_uploads>();
     });
     session.add_extension([session](lt::torrent_handle const& torrent, lt::client_data_t) {
         return std::make_shared<reconnecting_torrent>(session, torrent);
