@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Add;
@@ -41,6 +42,9 @@ public static class ReplyStateReader
 
     /// <inheritdoc cref="DependencyState"/>
     public static DependencyState? GetState(this NeededInfo reply) => EnumNames.Parse<DependencyState>(reply.State);
+
+    /// <inheritdoc cref="Findability"/>
+    public static Findability? GetState(this FindableInfo reply) => EnumNames.Parse<Findability>(reply.State);
 
     /// <inheritdoc cref="JobState"/>
     public static JobState? GetState(this JobInfo reply) => EnumNames.Parse<JobState>(reply.State);

@@ -1,3 +1,5 @@
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -20,5 +22,5 @@ internal static class FindabilityReport
 
     // A cache may still get a proof, but a plain folder never does.
     private static string GetReason(AddResult result) =>
-        result.Findable.State == "no-proof" ? result.Findable.Text : result.Findable.State;
+        result.Findable.GetState() == Findability.NoProof ? result.Findable.Text : result.Findable.State;
 }
