@@ -117,7 +117,8 @@ public sealed class AddReplyWriter(
         };
         if (isProposedCommit) reply.Model.State = ModelState.Proposed.ToName();
         reply.Findable = await findability.DescribeAsync(commit, reply.Proposed, isSeeded: !isPreserved, cancellation);
-        if (result.IsHubPending) reply.Findable = FindabilityReporter.MarkPending(reply.Findable);
+        if (result.IsHubPending)
+            reply.Findable = FindabilityReporter.MarkPending(reply.Findable, $"{commit.Model}@{commit.Revision}");
         if (!isPreserved && snapshot.View is { } view)
             reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, commit.ModelId);
         if (reply.SpaceNeededBytes > 0 && snapshot.View is { } members)

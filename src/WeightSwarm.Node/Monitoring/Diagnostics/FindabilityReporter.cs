@@ -36,24 +36,28 @@ public sealed class FindabilityReporter(
         return new V1.FindableInfo
         {
             State = state.ToName(),
-            Text = command.Length == 0 ? text
-                : $"{text}. If anyone could download it without a login, run `{command}` on the node that " +
-                    "catalogued it",
+            Text = AppendRemedy(text, command),
             Command = command,
         };
     }
 
-    /// <summary>Replaces a refusal that a hub's answer may end in a moment.</summary>
-    public static V1.FindableInfo? MarkPending(V1.FindableInfo? info)
+    /// <summary>Qualifies a refusal that a hub's answer may end in a moment. The reason and remedy stay.</summary>
+    public static V1.FindableInfo? MarkPending(V1.FindableInfo? info, string reference)
     {
-        var needsHub = info?.State == Findability.NoProof.ToName()
-            || info?.State == Findability.NotKnownPublic.ToName();
-        return !needsHub ? info : new V1.FindableInfo
+        var lacksProof = info?.State == Findability.NoProof.ToName();
+        if (!lacksProof && info?.State != Findability.NotKnownPublic.ToName()) return info;
+        var reason = lacksProof ? "it has no commit proof" : "it is not known to have been public";
+        return new V1.FindableInfo
         {
             State = Findability.Pending.ToName(),
-            Text = "not yet: this node is asking a hub about the commit; `weightswarm show MODEL` reports the result",
+            Text = $"{AppendRemedy($"not yet, because {reason}", info!.Command)}. This node is asking a hub, and " +
+                $"`weightswarm show {ShellQuoting.Quote(reference)}` reports the result",
+            Command = info.Command,
         };
     }
+
+    private static string AppendRemedy(string text, string command) => command.Length == 0 ? text
+        : $"{text}. If anyone could download it without a login, run `{command}` on the node that catalogued it";
 
     /// <summary>Returns null unless other members change the answer for this node, which is the given state.</summary>
     private static V1.FindableInfo? DescribeMembers(

@@ -40,7 +40,7 @@ public sealed class FindabilityAdviceTests
     [InlineData("gated", "gated")]
     [InlineData("findable", "findable")]
     public void AdoptedCache_IsPending_OnlyIfAHubCanHelp(string state, string expected) =>
-        Assert.Equal(expected, FindabilityReporter.MarkPending(new() { State = state })!.State);
+        Assert.Equal(expected, FindabilityReporter.MarkPending(new() { State = state }, "org/m")!.State);
 
     [Theory]
     [InlineData(Hub, 401, "RepoNotFound", false, true)]
