@@ -187,7 +187,7 @@ public sealed record AddModelPlan(
     private static (string Revision, ModelFileSetCompleteness Extent) ChooseRevision(
         AddModelRequest request, ModelLocation source, FolderScanResult scan, ReleasedFiles released)
     {
-        var detected = DetectRevision(source, scan, released);
+        var detected = DetectRevision(source, scan, released, request.Options.Force);
         if (request.Options.Revision.Length > 0 && !source.IsChosen)
             return detected.Revision == request.Options.Revision && request.Donation is null
                 ? detected : (request.Options.Revision, ModelFileSetCompleteness.Unknown);
@@ -196,9 +196,11 @@ public sealed record AddModelPlan(
     }
 
     private static (string Revision, ModelFileSetCompleteness Extent) DetectRevision(
-        ModelLocation source, FolderScanResult scan, ReleasedFiles released)
+        ModelLocation source, FolderScanResult scan, ReleasedFiles released, bool force)
     {
         var commit = source.Commit.Length > 0 ? source.Commit : released.FindCommit(scan);
+        // A forced add accepts weights that fail their checksums.
+        if (!force) commit ??= CopiedCloneDetector.FindCommit(scan, released);
         if (commit is null) return ("", ModelFileSetCompleteness.Unknown);
         if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
             return (revision,

@@ -59,6 +59,7 @@ internal static class GitCloneReader
             return new ReleasedFile(path, isUnchanged ? commit : "")
             {
                 MayBePrivate = !isPublished || !isUnchanged,
+                IndexedCommit = listing?.Has(path, entry.Id) == true && (entry.IsFile || isUnchanged) ? commit : "",
                 Checksum = !entry.IsFile ? null : new FileChecksum(entry.Id, "git's index")
                 {
                     IsGitId = true,

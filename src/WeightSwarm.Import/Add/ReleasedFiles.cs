@@ -12,6 +12,9 @@ internal sealed record ReleasedFile(string Path, string Commit = "", FileChecksu
 {
     /// <summary>Whether the content may be the user's own, so that the name of a secret still excludes it.</summary>
     public bool MayBePrivate { get; init; }
+
+    /// <summary>A clone's commit if its index has the file as committed, whatever its time; else empty.</summary>
+    public string IndexedCommit { get; init; } = "";
 }
 
 /// <summary>

@@ -131,6 +131,26 @@ public sealed class FileSelectionTests
         Assert.NotEqual(ModelFileSetCompleteness.Commit, plan.Extent);
     }
 
+    [Theory]
+    [InlineData("# Card", false, true)]
+    [InlineData("# Mine", false, false)]
+    [InlineData("# Card", true, false)]
+    public void CopiedClone_KeepsItsCommit_UnlessEditedOrForced(string card, bool force, bool isCommit)
+    {
+        using var work = new WorkFolder();
+        GeneratedRepository.WriteWeights(work.At("hub"), "m.safetensors", new Random(1));
+        GeneratedRepository.Write(work.At("hub"), "README.md", "# Card");
+        var repository = new HubRepository("org/m", work.At("hub"));
+        var clone = repository.ToClone(work.At("clone"));
+        GeneratedRepository.Write(clone, "README.md", card);
+        foreach (var file in Directory.GetFiles(clone)) File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddYears(50));
+
+        var plan = AddModelPlan.Create(new AddModelRequest(clone, new AddOptions { Force = force }), default);
+
+        Assert.Equal(isCommit ? repository.Commit : "", plan.Revision);
+        Assert.Contains(plan.Scan.Files.Single(file => file.Path == "m.safetensors").Checksums, one => !one.IsAdvisory);
+    }
+
     [Fact]
     public async Task FailedChecksum_IsRejectedEachTime_AndMarkedAsBrokenIfForced()
     {
