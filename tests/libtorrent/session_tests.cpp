@@ -173,3 +173,27 @@ TEST(dht_sends_nothing_to_a_blocked_address)
 
     CHECK(blocked.available() == 0);
 }
+
+TEST(dht_query_leaves_from_the_requested_address)
+{
+    lt::io_context context;
+    lt::udp::socket node(context, {lt::make_address("127.0.0.4"), 0});
+    auto settings = create_settings();
+    settings.set_bool(lt::settings_pack::enable_dht, true);
+    settings.set_str(lt::settings_pack::listen_interfaces, "127.0.0.2:0,127.0.0.3:0");
+    lt::session session(settings);
+    wait_until([&] { return session.is_dht_running(); });
+
+    for (std::string const address : {"127.0.0.2", "127.0.0.3"}) {
+        lt::entry ping;
+        ping["q"] = "ping";
+        ping["from"] = address;
+        session.dht_direct_request(node.local_endpoint(), ping);
+        std::string packet(1500, '\0');
+        lt::udp::endpoint sender;
+        node.receive_from(boost::asio::buffer(packet), sender);
+
+        CHECK(sender.address().to_string() == address);
+        CHECK(packet.find("4:from") == std::string::npos);
+    }
+}
