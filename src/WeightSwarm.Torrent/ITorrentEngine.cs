@@ -170,9 +170,9 @@ public sealed record TorrentEngineOptions
     /// <summary>The default of <see cref="MaxConnections"/>.</summary>
     public const int DefaultConnections = 800;
 
-    /// <summary>The mainline DHT's long-lived bootstrap nodes, run by the makers of BitTorrent clients.</summary>
+    /// <summary>The mainline DHT's bootstrap nodes. qBittorrent has used the same three since May 2026.</summary>
     public static IReadOnlyList<string> StandardDhtNodes { get; } =
-        ["dht.libtorrent.org:25401", "router.bittorrent.com:6881", "dht.transmissionbt.com:6881"];
+        ["dht.libtorrent.org:25401", "router.bt.ouinet.work:6881", "dht.transmissionbt.com:6881"];
 
     /// <summary>The listen endpoint. Port 0 picks a free port; :: means all IPv4 and IPv6 addresses.</summary>
     public required IPEndPoint Listen { get; init; }

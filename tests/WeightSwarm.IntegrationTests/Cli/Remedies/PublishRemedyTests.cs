@@ -49,7 +49,7 @@ public sealed class PublishRemedyTests
         await sites.UntilAsync(async () => await FindAsync() is null, "visitors-shut-out to clear");
         var torrent = File.ReadAllText(
             Directory.GetFiles(sites.Work.At("site"), "model-v1.torrent", SearchOption.AllDirectories).Single());
-        Assert.Matches("5:nodesl.*seed.example.org.*router.bittorrent.com.*8:url-listl.*https://example.org/", torrent);
+        Assert.Matches("5:nodesl.*seed.example.org.*router.bt.ouinet.work.*8:url-listl.*https://example.org/", torrent);
 
         async Task<ReportedProblem?> FindAsync() => ReportedProblem.ReadAll((await home.RunAsync("doctor")).Json)
             .FirstOrDefault(problem => problem.Name == "visitors-shut-out");

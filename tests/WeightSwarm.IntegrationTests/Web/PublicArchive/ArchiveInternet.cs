@@ -69,7 +69,7 @@ internal sealed class ArchiveInternet(WorkFolder work, PrivateInternet internet,
                 "127.0.0.1 localhost",
                 // Only the IPv6 addresses of this internet look public.
                 $"{PrivateInternet.V6(Servers)} hub.example.org www.example.org",
-                $"{dht.Addresses[0]} dht.libtorrent.org router.bittorrent.com dht.transmissionbt.com",
+                $"{dht.Addresses[0]} dht.libtorrent.org router.bt.ouinet.work dht.transmissionbt.com",
             ]);
         return [.. internet.GetWrapper(machine), "sh", "-ec", "mount --bind \"$0\" /etc/hosts; exec \"$@\"", hosts];
     }
