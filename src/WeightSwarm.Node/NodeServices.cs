@@ -10,6 +10,7 @@ using WeightSwarm.Node.Lifecycle.Upgrades;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Monitoring.History;
 using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.Networking.Dht;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Origins;
@@ -80,6 +81,7 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<AttachmentKeeper>())
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<FindableSetting>())
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DhtLimit>())
         .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
         .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()

@@ -110,10 +110,33 @@ public interface ITorrentEngine : IAsyncDisposable
     Task<IReadOnlyDictionary<string, long>> GetCountersAsync(CancellationToken cancellation);
 
     /// <summary>
-    /// Announces a torrent in the DHT under each of its info-hashes, and connects to the peers found there. Unknown
-    /// keys are ignored.
+    /// Announces a loaded torrent in the DHT under each of its info-hashes, and connects to the peers found there. Does
+    /// nothing for an unknown key, or with <see cref="TorrentEngineOptions.LeavesAnnouncingToCaller"/>.
     /// </summary>
     Task AnnounceAsync(string key, CancellationToken cancellation);
+
+    /// <summary>
+    /// Connects to the first few of the peers that the DHT has named for a torrent. An idle torrent is loaded only for
+    /// new peers, and may have to wait. Unknown and private torrents are ignored.
+    /// </summary>
+    Task OfferPeersAsync(string key, IReadOnlyList<IPEndPoint> peers, CancellationToken cancellation);
+
+    /// <summary>Returns the nodes in the DHT's routing table, of both IP versions.</summary>
+    Task<IPEndPoint[]> ListDhtNodesAsync(CancellationToken cancellation);
+
+    /// <summary>
+    /// Sends a bencoded query (BEP 5) with the keys "q" and "a" from the engine's DHT node, and returns the whole reply
+    /// with its keys in order; null after an error or 20 s at most. The bundled libtorrent prefers the local address
+    /// <paramref name="from"/>.
+    /// </summary>
+    Task<byte[]?> QueryDhtAsync(
+        IPEndPoint node, ReadOnlyMemory<byte> query, IPAddress? from, CancellationToken cancellation);
+
+    /// <summary>
+    /// Leaves other DHT nodes unanswered while the DHT sends more than this, including its own queries. The default and
+    /// maximum is 32 kB/s.
+    /// </summary>
+    Task LimitDhtUploadAsync(long bytesPerSecond, CancellationToken cancellation);
 
     /// <summary>Adds a node to the DHT's routing table.</summary>
     Task AddDhtNodeAsync(IPEndPoint node, CancellationToken cancellation);
@@ -185,7 +208,7 @@ public sealed record TorrentEngineOptions
     public Func<BoundNetworkInterface?>? FindInterface { get; init; }
     /// <summary>
     /// The outside port that the owner forwards to the listen port. It overrides the router's mapping in
-    /// <see cref="ITorrentEngine.GetExternalPort"/>, and <see cref="ITorrentEngine.AnnounceAsync"/> announces it.
+    /// <see cref="ITorrentEngine.GetExternalPort"/>.
     /// </summary>
     public int? ExternalPort { get; init; }
     /// <summary>
@@ -220,11 +243,10 @@ public sealed record TorrentEngineOptions
     /// </summary>
     public IReadOnlyList<string> DhtNodes { get; init; } = [];
     /// <summary>
-    /// Whether a torrent is announced in the DHT only when it is added and by
-    /// <see cref="ITorrentEngine.AnnounceAsync"/>. Otherwise the engine announces all torrents in turn, at most one per
-    /// second.
+    /// Whether the engine neither announces its torrents in the DHT nor looks up their peers, because the caller does
+    /// that with <see cref="ITorrentEngine.QueryDhtAsync"/>.
     /// </summary>
-    public bool AnnounceOnDemand { get; init; }
+    public bool LeavesAnnouncingToCaller { get; init; }
     /// <summary>Called when an upload starts, and every five seconds while it lasts. It must not block.</summary>
     public Action? OnUploading { get; init; }
     /// <summary>The version used in the user agent and the peer id prefix.</summary>
@@ -298,6 +320,9 @@ public sealed record TorrentSpec
     /// <see cref="ITorrentEngine.ConnectPeerAsync"/> and incoming connections.
     /// </summary>
     public bool Private { get; init; }
+
+    /// <summary>Set by the engine, from <see cref="TorrentEngineOptions.LeavesAnnouncingToCaller"/>.</summary>
+    internal bool SkipsDht { get; init; }
 
     /// <summary>Whether to request each peer's pieces in order instead of rarest first.</summary>
     public bool Sequential { get; init; }

@@ -22,24 +22,24 @@ public sealed class LibtorrentEngine : ITorrentEngine
     private readonly OutgoingUtpToggle _utp;
     private readonly NetworkInterfaceBinder? _binder;
     private readonly int? _externalPort;
+    private readonly bool _skipsDht;
     private readonly TorrentTable _torrents;
     private readonly TorrentLoadScheduler _scheduler;
     private readonly SessionAlertHandler _alerts;
     private readonly DhtAndPortMappingClient _network;
     private readonly Channel<TorrentEvent> _events = Channel.CreateUnbounded<TorrentEvent>();
     private readonly LibtorrentAlertReader _reader;
-    private volatile bool _isPaused;
     private int _disposed;
 
     private LibtorrentEngine(TorrentEngineOptions options)
     {
         (_session, _utp, _binder) = NetworkInterfaceBinder.CreateSession(options);
         _alerts = new SessionAlertHandler(options.OnUploading);
-        _externalPort = options.ExternalPort;
+        (_externalPort, _skipsDht) = (options.ExternalPort, options.LeavesAnnouncingToCaller);
         _torrents = new TorrentTable(_session, options.Memory);
         _scheduler = new TorrentLoadScheduler(_session, _torrents, options.Memory);
         _network = new DhtAndPortMappingClient(_session, _alerts, options);
-        _reader = new LibtorrentAlertReader(_session, _torrents, _alerts, _scheduler, _events);
+        _reader = new LibtorrentAlertReader(_session, _torrents, _alerts, _events);
         _reader.Start();
     }
 
@@ -96,7 +96,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task<string> AddAsync(TorrentSpec spec, CancellationToken cancellation) =>
         RunAsync(() =>
         {
-            var (key, isIdle) = _torrents.Add(spec);
+            var (key, isIdle) = _torrents.Add(spec with { SkipsDht = _skipsDht });
             if (isIdle) _events.Writer.TryWrite(new TorrentChecked(key) { AdditionId = spec.AdditionId });
             return key;
         }, cancellation);
@@ -218,11 +218,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public UploadedPayload GetUploaded() => _session.GetUploaded();
 
     /// <inheritdoc />
-    public Task SetPausedAsync(bool isPaused, CancellationToken cancellation)
-    {
-        _isPaused = isPaused;
-        return RunAsync(isPaused ? _session.Pause : _session.Resume, cancellation);
-    }
+    public Task SetPausedAsync(bool isPaused, CancellationToken cancellation) =>
+        RunAsync(isPaused ? _session.Pause : _session.Resume, cancellation);
 
     /// <inheritdoc />
     public async Task<IReadOnlyDictionary<string, long>> GetCountersAsync(CancellationToken cancellation)
@@ -247,11 +244,31 @@ public sealed class LibtorrentEngine : ITorrentEngine
         RunAsync(() => _session.DhtAddNode(node), cancellation);
 
     /// <inheritdoc />
-    public Task AnnounceAsync(string key, CancellationToken cancellation) => RunAsync(() =>
+    public Task AnnounceAsync(string key, CancellationToken cancellation) =>
+        RunAsync(() => _torrents.FindByKey(key)?.Announce(), cancellation);
+
+    /// <inheritdoc />
+    public Task OfferPeersAsync(string key, IReadOnlyList<IPEndPoint> peers, CancellationToken cancellation) =>
+        RunAsync(() =>
+        {
+            if (_torrents.FindByKey(key) is { } torrent) _scheduler.FoundPeers.OnPeersFound(torrent, peers);
+        }, cancellation);
+
+    /// <inheritdoc />
+    public Task<IPEndPoint[]> ListDhtNodesAsync(CancellationToken cancellation) =>
+        RunAsync(_session.ListDhtNodes, cancellation);
+
+    /// <inheritdoc />
+    public Task<byte[]?> QueryDhtAsync(
+        IPEndPoint node, ReadOnlyMemory<byte> query, IPAddress? from, CancellationToken cancellation)
     {
-        if (_torrents.FindByKey(key) is { } torrent && !torrent.TryAnnounce(_externalPort ?? 0) && !_isPaused)
-            _scheduler.Announcer.Announce(torrent, _externalPort);
-    }, cancellation);
+        ThrowIfDisposed();
+        return _alerts.Queries.QueryAsync(id => _session.DhtQuery(id, node, query, from), cancellation);
+    }
+
+    /// <inheritdoc />
+    public Task LimitDhtUploadAsync(long bytesPerSecond, CancellationToken cancellation) =>
+        RunAsync(() => _session.Apply(LibtorrentSettingsBuilder.FormatDhtUpload(bytesPerSecond)), cancellation);
 
     /// <inheritdoc />
     public Task BootstrapDhtAsync(CancellationToken cancellation) => RunAsync(_network.BootstrapDht, cancellation);

@@ -27,7 +27,7 @@ public static class MagnetMetadataFetcher
             // The first search may run before any DHT node is known, and the engine would wait minutes for the next.
             if (waited.Ticks % _searchInterval.Ticks == 0)
             {
-                torrent.Announce(externalPort: 0);
+                torrent.Announce();
                 named.Clear();
             }
             if (waited >= _searchInterval)

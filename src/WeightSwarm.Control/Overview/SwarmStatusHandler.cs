@@ -84,7 +84,10 @@ public sealed class SwarmStatusHandler(
         DhtFound = (uint)state.Found,
         OutsidePort = (uint)(state.ExternalPort ?? 0),
         OutsideTorrentPort = (uint)(state.ExternalTorrentPort ?? 0),
-        Announced = (uint)state.Announced,
-        AnnounceS = (uint)(state.AnnounceIntervalMs / 1000),
+        Announced = (uint)state.Announcements.Torrents,
+        AnnounceS = (uint)(state.Announcements.IntervalMs / 1000),
+        ModelsAnnounced = (uint)state.Announcements.Models,
+        ModelsNotAnnounced = (uint)state.Announcements.Omitted,
+        DhtMonthlyBytes = (ulong)state.Announcements.MonthlyBytes,
     };
 }

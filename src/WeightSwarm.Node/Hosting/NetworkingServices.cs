@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Dht;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
@@ -37,6 +38,8 @@ internal static class NetworkingServices
         .AddSingleton<PeerMetadataServer>()
         .AddSingleton<PeerMetadataFetcher>()
         .AddSingleton<GossipAdmissionControl>()
+        .AddSingleton<DhtAnnouncer>()
+        .AddSingleton<DhtLimit>()
         .AddSingleton<FindableSetting>()
         .AddSingleton<FindableModels>()
         .AddSingleton<FinderLimiter>()

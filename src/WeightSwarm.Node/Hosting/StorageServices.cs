@@ -42,6 +42,7 @@ internal static class StorageServices
         .AddSingleton<ReplicaReporter>()
         .AddSingleton<CapacityReporter>()
         .AddSingleton<ModelTorrentManager>()
+        .AddSingleton<AnnouncedModelLister>()
         .AddSingleton<TorrentDownloadController>()
         .AddSingleton<IdenticalFileFinder>()
         .AddSingleton<ExportedFileWriteProtector>()

@@ -5,8 +5,7 @@ namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>Reads libtorrent's alerts on a dedicated thread and turns them into events and replies.</summary>
 internal sealed class LibtorrentAlertReader(
-    NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler alerts, TorrentLoadScheduler scheduler,
-    Channel<TorrentEvent> events)
+    NativeTorrentSession session, TorrentTable torrents, SessionAlertHandler alerts, Channel<TorrentEvent> events)
 {
     private const int NoSpace = 28; // ENOSPC
     private const int QuotaExceeded = 122; // EDQUOT
@@ -53,7 +52,6 @@ internal sealed class LibtorrentAlertReader(
 
     private void Handle(in NativeAlert alert)
     {
-        scheduler.Observe(in alert);
         if (alert.Type == NativeAlertType.Dropped)
             CatchUp();
         else if (torrents.FindByTag(alert.Tag) is { } torrent)

@@ -7,7 +7,7 @@ namespace WeightSwarm.Torrent.Engine;
 /// <summary>Converts options to libtorrent settings, one name=value per line.</summary>
 internal static class LibtorrentSettingsBuilder
 {
-    private const int MinDiskThreads = 2, DhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
+    private const int MinDiskThreads = 2, MaxDhtBytesPerSecond = 32_000, MaxConnectionSlack = 10;
 
     // libtorrent spreads this interval over the loaded torrents. It converts it to milliseconds in an int, so anything
     // over 24 days overflows, and it then announces every millisecond.
@@ -53,6 +53,10 @@ internal static class LibtorrentSettingsBuilder
     }
 
     public static string FormatOutgoingUtp(bool enabled) => $"enable_outgoing_utp={(enabled ? 1 : 0)}\n";
+
+    // libtorrent divides by this value.
+    public static string FormatDhtUpload(long bytesPerSecond) =>
+        FormattableString.Invariant($"dht_upload_rate_limit={Math.Clamp(bytesPerSecond, 1, MaxDhtBytesPerSecond)}\n");
 
     public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 
@@ -139,11 +143,10 @@ internal static class LibtorrentSettingsBuilder
         // leaves most of the line idle.
         Add(text, "utp_loss_multiplier", 80);
         Add(text, "mixed_mode_algorithm", 0);
-        if (options.AnnounceOnDemand) Add(text, "dht_announce_interval", NeverSeconds);
+        if (options.LeavesAnnouncingToCaller) Add(text, "dht_announce_interval", NeverSeconds);
         // A client on the LAN announces itself when it starts, so it does not wait for this. The default is 5 minutes.
-        if (options.AnnounceOnDemand) Add(text, "local_service_announce_interval", 3600);
-        // If a large node's announces exhaust this limit, it stops responding to other nodes' queries.
-        Add(text, "dht_upload_rate_limit", DhtBytesPerSecond);
+        if (options.LeavesAnnouncingToCaller) Add(text, "local_service_announce_interval", 3600);
+        text.Append(FormatDhtUpload(MaxDhtBytesPerSecond));
         text.Append(FormatDhtBootstrap(GetBootstrapNodes(options)));
     }
 

@@ -231,17 +231,10 @@ internal sealed class RegisteredTorrent
         }
     }
 
-    /// <summary>
-    /// Announces the torrent in the DHT if it is loaded. Returns false if it is unloaded and so must be announced by
-    /// <see cref="IdleTorrentAnnouncer"/>.
-    /// </summary>
-    public bool TryAnnounce(int externalPort)
+    /// <summary>Announces the torrent in the DHT if it is loaded.</summary>
+    public void Announce()
     {
-        lock (_lock)
-        {
-            _loaded?.Native.Announce(externalPort);
-            return _loaded is not null || Stored is null || _isRemoved;
-        }
+        lock (_lock) _loaded?.Native.Announce();
     }
 
     private bool HasMissingPieces() => !_spec.ReadOnly && (_loaded is { } torrent

@@ -21,6 +21,8 @@ internal sealed class SessionAlertHandler(Action? onUploading)
 
     public PublicAddressTracker Address { get; } = new();
 
+    public DhtQueryTable Queries { get; } = new();
+
     /// <summary>Waits until both the TCP and UDP sockets are open, and returns their port.</summary>
     public async Task<int> WaitUntilListeningAsync()
     {
@@ -68,6 +70,9 @@ internal sealed class SessionAlertHandler(Action? onUploading)
                 break;
             case NativeAlertType.DhtPeers:
                 AddPeers(alert.DhtKey, alert.ReadDhtPeers());
+                break;
+            case NativeAlertType.DhtReply:
+                Queries.OnReply(alert.A, alert.Data.Bytes);
                 break;
             case NativeAlertType.PublicAddress:
                 Address.OnReported(new IPAddress(alert.Data.Bytes), alert.Text.Text);

@@ -3,7 +3,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Drives the on-demand loading and unloading of torrents from libtorrent's alerts and a timer.</summary>
+/// <summary>Drives the on-demand loading and unloading of torrents from peers' handshakes and a timer.</summary>
 internal sealed class TorrentLoadScheduler : IDisposable
 {
     private readonly Lock _updating = new();
@@ -14,7 +14,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
     public TorrentLoadScheduler(NativeTorrentSession session, TorrentTable torrents, TorrentMemoryLimits limits)
     {
         Loader = new TorrentLoader(torrents, limits);
-        Announcer = new IdleTorrentAnnouncer(session, torrents, Loader, limits);
+        FoundPeers = new FoundPeerConnector(Loader, limits);
         session.HandleUnknownTorrents(OnUnknownTorrent, torrents.ResolveObfuscatedHash);
         _limits = limits;
         _timer = limits.Time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -23,14 +23,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
 
     public TorrentLoader Loader { get; }
 
-    public IdleTorrentAnnouncer Announcer { get; }
-
-    /// <summary>Handles libtorrent's alerts about DHT results, and ignores all others.</summary>
-    public void Observe(in NativeAlert alert)
-    {
-        if (alert.Type == NativeAlertType.DhtPeers)
-            Announcer.OnPeersFound(Convert.ToHexStringLower(alert.DhtKey), alert.ReadDhtPeers());
-    }
+    public FoundPeerConnector FoundPeers { get; }
 
     public void Dispose()
     {
@@ -58,7 +51,7 @@ internal sealed class TorrentLoadScheduler : IDisposable
         if (!_updating.TryEnter()) return;
         try
         {
-            Announcer.Update();
+            FoundPeers.Update();
             Loader.Update();
         }
         catch (Exception error) when (error is TorrentEngineException or ObjectDisposedException)

@@ -5,7 +5,7 @@ namespace WeightSwarm.Torrent.Interop;
 /// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
-    public const int AbiVersion = 11;
+    public const int AbiVersion = 12;
 
     private const string Library = "weightswarm_torrent";
 
@@ -110,11 +110,20 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_dht_announce(
-        LibtorrentSessionHandle session, ReadOnlySpan<byte> key, int port, int seed, out NativeError error);
+        LibtorrentSessionHandle session, ReadOnlySpan<byte> key, int port, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_dht_get_peers(
         LibtorrentSessionHandle session, ReadOnlySpan<byte> key, out NativeError error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_dht_nodes(
+        LibtorrentSessionHandle session, out NativeBuffer nodes, out NativeError error);
+
+    [LibraryImport(Library)]
+    public static partial int ws_dht_query(
+        LibtorrentSessionHandle session, long id, in NativeEndpoint node, NativeSpan query, NativeSpan from,
+        out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_dht_probe_address(LibtorrentSessionHandle session, out NativeError error);
@@ -164,8 +173,7 @@ internal static unsafe partial class NativeMethods
         LibtorrentSessionHandle session, ulong tag, int piece, int milliseconds, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_announce(
-        LibtorrentSessionHandle session, ulong tag, int port, out NativeError error);
+    public static partial int ws_torrent_announce(LibtorrentSessionHandle session, ulong tag, out NativeError error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_connect(

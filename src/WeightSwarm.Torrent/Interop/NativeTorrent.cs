@@ -33,6 +33,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
                 Flags = (spec.ReadOnly ? NativeAddTorrentParams.ReadOnly : 0)
                     | (spec.Private ? NativeAddTorrentParams.Private : 0)
                     | (spec.Sequential ? NativeAddTorrentParams.Sequential : 0)
+                    | (spec.SkipsDht ? NativeAddTorrentParams.NoDht : 0)
                     | (checksFiles ? 0 : NativeAddTorrentParams.NoCheck),
                 SlicePieces = spec.SlicePieces,
                 FolderCount = folders.Length,
@@ -94,8 +95,7 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
         Check(ws_torrent_connect(session, tag, endpoint, out var error), error, $"connect to {peer}");
     }
 
-    public void Announce(int externalPort) =>
-        Check(ws_torrent_announce(session, tag, externalPort, out var error), error, "announce a torrent");
+    public void Announce() => Check(ws_torrent_announce(session, tag, out var error), error, "announce a torrent");
 
     public NativePeer[] GetPeers()
     {

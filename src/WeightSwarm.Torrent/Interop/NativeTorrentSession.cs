@@ -175,11 +175,25 @@ internal sealed unsafe class NativeTorrentSession : IDisposable
         Check(ws_dht_add_node(_handle, endpoint, out var error), error, $"add the DHT node {node}");
     }
 
-    public void DhtAnnounce(ReadOnlySpan<byte> key, int port, bool isSeed = false) =>
-        Check(ws_dht_announce(_handle, key, port, isSeed ? 1 : 0, out var error), error, "announce in the DHT");
+    public void DhtAnnounce(ReadOnlySpan<byte> key, int port) =>
+        Check(ws_dht_announce(_handle, key, port, out var error), error, "announce in the DHT");
 
     public void DhtGetPeers(ReadOnlySpan<byte> key) =>
         Check(ws_dht_get_peers(_handle, key, out var error), error, "look up peers in the DHT");
+
+    public IPEndPoint[] ListDhtNodes()
+    {
+        Check(ws_dht_nodes(_handle, out var buffer, out var error), error, "list the DHT nodes");
+        return NativeEndpoint.ReadAll(CopyAndFree(buffer));
+    }
+
+    public void DhtQuery(long id, IPEndPoint node, ReadOnlyMemory<byte> query, IPAddress? from)
+    {
+        using var pins = new PinnedMemoryScope();
+        var endpoint = NativeEndpoint.FromEndPoint(node);
+        var result = ws_dht_query(_handle, id, endpoint, pins.Pin(query), pins.Pin($"{from}"), out var error);
+        Check(result, error, $"query the DHT node {node}");
+    }
 
     public void DhtProbeAddress() => Check(ws_dht_probe_address(_handle, out var error), error, "ping DHT nodes");
 

@@ -66,6 +66,9 @@ internal unsafe struct NativeEndpoint
         return native;
     }
 
+    public static IPEndPoint[] ReadAll(ReadOnlySpan<byte> array) =>
+        Array.ConvertAll(MemoryMarshal.Cast<byte, NativeEndpoint>(array).ToArray(), one => one.ToEndPoint());
+
     public readonly IPEndPoint ToEndPoint()
     {
         fixed (byte* address = Address)
@@ -96,6 +99,7 @@ internal enum NativeAlertType
     ResumeRejected = 19,
     Uploading = 20,
     PublicAddress = 21,
+    DhtReply = 22,
 }
 
 [StructLayout(LayoutKind.Sequential)]
@@ -113,8 +117,7 @@ internal struct NativeAlert
     /// <summary>The key that a <see cref="NativeAlertType.DhtPeers"/> alert is about.</summary>
     public readonly ReadOnlySpan<byte> DhtKey => Data.Bytes[..20];
 
-    public readonly IPEndPoint[] ReadDhtPeers() => Array.ConvertAll(
-        MemoryMarshal.Cast<byte, NativeEndpoint>(Data.Bytes[DhtKey.Length..]).ToArray(), peer => peer.ToEndPoint());
+    public readonly IPEndPoint[] ReadDhtPeers() => NativeEndpoint.ReadAll(Data.Bytes[DhtKey.Length..]);
 }
 
 [StructLayout(LayoutKind.Sequential)]
@@ -129,7 +132,7 @@ internal struct NativeSaveFolder
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct NativeAddTorrentParams
 {
-    public const int ReadOnly = 1, Private = 2, NoCheck = 4, Sequential = 8;
+    public const int ReadOnly = 1, Private = 2, NoCheck = 4, Sequential = 8, NoDht = 16;
 
     public ulong Tag;
     public NativeSpan Metainfo;

@@ -6,6 +6,7 @@
 
 #include <libtorrent/add_torrent_params.hpp>
 #include <libtorrent/alert_types.hpp>
+#include <libtorrent/bencode.hpp>
 #include <libtorrent/session_stats.hpp>
 #include <libtorrent/write_resume_data.hpp>
 
@@ -57,7 +58,7 @@ private:
         else if (auto const* peers = alert_cast<dht_get_peers_reply_alert>(alert))
             dht_peers(*peers);
         else if (auto const* reply = alert_cast<dht_direct_response_alert>(alert))
-            public_address(*reply);
+            dht_reply(*reply);
         else if (auto const* counters = alert_cast<session_stats_alert>(alert))
             count(*counters);
         else if (auto const* mapped = alert_cast<portmap_alert>(alert))
@@ -152,6 +153,20 @@ private:
             bytes.insert(bytes.end(), raw, raw + sizeof endpoint);
         }
         plain(WS_ALERT_DHT_PEERS).data = keep(std::string_view(bytes.data(), bytes.size()));
+    }
+
+    void dht_reply(lt::dht_direct_response_alert const& alert)
+    {
+        auto const id = reinterpret_cast<std::int64_t>(alert.userdata.get<ws_query_id>());
+        if (id == 0)
+            return public_address(alert);
+        // Encoding it again sorts the keys, which not every DHT node does.
+        std::string bytes;
+        if (auto const reply = alert.response(); reply.type() == lt::bdecode_node::dict_t)
+            lt::bencode(std::back_inserter(bytes), lt::entry(reply));
+        auto& out = plain(WS_ALERT_DHT_REPLY);
+        out.a = id;
+        out.data = keep(bytes);
     }
 
     // BEP 42: a reply has the address and port from which the query came.

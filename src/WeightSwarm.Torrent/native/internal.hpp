@@ -32,6 +32,8 @@
 
 // Never defined: a torrent's userdata is its tag, cast to a pointer to this type.
 struct ws_tag;
+// Likewise for the id of a DHT query.
+struct ws_query_id;
 
 namespace ws {
 class binding;

@@ -96,6 +96,8 @@ lt::add_torrent_params make_params(ws_add const& add)
         params.flags |= lt::torrent_flags::no_verify_files;
     if ((add.flags & WS_ADD_SEQUENTIAL) != 0)
         params.flags |= lt::torrent_flags::sequential_download;
+    if ((add.flags & WS_ADD_NO_DHT) != 0)
+        params.flags |= lt::torrent_flags::disable_dht;
     set_priorities(params, add.priorities);
     set_have(params, add.have);
     return params;

@@ -28,18 +28,9 @@ int32_t ws_torrent_connect(ws_session* session, uint64_t tag, ws_endpoint const*
     });
 }
 
-int32_t ws_torrent_announce(ws_session* session, uint64_t tag, int32_t port, ws_error* error) noexcept
+int32_t ws_torrent_announce(ws_session* session, uint64_t tag, ws_error* error) noexcept
 {
-    return on_torrent(session, tag, error, [&](auto const& torrent) {
-        torrent.force_dht_announce();
-        if (port <= 0 || session->session->is_paused() || (torrent.flags() & lt::torrent_flags::disable_dht))
-            return;
-        if (auto const info = torrent.torrent_file(); !info || info->priv())
-            return;
-        torrent.info_hashes().for_each([&](lt::sha1_hash const& hash, lt::protocol_version) {
-            session->session->dht_announce(hash, port);
-        });
-    });
+    return on_torrent(session, tag, error, [&](auto const& torrent) { torrent.force_dht_announce(); });
 }
 
 int32_t ws_torrent_limits(ws_session* session, uint64_t tag, int32_t upload, int32_t download,

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#define WS_ABI_VERSION 11
+#define WS_ABI_VERSION 12
 #define WS_API __attribute__((visibility("default")))
 
 #ifdef __cplusplus
@@ -77,6 +77,7 @@ enum ws_alert_type {
     WS_ALERT_RESUME_REJECTED = 19,   /* tag, code, text = file, message; a check of all files follows */
     WS_ALERT_UPLOADING = 20,         /* payload was sent; at most one in five seconds */
     WS_ALERT_PUBLIC_ADDRESS = 21,    /* data = an IPv4 address in 4 bytes, text = the DHT node that reports it */
+    WS_ALERT_DHT_REPLY = 22,         /* a = the id given to ws_dht_query, data = the bencoded reply; empty if none */
 };
 
 typedef struct ws_alert {
@@ -94,7 +95,8 @@ enum ws_add_flags {
     WS_ADD_READ_ONLY = 1, /* never request a piece, never create or write a file */
     WS_ADD_PRIVATE = 2, /* no DHT, no peer exchange, no local discovery */
     WS_ADD_NO_CHECK = 4, /* trust the have-bitmap without checking the files; peers are accepted immediately */
-    WS_ADD_SEQUENTIAL = 8 /* request pieces in order instead of rarest first */
+    WS_ADD_SEQUENTIAL = 8, /* request pieces in order instead of rarest first */
+    WS_ADD_NO_DHT = 16 /* never announce the torrent, nor look up its peers */
 };
 
 /* One of the save folders of a torrent that spans several (spanning_disk.hpp). */
@@ -237,12 +239,16 @@ WS_API int32_t ws_map_port(ws_session* session, int32_t port, int32_t* mappings,
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_unmap_port(ws_session* session, int32_t mapping, ws_error* error) WS_NOEXCEPT;
 
-/* DHT. key: 20 bytes. Results arrive as WS_ALERT_DHT_PEERS. Port 0 announces the session's own UDP port.
- * A non-zero seed announces that this peer has the whole torrent. */
+/* DHT. key: 20 bytes. Results arrive as WS_ALERT_DHT_PEERS. Port 0 announces the session's own UDP port. */
 WS_API int32_t ws_dht_add_node(ws_session* session, const ws_endpoint* node, ws_error* error) WS_NOEXCEPT;
-WS_API int32_t ws_dht_announce(ws_session* session, const uint8_t* key, int32_t port, int32_t seed,
-    ws_error* error) WS_NOEXCEPT;
+WS_API int32_t ws_dht_announce(ws_session* session, const uint8_t* key, int32_t port, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_dht_get_peers(ws_session* session, const uint8_t* key, ws_error* error) WS_NOEXCEPT;
+/* Lists the routing table, as an array of ws_endpoint. */
+WS_API int32_t ws_dht_nodes(ws_session* session, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
+/* Sends a bencoded query, to which libtorrent adds its node id. id must be above 0. from is the preferred local address
+ * as text, or empty. Posts WS_ALERT_DHT_REPLY, unless the query could not be sent. */
+WS_API int32_t ws_dht_query(ws_session* session, int64_t id, const ws_endpoint* node, ws_span query, ws_span from,
+    ws_error* error) WS_NOEXCEPT;
 /* Pings a few DHT nodes. Each reply that says where the ping came from posts WS_ALERT_PUBLIC_ADDRESS. */
 WS_API int32_t ws_dht_probe_address(ws_session* session, ws_error* error) WS_NOEXCEPT;
 
@@ -270,8 +276,7 @@ WS_API int32_t ws_torrent_deadline(ws_session* session, uint64_t tag, int32_t pi
 WS_API int32_t ws_torrent_connect(ws_session* session, uint64_t tag, const ws_endpoint* peer,
     ws_error* error) WS_NOEXCEPT;
 /* Announces the torrent in the DHT, and connects to the peers found there. */
-/* A port above 0 is announced in addition to the one on which the session listens. */
-WS_API int32_t ws_torrent_announce(ws_session* session, uint64_t tag, int32_t port, ws_error* error) WS_NOEXCEPT;
+WS_API int32_t ws_torrent_announce(ws_session* session, uint64_t tag, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_peers(ws_session* session, uint64_t tag, ws_buffer* out, ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_limits(ws_session* session, uint64_t tag, int32_t upload, int32_t download,
     ws_error* error) WS_NOEXCEPT;

@@ -21,7 +21,8 @@ internal static class NodeDetailsPrinter
                 : $"{endpoint.Ip}: not reachable by other nodes");
         if (reply.Reach is { } reach)
         {
-            text.Field("DHT", $"{Plural.Format(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found");
+            text.Field("DHT", $"{Plural.Format(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found" +
+                (reach.DhtMonthlyBytes > 0 ? $"; about {ByteSize.FormatCompact(reach.DhtMonthlyBytes)} a month" : ""));
             if (reach.Announced > 0) text.Field("Announced", FormatAnnouncements(reach));
             text.Field("Router", FormatPortMappings(reach));
         }

@@ -71,6 +71,7 @@ internal static class StatusSummaryPrinter
         notes.RemoveAll(note => note.Name == DiagnosticKinds.Checking.Name);
         // A founder who waits for the first member looks here to learn why nobody arrives.
         var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
+            || t.Name == DiagnosticKinds.DhtUnlimited.Name
             || (t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0));
         inFull.AddRange(notes.Where(t => t.Name == DiagnosticKinds.DependencyMissing.Name).Take(MaxDependencyNotes));
         foreach (var note in inFull) text.Field("Note", $"{note.Text}. {note.Remedy}");

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using WeightSwarm.Core.Announcing;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Tests.Torrent;
@@ -51,7 +52,6 @@ public sealed class DhtTests
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
             UsesInternet = false,
             PrivateDht = true,
-            AnnounceOnDemand = true,
         };
         await using var bootstrap = await LibtorrentEngine.CreateAsync(options);
         await using var other = await LibtorrentEngine.CreateAsync(options);
@@ -75,6 +75,37 @@ public sealed class DhtTests
                 _timeout, () => $"the seeder was not found under {Convert.ToHexStringLower(key)}");
         await seeder.Engine.AnnounceAsync("0123", default);
         folder.Delete();
+    }
+
+    [Fact]
+    public async Task Query_ReturnsTheReply_OrNullForAnError()
+    {
+        var options = new TorrentEngineOptions
+        {
+            Listen = new IPEndPoint(IPAddress.Loopback, 0),
+            UsesInternet = false,
+            PrivateDht = true,
+        };
+        await using var asker = await LibtorrentEngine.CreateAsync(options);
+        await using var other = await LibtorrentEngine.CreateAsync(options);
+        var (node, key) = (new IPEndPoint(IPAddress.Loopback, other.ListenPort), new byte[20]);
+        await Eventually.True(
+            async () =>
+            {
+                await asker.AddDhtNodeAsync(node, default);
+                return (await asker.ListDhtNodesAsync(default)).Contains(node);
+            },
+            _timeout, () => "the node is not in the routing table");
+
+        var reply = await QueryAsync(DhtMessages.EncodeGetPeers(key, isSeed: false));
+        var token = DhtMessages.ParsePeersReply(reply, isIPv6: false)!.Token.ToArray();
+
+        Assert.Null(await QueryAsync(DhtMessages.EncodeAnnounce(key, new(4711, false), false, "none"u8)));
+        Assert.NotNull(await QueryAsync(DhtMessages.EncodeAnnounce(key, new(4711, false), false, token)));
+        reply = await QueryAsync(DhtMessages.EncodeGetPeers(key, isSeed: false));
+        Assert.Equal(4711, Assert.Single(DhtMessages.ParsePeersReply(reply, isIPv6: false)!.Peers).Port);
+
+        Task<byte[]?> QueryAsync(byte[] query) => asker.QueryDhtAsync(node, query, from: null, default);
     }
 
     [Fact]

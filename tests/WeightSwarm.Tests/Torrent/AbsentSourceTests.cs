@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Networking.Dht;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Torrent;
 using WeightSwarm.Torrent.Engine;

@@ -118,6 +118,17 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task AnnounceAsync(string key, CancellationToken cancellation) => Task.CompletedTask;
 
+    public Task OfferPeersAsync(string key, IReadOnlyList<IPEndPoint> peers, CancellationToken cancellation) =>
+        Task.CompletedTask;
+
+    public Task<IPEndPoint[]> ListDhtNodesAsync(CancellationToken cancellation) => Task.FromResult<IPEndPoint[]>([]);
+
+    public Task<byte[]?> QueryDhtAsync(
+        IPEndPoint node, ReadOnlyMemory<byte> query, IPAddress? from, CancellationToken cancellation) =>
+        Task.FromResult<byte[]?>(null);
+
+    public Task LimitDhtUploadAsync(long bytesPerSecond, CancellationToken cancellation) => Task.CompletedTask;
+
     public Task AddDhtNodeAsync(IPEndPoint node, CancellationToken cancellation) => Task.CompletedTask;
 
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => Task.FromResult<byte[]>([]);

@@ -27,10 +27,12 @@ public enum Findability
     NotHeld,
     /// <summary>The node is paused, or has used the outsiders' share of its monthly limit.</summary>
     Paused,
-    /// <summary>The node announces the commit, but probably accepts no connections from the internet.</summary>
+    /// <summary>The node probably accepts no connections from the internet.</summary>
     Unreachable,
     /// <summary>The node answers for the commit, but outsiders cannot get the parts that only others have.</summary>
     Partial,
     /// <summary>The node is about to ask a hub for the proof, or whether the commit is public.</summary>
     Pending,
+    /// <summary>The node's limit on DHT traffic leaves the name out.</summary>
+    NotAnnounced,
 }

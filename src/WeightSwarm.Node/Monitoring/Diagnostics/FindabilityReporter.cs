@@ -3,6 +3,7 @@ using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Explains the decision of <see cref="FindableModels"/> to the owner, with a remedy.</summary>
 public sealed class FindabilityReporter(
     FindableModels models, SwarmHandle swarm, NodeStore store, PortDiagnostics ports, LiveSettings settings,
-    DaemonOptions options)
+    DaemonOptions options, ReachabilityTracker reachability)
 {
     /// <summary>
     /// Describes a commit; null on a loopback-only node, which has no strangers. <paramref name="isSeeded"/> means that
@@ -65,7 +66,8 @@ public sealed class FindabilityReporter(
     {
         var isHidden = state == Findability.PrivateNetwork || commit.GetFindability() != Findability.Findable;
         var hasAll = isSeeded || snapshot.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
-        if (isHidden || (state == Findability.Findable && hasAll)) return null;
+        // The other holders may have left the model out for the same reason.
+        if (isHidden || state == Findability.NotAnnounced || (state == Findability.Findable && hasAll)) return null;
         var (reach, model) = (snapshot.GetReachability(snapshot.Now)!, snapshot.View!.Find(commit.ModelId)!);
         // This node may be unable to send its copy to a gateway.
         var isWithheld = state is Findability.Paused or Findability.Declined or Findability.NotHeld;
@@ -98,7 +100,9 @@ public sealed class FindabilityReporter(
         var isUnreadable = !isSeeded && snapshot.View!.Find(commit.ModelId)!.Holders
             .Any(holder => holder.Node == snapshot.Self && !holder.Unavailable.IsEmpty);
         if (isUnreadable) return Findability.NotHeld;
-        return ports.GetVerdict(snapshot, members: null).HasPublicRoute ? state : Findability.Unreachable;
+        if (!ports.GetVerdict(snapshot, members: null).HasPublicRoute) return Findability.Unreachable;
+        var isOmitted = reachability.Current.Announcements.Unfindable.Contains(commit.ModelId);
+        return isOmitted ? Findability.NotAnnounced : state;
     }
 
     private string Explain(Findability state, ModelCommit commit) => state switch
@@ -119,6 +123,8 @@ public sealed class FindabilityReporter(
         Findability.Declined => "not on this node, which declines it",
         Findability.NotHeld => "not on this node, which has no readable copy; only on findable nodes that have one",
         Findability.Paused => "not on this node while it is paused, or has used its monthly traffic for outsiders",
+        Findability.NotAnnounced => $"not on this node, because {SettingTable.DhtTraffic.Name} leaves it out; to " +
+            $"change that, {SettingRemedy.SuggestValue(settings.Latest, SettingTable.DhtTraffic, "unlimited")}",
         _ => "probably not on this node, which outsiders cannot connect to. Forward the ports " +
             $"{ports.GetVerdict(swarm.Current, members: null).PortList}, or let a findable member with open ports " +
             "store the model or run a gateway",

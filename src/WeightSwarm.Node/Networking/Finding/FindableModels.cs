@@ -22,11 +22,11 @@ public sealed class FindableModels(
     /// <summary>Whether strangers are served at present.</summary>
     internal bool IsOpen => setting.IsOn && !gate.IsPaused && !monthly.GetUsage().IsOutsiderShareUsed;
 
-    /// <summary>Lists the lower-case names to announce, by model.</summary>
+    /// <summary>Lists the lower-case names to announce, by model; none if no searcher could connect.</summary>
     internal ILookup<Hash256, string> ListNames(SwarmSnapshot? snapshot)
     {
         var isPassedOn = SelectForAnnouncing(snapshot);
-        return GetIndex(snapshot).ByName
+        return GetIndex(snapshot is { IsBehindNat: true } ? null : snapshot).ByName
             .SelectMany(named => named, (named, entry) => (named.Key, entry))
             .Where(one => IsOffered(snapshot!, one.entry, isPassedOn))
             .ToLookup(one => one.entry.ModelId, one => one.Key);

@@ -18,9 +18,7 @@ public sealed class FindableSetting : IDiagnosticSource
         LiveSettings settings, SwarmHandle swarm, NodeKey key, NodeStore store, DaemonOptions options)
     {
         (_settings, _swarm, _isLoopbackOnly) = (settings, swarm, options.IsLoopbackOnly);
-        // The id is stored, so that an older node's key does not inherit the default from a new installation.
-        if (key.IsNew) store.Values.FindableNode.Save($"{key.Id}");
-        _isOnByDefault = store.Values.FindableNode.Get() == $"{key.Id}";
+        _isOnByDefault = key.TakesNewDefault(store.Values.FindableNode);
     }
 
     /// <summary>Always false in a private network, and until the network's rules are known.</summary>

@@ -23,11 +23,7 @@ internal sealed partial class DhtPeerDiscovery(
     private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(8), _saveTimeout = TimeSpan.FromSeconds(2),
         _restartDelay = TimeSpan.FromSeconds(1);
 
-    // Private addresses are rejected, so that strangers cannot make this node dial its owner's LAN. They are allowed if
-    // the owner configured the DHT bootstrap nodes.
-    private readonly OutboundAddressPolicy _policy =
-        new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
-
+    private readonly OutboundAddressPolicy _policy = CreateAddressPolicy(options);
     private readonly HashSet<IPEndPoint> _found = [];
     private DhtLookupSchedule _schedule = new();
     private NetworkId? _network;
@@ -35,6 +31,13 @@ internal sealed partial class DhtPeerDiscovery(
     private bool _justBootstrapped = true;
 
     public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
+
+    /// <summary>
+    /// Returns which addresses from the DHT may be contacted. Private ones are rejected, so that strangers cannot send
+    /// this node into its owner's LAN, unless the owner configured the bootstrap nodes.
+    /// </summary>
+    public static OutboundAddressPolicy CreateAddressPolicy(DaemonOptions options) =>
+        new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
     protected override bool IsEnabled => !options.IsLoopbackOnly;
 

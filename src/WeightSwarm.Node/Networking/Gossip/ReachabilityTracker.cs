@@ -9,11 +9,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
 public sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
-    /// <summary>Number of torrents that this node announces in the DHT; two for a model with a v1 variant.</summary>
-    public int Announced { get; init; }
-
-    /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>
-    public long AnnounceIntervalMs { get; init; }
+    /// <summary>What this node announces in the DHT.</summary>
+    public AnnouncementState Announcements { get; init; } = new();
 
     /// <summary>The router's own external IPv4 address, if it forwards the gossip port and has reported it.</summary>
     internal IPAddress? RouterAddress { get; init; }
@@ -36,9 +33,9 @@ public sealed class ReachabilityTracker
         lock (_lock) _state = _state with { DhtNodes = nodes, Found = found };
     }
 
-    internal void SetAnnounced(int torrents, long intervalMs)
+    internal void SetAnnouncements(AnnouncementState announcements)
     {
-        lock (_lock) _state = _state with { Announced = torrents, AnnounceIntervalMs = intervalMs };
+        lock (_lock) _state = _state with { Announcements = announcements };
     }
 
     /// <summary>Records the ports that the router forwards; null for none.</summary>

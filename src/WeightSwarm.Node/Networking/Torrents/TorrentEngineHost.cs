@@ -43,7 +43,7 @@ public sealed partial class TorrentEngineHost : IAsyncDisposable
             var share = FileDescriptorBudget.Current.MainEngine;
             Engine = factory.Create(CreateOptions(options, options.TorrentPort, share) with
             {
-                AnnounceOnDemand = true,
+                LeavesAnnouncingToCaller = true,
                 DialsTcp = true,
                 Memory = new TorrentMemoryLimits { Time = clock.Time, AlignDelay = clock.GetPollDelay },
                 OnUploading = clock.ReportActivity,

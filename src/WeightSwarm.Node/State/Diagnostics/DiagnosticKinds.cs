@@ -74,6 +74,8 @@ public static class DiagnosticKinds
         FilesOmitted = new("files-omitted", Note, "a model lacks its hidden files"),
         TaskFailing = new("task-failing", Attention, "a background task is failing") { IsWarning = true },
         NotFindable = new("not-findable", Note, "models here are not findable by name"),
+        DhtLimited = new("dht-limited", Note, "some models are not announced"),
+        DhtUnlimited = new("dht-unlimited", Note, "DHT traffic is not limited"),
         Paused = new("paused", Note, "copying is paused"),
         HandoverBlocked = new("handover-blocked", Attention, "no other node can take the copies"),
         Draining = new("draining", Note, "this node is handing its copies over") { IsWarning = true };

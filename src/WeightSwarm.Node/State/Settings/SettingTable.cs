@@ -205,6 +205,17 @@ public static class SettingTable
         Example = "1TB",
     };
 
+    /// <summary>The most DHT traffic in a month, in bytes.</summary>
+    public static Setting DhtTraffic { get; } = new(
+        "limits.dht", SettingValueType.DhtCap, "",
+        "Maximum DHT traffic per month, which decides how many models are announced; if not set, 20GB for a new " +
+        "node and unlimited for one that was upgraded")
+    {
+        Variable = "WEIGHTSWARM_DHT_LIMIT",
+        IsLive = true,
+        Example = "20GB",
+    };
+
     /// <summary>The time windows in which the rate limits of a schedule section apply.</summary>
     public static Setting ScheduleTimes { get; } = CreateScheduleSetting(
         "when", SettingValueType.Times, "mon-fri 08:00-18:00",
@@ -389,7 +400,7 @@ public static class SettingTable
         Listen, GossipPort, TorrentPort, AnnounceHost, AnnounceGossipPort, AnnounceTorrentPort,
         HttpPort, LanPort, GatewayPort, RefuseOutsiders, LocalOrigins, WatchOrigins, Findable, DhtNodes,
         DashboardListen, DashboardUrl, DashboardHosts, DashboardProxies, DashboardPasswordFile, DashboardHub,
-        Upload, Download, MonthlyTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
+        Upload, Download, MonthlyTraffic, DhtTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,
         DonationSize, DonationPath,
         DeleteWithdrawn,

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using WeightSwarm.Core.Announcing;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 
@@ -92,6 +93,11 @@ public sealed record SettingValueType(string Name, string Placeholder, string Re
     public static SettingValueType SizeCap { get; } = new(
         Size.Name, Size.Placeholder, $"{Size.Remedy}, or unlimited",
         text => text.Trim().Equals("unlimited", StringComparison.OrdinalIgnoreCase) ? 0L : Size.Read(text));
+
+    /// <summary>As <see cref="SizeCap"/>, but no less than the DHT needs for its own upkeep.</summary>
+    public static SettingValueType DhtCap { get; } = new(
+        "a size of at least 1GB", Size.Placeholder, "a size such as 20GB, or unlimited",
+        text => SizeCap.Read(text) is long bytes and (0 or >= AnnounceBudget.MinLimitBytes) ? bytes : null);
 
     /// <summary>The setting type for a folder: an absolute path, as a string.</summary>
     public static SettingValueType Folder { get; } = new(

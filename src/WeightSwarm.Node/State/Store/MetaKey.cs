@@ -23,6 +23,7 @@ internal sealed class MetaKey
     public static readonly MetaKey PausedUntil = Key("paused_until_ms", Kept.AsDecision);
     public static readonly MetaKey PausedFor = Key("paused_for_ms", Kept.AsDecision);
     public static readonly MetaKey FindableNode = Key("findable_node", Kept.AsDecision);
+    public static readonly MetaKey DhtLimitedNode = Key("dht_limited_node", Kept.AsDecision);
     public static readonly MetaKey Housemates = Key("housemates", Kept.AsDecision);
     public static readonly MetaKey HostNames = Prefix("host_names.", Kept.AsDecision);
 

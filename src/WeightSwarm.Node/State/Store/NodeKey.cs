@@ -32,6 +32,16 @@ public sealed class NodeKey : ISigner, IDisposable
     /// <summary>Whether <see cref="LoadOrCreate"/> has just created the key.</summary>
     internal bool IsNew { get; private set; }
 
+    /// <summary>
+    /// Returns whether a default that upgraded nodes do not get applies to this one, and marks a new node for it. The
+    /// mark is the id, so that an older node's key does not inherit the default from a new installation.
+    /// </summary>
+    internal bool TakesNewDefault(StoredValue<string?> mark)
+    {
+        if (IsNew) mark.Save($"{Id}");
+        return mark.Get() == $"{Id}";
+    }
+
     /// <summary>Generates a key without saving it.</summary>
     internal static NodeKey Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 

@@ -225,6 +225,9 @@ public sealed class StoredValues(Database database)
     /// <summary>The node's id, if it was created by a version in which new nodes are findable by name.</summary>
     internal StoredValue<string?> FindableNode => Text<string>(MetaKey.FindableNode, id => id, id => $"{id}");
 
+    /// <summary>The node's id, if it was created by a version in which new nodes limit their DHT traffic.</summary>
+    internal StoredValue<string?> DhtLimitedNode => Text<string>(MetaKey.DhtLimitedNode, id => id, id => $"{id}");
+
     /// <summary>How often in a row the container was restarted for a missing volume; null if never.</summary>
     internal StoredValue<long?> VolumeRestarts => Number(MetaKey.VolumeRestarts);
 

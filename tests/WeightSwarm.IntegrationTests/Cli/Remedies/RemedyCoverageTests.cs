@@ -26,6 +26,8 @@ public sealed class RemedyCoverageTests
         ["key-shared"] = "no command: the owner must choose which of the two machines to stop",
         ["founder-absent"] = "needs a shifted clock: FounderSuccessionTests runs the printed command",
         ["not-findable"] = "needs a DHT to show its effect: FindableConsentTests runs the printed command",
+        ["dht-limited"] = "needs a DHT to show its effect: DhtLimitTests runs the printed command",
+        ["dht-unlimited"] = "needs a DHT to show its effect: DhtLimitTests runs the printed command",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",
         ["holders-unreachable"] = "no command: the router must be set by hand",

@@ -151,6 +151,14 @@ internal sealed class LoneNodes : IAsyncDisposable
     public bool HasAnnounced(int site, string key) =>
         _dht.Output.Contains($"announced {key} {NatInternet.GetPublicAddress(site)}", StringComparison.Ordinal);
 
+    /// <summary>Lists the keys that a site has announced, in the order of their first announcements.</summary>
+    public List<string> ListAnnounced(int site) =>
+    [
+        .. _dht.Output.Split('\n').Select(line => line.Split(' '))
+            .Where(words => words is ["announced", _, var address] && address == NatInternet.GetPublicAddress(site))
+            .Select(words => words[1]).Distinct(),
+    ];
+
     public Task WaitForAnnounceAsync(int site, string key) => Eventually.True(
         () => Task.FromResult(HasAnnounced(site, key)), _timeout, () => $"site {site} has not announced {key}");
 

@@ -134,6 +134,19 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public Task AnnounceAsync(string key, CancellationToken cancellation) => engine.AnnounceAsync(key, cancellation);
 
+    public Task OfferPeersAsync(string key, IReadOnlyList<IPEndPoint> peers, CancellationToken cancellation) =>
+        engine.OfferPeersAsync(key, peers, cancellation);
+
+    public Task<IPEndPoint[]> ListDhtNodesAsync(CancellationToken cancellation) =>
+        engine.ListDhtNodesAsync(cancellation);
+
+    public Task<byte[]?> QueryDhtAsync(
+        IPEndPoint node, ReadOnlyMemory<byte> query, IPAddress? from, CancellationToken cancellation) =>
+        engine.QueryDhtAsync(node, query, from, cancellation);
+
+    public Task LimitDhtUploadAsync(long bytesPerSecond, CancellationToken cancellation) =>
+        engine.LimitDhtUploadAsync(bytesPerSecond, cancellation);
+
     public Task AddDhtNodeAsync(IPEndPoint node, CancellationToken cancellation) =>
         engine.AddDhtNodeAsync(node, cancellation);
 

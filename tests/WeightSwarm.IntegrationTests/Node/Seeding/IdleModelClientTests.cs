@@ -128,8 +128,10 @@ public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
     private async Task<DaemonProcess> StartHolderAsync(PrivateInternet internet, StockDht dht)
     {
         await internet.AssertClosedAsync();
+        await File.WriteAllTextAsync(_work.At("holder.toml"), "[limits]\ndht = \"unlimited\"\n");
         return await DaemonProcess.StartAsync(
-            _work.At("holder"), internet.Daemon(Holder) with { DhtNodes = [dht.Bootstrap] });
+            _work.At("holder"),
+            internet.Daemon(Holder) with { DhtNodes = [dht.Bootstrap], Config = _work.At("holder.toml") });
     }
 
     /// <summary>Serves a fixed tracker response that names the holder.</summary>

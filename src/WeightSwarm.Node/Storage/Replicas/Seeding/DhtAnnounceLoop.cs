@@ -1,100 +1,120 @@
-using WeightSwarm.Node.Networking.Finding;
+using WeightSwarm.Core.Announcing;
+using WeightSwarm.Node.Networking.Dht;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients, and the names of its
-/// findable models. Does nothing if the daemon listens only on loopback.
+/// Keeps this node's torrents and names announced in the DHT, within the owner's limit. The daemon's engine announces
+/// no model by itself. Does nothing if the daemon listens only on loopback.
 /// </summary>
 internal sealed class DhtAnnounceLoop(
-    DaemonOptions options, TorrentEngineHost host, SwarmHandle swarm, ReplicaTable table, ReachabilityTracker reach,
-    FindableModels findable, AdvertisedEndpoints endpoints, Clock clock) : PeriodicLoop(clock)
+    DaemonOptions options, TorrentEngineHost host, AnnouncedModelLister lister, DhtAnnouncer announcer, DhtLimit limit,
+    ReachabilityTracker reach, AdvertisedEndpoints endpoints, WorkPauseGate gate, Clock clock) : PeriodicLoop(clock)
 {
-    private const string NodesCounter = "dht.dht_nodes";
-
     // Listing visits every model. A new one ends the idle state, so an idle node only needs to notice a lost DHT.
     private const long ListIntervalMs = 3_000, IdleListIntervalMs = 300_000;
 
-    private readonly DhtAnnounceRound _round = new();
+    // An idle node's polls are this far apart, so a key that is due sooner needs a timer of its own.
+    private const long IdlePollMs = 15_000;
+
+    private readonly AnnounceSchedule _schedule = new(clock.Now.UnixMs);
+    private readonly AnnounceBudget _budget = new();
     private readonly AddressChangeDetector _address = new();
-    private long _startedMs = clock.Now.MonotonicMs, _listedMs;
-    private bool _knowsDhtNodes;
+    private readonly List<Running> _running = [];
+    private (int Gossip, int Torrent) _ports;
+    private long _listedMs;
 
     protected override long IntervalMs => 1_000;
 
     protected override bool IsEnabled => !options.IsLoopbackOnly;
 
+    private long NowMs => Clock.Now.MonotonicMs;
+
+    /// <summary>When the next announcement may start; null if there is nothing to announce, or no way to.</summary>
+    private long? DueMs => gate.IsPaused || announcer.Families == 0 || _schedule.DueMs is not { } dueMs ? null
+        : Math.Max(dueMs, _budget.ReadyMs);
+
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        await UpdateRoundIfDueAsync(stopping);
-        while (_round.TakeNext() is { } key)
+        await SettleFinishedAsync();
+        await UpdateListIfDueAsync(stopping);
+        if (DueMs is null) return;
+        var hasMoved = await _address.CheckAsync(host.Engine, endpoints, NowMs, stopping);
+        if (hasMoved || _ports != endpoints.OutsidePorts) _schedule.Restart();
+        _ports = endpoints.OutsidePorts;
+        if (NowMs < _budget.ReadyMs || _schedule.TakeNext(NowMs) is not { } key) return;
+        // An announcement takes seconds, and the next must not start on the same allowance.
+        var advance = _budget.KeyCost.Charge;
+        _budget.Charge(advance, NowMs);
+        _running.Add(new Running(key, advance, AnnounceAsync(key, stopping)));
+    }
+
+    protected override Task WaitAsync(CancellationToken stopping) =>
+        DueMs - NowMs is { } waitMs && waitMs < (Clock.IsIdle ? IdlePollMs : IntervalMs)
+            ? Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(waitMs, 1, ListIntervalMs)), Clock.Time, stopping)
+            : base.WaitAsync(stopping);
+
+    protected override async Task FinishAsync() => await ((Task)Task.WhenAll(_running.Select(one => one.Outcomes)))
+        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task<DhtKeyOutcome[]> AnnounceAsync(DhtKey key, CancellationToken stopping) =>
+        await lister.MayAnnounceAsync(key, stopping) ? await announcer.AnnounceAsync(key, stopping) : [];
+
+    private async Task SettleFinishedAsync()
+    {
+        foreach (var finished in _running.FindAll(one => one.Outcomes.IsCompleted))
         {
-            await AnnounceAsync(key, stopping);
-            var gap = TimeSpan.FromMilliseconds(DhtAnnounceRound.GetGapMs(_round.Count));
-            await Task.Delay(gap, Clock.Time, stopping);
-            await UpdateRoundIfDueAsync(stopping);
+            _running.Remove(finished);
+            var isStored = finished.Outcomes.IsCompletedSuccessfully
+                && Array.Exists(await finished.Outcomes, one => one.IsStored);
+            if (!isStored) _schedule.OnFailed(finished.Key, NowMs);
+            var outcomes = await finished.Outcomes;
+            _budget.Charge(outcomes.Sum(one => one.Cost.Charge) - finished.Advance, NowMs);
+            foreach (var renewal in outcomes.Where(one => one.IsRenewal)) _budget.OnRenewed(renewal.Cost);
         }
-        if (Clock.Now.MonotonicMs - _startedMs >= DhtAnnounceRound.GetLengthMs(_round.Count)) RestartRound();
     }
 
-    private void RestartRound()
+    private async Task UpdateListIfDueAsync(CancellationToken stopping)
     {
-        _round.Restart();
-        (_startedMs, _listedMs) = (Clock.Now.MonotonicMs, 0);
+        var intervalMs = Clock.IsIdle && announcer.Families > 0 ? IdleListIntervalMs : ListIntervalMs;
+        if (NowMs - _listedMs < intervalMs && _budget.LimitBytes == limit.Bytes) return;
+        (_listedMs, _budget.LimitBytes) = (NowMs, limit.Bytes);
+        await host.Engine.LimitDhtUploadAsync(_budget.UploadBytesPerSecond, stopping);
+        await announcer.RefreshAsync(stopping);
+        // The schedule and the remembered nodes outlast a pause or an outage.
+        if (announcer.Families == 0) reach.SetAnnouncements(new AnnouncementState());
+        if (announcer.Families == 0 || gate.IsPaused) return;
+        _budget.Families = announcer.Families;
+        var models = await lister.ListAsync(stopping);
+        var selected = AnnouncedModel.Select(models, _budget.CountKeys(_budget.LimitBytes));
+        _schedule.Update(selected);
+        announcer.Retain(_schedule.Contains);
+        reach.SetAnnouncements(Describe(models, selected.Count));
     }
 
-    private async Task AnnounceAsync(string key, CancellationToken stopping)
+    private AnnouncementState Describe(List<AnnouncedModel> models, int selected)
     {
-        if (key.Split(' ') is not [var name, _]) await host.Engine.AnnounceAsync(key, stopping);
-        // The list may be minutes old.
-        else if (await findable.MayAnnounceAsync(name, stopping))
-            await host.Engine.DhtAnnounceAsync(FinderProtocol.GetDhtKey(name), endpoints.OutsidePorts.Gossip, stopping);
+        var allKeys = models.SelectMany(model => model.Keys).ToList();
+        var (wanted, scheduled) = (allKeys.DistinctBy(key => key.Hash).Count(), _schedule.Keys.Count());
+        var (fullBytes, fullEntries) = _budget.Estimate(wanted);
+        return new AnnouncementState
+        {
+            Models = selected,
+            Omitted = models.Count - selected,
+            Unfindable = allKeys.Where(key => key.Kind == DhtKeyKind.Name && !_schedule.Contains(key.Hash))
+                .Select(key => key.Model).ToHashSet(),
+            Torrents = _schedule.Keys.Count(key => key.Kind is DhtKeyKind.Hybrid or DhtKeyKind.Version1),
+            IntervalMs = AnnounceSchedule.GetRoundMs(scheduled),
+            MonthlyBytes = _budget.Estimate(scheduled).MonthlyBytes,
+            FullMonthlyBytes = fullBytes,
+            FullNatEntries = fullEntries,
+            ExceedsDefault = wanted > _budget.CountKeys(AnnounceBudget.DefaultLimitBytes),
+        };
     }
 
-    private async Task UpdateRoundIfDueAsync(CancellationToken stopping)
-    {
-        if (_round.Count > 0 && await _address.CheckAsync(host.Engine, endpoints, Clock.Now.MonotonicMs, stopping))
-            RestartRound();
-        var intervalMs = Clock.IsIdle && _knowsDhtNodes ? IdleListIntervalMs : ListIntervalMs;
-        if (Clock.Now.MonotonicMs - _listedMs < intervalMs) return;
-        _listedMs = Clock.Now.MonotonicMs;
-        // Nobody receives an announcement while no DHT nodes are known.
-        _knowsDhtNodes = await CountDhtNodesAsync(stopping) > 0;
-        var models = _knowsDhtNodes ? await ListModelsAsync(stopping) : [];
-        _round.Update(models);
-        var names = models.SelectMany(model => model.NameKeys).Distinct().Count();
-        reach.SetAnnounced(_round.Count - names, DhtAnnounceRound.GetLengthMs(_round.Count));
-    }
-
-    private async Task<IReadOnlyList<DhtAnnouncedModel>> ListModelsAsync(CancellationToken stopping)
-    {
-        var snapshot = await swarm.GetSnapshotAsync(stopping);
-        var (names, port) = (findable.ListNames(snapshot), endpoints.OutsidePorts.Gossip);
-        var onlyCached = snapshot?.Cached.RemoveRange(snapshot.Held.Keys);
-        var holders = (snapshot?.View?.Models ?? [])
-            .ToDictionary(m => m.Entry.ModelId, m => m.Holders.Count(h => h.Verified.Count > 0));
-        return
-        [
-            .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false })
-                .Where(m => onlyCached?.ContainsKey(m.Key) != true)
-                .Select(m => new DhtAnnouncedModel(m.Value.Key, m.Value.V1Keys, holders.GetValueOrDefault(m.Key))),
-            .. names.Select(model => CreateNames(model, port, holders.GetValueOrDefault(model.Key))),
-        ];
-    }
-
-    // A gateway has no torrent for its models, so names are listed apart, with the first as their key.
-    private static DhtAnnouncedModel CreateNames(IEnumerable<string> names, int port, int holders)
-    {
-        // The key includes the port, so that a name is announced again once the router maps another.
-        var keys = names.Select(name => $"{name} {port}").ToList();
-        return new DhtAnnouncedModel(keys[0], [], holders) { NameKeys = keys };
-    }
-
-    private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>
-        (await host.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
+    private sealed record Running(DhtKey Key, long Advance, Task<DhtKeyOutcome[]> Outcomes);
 }

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Torrent;
 
-namespace WeightSwarm.Node.Storage.Replicas.Seeding;
+namespace WeightSwarm.Node.Networking.Dht;
 
 /// <summary>Detects that this node's public address has changed, which makes its DHT announcements useless.</summary>
 internal sealed class AddressChangeDetector

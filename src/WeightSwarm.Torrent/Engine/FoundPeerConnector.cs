@@ -1,15 +1,13 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Announces unloaded torrents in the DHT without loading them. If the DHT returns a new peer, loads the torrent and
-/// connects to that peer, which may be unable to reach this node. Thread-safe.
+/// Connects torrents to the peers that the DHT has named, which may be unable to reach this node. An idle torrent is
+/// loaded only for a new peer. Thread-safe.
 /// </summary>
-internal sealed class IdleTorrentAnnouncer(
-    NativeTorrentSession session, TorrentTable torrents, TorrentLoader loader, TorrentMemoryLimits limits)
+internal sealed class FoundPeerConnector(TorrentLoader loader, TorrentMemoryLimits limits)
 {
     private const int MaxRemembered = 64, MaxDialled = 8, MaxQueued = 16;
 
@@ -19,23 +17,15 @@ internal sealed class IdleTorrentAnnouncer(
     private readonly Queue<(RegisteredTorrent Torrent, IPEndPoint[] Peers)> _found = [];
     private long? _loadedAt;
 
-    /// <param name="torrent">A stored torrent.</param>
-    /// <param name="externalPort">A port to announce besides the engine's own; null for none.</param>
-    public void Announce(RegisteredTorrent torrent, int? externalPort)
+    public void OnPeersFound(RegisteredTorrent torrent, IEnumerable<IPEndPoint> peers)
     {
         if (torrent.IsPrivate) return;
-        var isSeed = torrent.GetStatus().State == TorrentState.Seeding;
-        foreach (var infoHash in TorrentTable.GetInfoHashes(torrent.Stored!).Select(Convert.FromHexString))
-        {
-            session.DhtAnnounce(infoHash, port: 0, isSeed);
-            if (externalPort is { } port) session.DhtAnnounce(infoHash, port, isSeed);
-        }
+        if (torrent.Loaded is null) Enqueue(torrent, peers);
+        else foreach (var peer in peers.Take(MaxDialled)) torrent.Connect(peer);
     }
 
-    /// <summary>Handles the peers that a DHT lookup returned for a torrent. The info-hash has 40 hex digits.</summary>
-    public void OnPeersFound(string infoHash, IEnumerable<IPEndPoint> peers)
+    private void Enqueue(RegisteredTorrent torrent, IEnumerable<IPEndPoint> peers)
     {
-        if (torrents.FindByInfoHash(infoHash) is not { Loaded: null } torrent) return;
         lock (_found)
         {
             if (_found.Count >= MaxQueued) return;
