@@ -1,6 +1,7 @@
 using BenchmarkDotNet.Running;
 using WeightSwarm.Benchmarks.Bandwidth;
 using WeightSwarm.Benchmarks.Copies;
+using WeightSwarm.Benchmarks.Dht;
 using WeightSwarm.Benchmarks.Finding;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Follow;
@@ -40,6 +41,18 @@ internal static class BenchList
             {Folder}
             {Json}
             """, CopiesBench.Run),
+        ["dht"] = new("the cost of announcing in a DHT of realistic size, compared with libtorrent; needs root", $"""
+              --only LIST       holders to run (all). WeightSwarm: small, large, dual (large, with IPv6) and unlimited
+                                (large, without `limits.dht`); libtorrent: stock-small and stock-large
+              --skip LIST       holders to leave out
+              --small N         models of a small holder (100)
+              --large N         models of a large holder (2000)
+              --warmup SECONDS  duration of the first phase, from the holders' start (1500)
+              --seconds N       duration of the steady state after it (1500)
+              --searches N      searches in the steady state for each holder, kind of key and IP version (300)
+            {Folder}
+            {Json}
+            """, DhtBench.Run),
         ["engine"] = new("engine settings compared with the daemon's defaults, over loopback", $"""
               --settings LIST   such as a=1,b=2+c=3: commas separate trials, + combines settings (a built-in list)
               --bytes SIZE      size of the transferred model (1G)
@@ -55,9 +68,8 @@ internal static class BenchList
             {Folder}
             {Json}
             """, CrowdBench.Run),
-        ["finding"] = new("`restore --anywhere`, compared with a magnet link, and its DHT traffic; needs root", $"""
+        ["finding"] = new("`restore --anywhere`, compared with a magnet link; needs root", $"""
               --rounds N        restores of each kind (3)
-              --models N        models on a findable node and on another, measured for 25 minutes; 0 for none (2000)
             {Folder}
             """, FindingBench.Run),
         ["flood"] = new("the cost of hostile peers to a daemon and to the peers that gossip through it", $"""

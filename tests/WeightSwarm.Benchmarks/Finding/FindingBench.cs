@@ -3,21 +3,20 @@ using System.Text.Json;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Benchmarks.Finding;
 
-/// <summary>Measures a search by name among dead addresses, and what being findable costs a holder.</summary>
+/// <summary>Measures a search by name among dead addresses.</summary>
 internal sealed class FindingBench(string work, ShapedInternet internet, BenchDht dht)
 {
     private const string Model = "lab/vanished";
-    private const int DeadAddresses = 98, GoalSeconds = 30, RoundSeconds = 25 * 60;
+    private const int DeadAddresses = 98, GoalSeconds = 30;
 
     public static int Run(string[] arguments)
     {
-        var options = new BenchOptions(arguments, "rounds", "models", "folder");
+        var options = new BenchOptions(arguments, "rounds", "folder");
         if (!Privileges.CanUseNamespaces) throw new BenchUsageException("network namespaces require privileges");
         return RunAsync(options).GetAwaiter().GetResult() ? 0 : 1;
     }
@@ -28,12 +27,7 @@ internal sealed class FindingBench(string work, ShapedInternet internet, BenchDh
         using var internet = new ShapedInternet(mbit: 0);
         await using var dht = await BenchDht.StartAsync(internet, site: 0);
         var bench = new FindingBench(scratch.Work, internet, dht);
-        var (rounds, models) = (options.GetNumber("rounds", 3), options.GetNumber("models", 2000));
-        var isMet = rounds == 0 || await bench.MeasureSearchAsync(rounds);
-        if (models > 0)
-            await Task.WhenAll(
-                bench.MeasureHolderAsync(4, models, "true"), bench.MeasureHolderAsync(5, models, "false"));
-        return isMet;
+        return await bench.MeasureSearchAsync(options.GetNumber("rounds", 3));
     }
 
     private async Task<bool> MeasureSearchAsync(int rounds)
@@ -81,36 +75,6 @@ internal sealed class FindingBench(string work, ShapedInternet internet, BenchDh
         return seconds;
     }
 
-    private async Task MeasureHolderAsync(int site, int models, string findable)
-    {
-        var (machine, config) = (internet.AddServer(site), Path.Combine(work, $"{site}.toml"));
-        await using (var empty = await StartAsync(machine, site))
-        {
-            Ask(site, "network", "create", "bench", "--copies", "1");
-            Ask(site, "donate", "1GB", Directory.CreateDirectory(Path.Combine(work, $"data{site}")).FullName);
-            await empty.StopAsync();
-        }
-        ModelPlanter.Plant(GetState(site), GetState(site), Enumerable.Range(0, models).Select(CreateModel), null);
-        await File.WriteAllTextAsync(config, $"[network]\nfindable = {findable}\n");
-        await using var daemon = await StartAsync(machine, site, "--config", config);
-        await daemon.Process.WaitUntilSettledAsync(TimeSpan.FromMinutes(10));
-        var meter = new ProcessMeter(daemon.Process.Id);
-        var before = meter.Read();
-        await Pause.WhileMeasuringAsync(TimeSpan.FromSeconds(RoundSeconds));
-        var used = meter.Read() - before;
-        var gigabytes = (used.SentBytes + used.ReceivedBytes) / 1e9 * TimeSpan.FromDays(30).TotalSeconds / RoundSeconds;
-        Console.WriteLine(
-            $"{models} models, findable = {findable}: {dht.CountKeys(site)} keys announced, {gigabytes:0.0} GB a " +
-            $"month, {100 * used.CpuSeconds / RoundSeconds:0.00} % of a core");
-
-        SparseModel CreateModel(int number)
-        {
-            var model = new SparseModel($"m{site}-{number}", [1], 1 << 30);
-            model.Entry = model.Entry with { WasPublic = true, ProofHash = Hash256.Compute("never requested"u8) };
-            return model;
-        }
-    }
-
     private (string Folder, string Commit) CreateClone()
     {
         var (folder, weights) = (Directory.CreateDirectory(Path.Combine(work, "clone")).FullName, new byte[1_000_000]);
@@ -124,8 +88,8 @@ internal sealed class FindingBench(string work, ShapedInternet internet, BenchDh
 
     private string GetState(int site) => Path.Combine(work, $"s{site}");
 
-    private Task<DaemonProcess> StartAsync(string machine, int site, params string[] options) =>
-        DaemonProcess.StartInNamespaceAsync(machine, GetState(site), ["--dht-node", BenchDht.Bootstrap, .. options]);
+    private Task<DaemonProcess> StartAsync(string machine, int site) =>
+        DaemonProcess.StartInNamespaceAsync(machine, GetState(site), "--dht-node", BenchDht.Bootstrap);
 
     private string Ask(int site, params string[] command) =>
         Command.GetOutput(DaemonProcess.Executable, ["--state", GetState(site), "--json", .. command]);

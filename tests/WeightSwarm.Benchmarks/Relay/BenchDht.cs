@@ -38,14 +38,10 @@ internal sealed class BenchDht(string machine, PeerProcess process) : IAsyncDisp
     public Task WaitForAnnounceAsync(string key, int site) =>
         process.WaitForLineAsync($"announced {key} {ShapedInternet.GetServerAddress(site)}");
 
-    /// <summary>Counts the distinct keys that a server has announced.</summary>
-    public int CountKeys(int site) => process.Lines
-        .Where(line => line.EndsWith($" {ShapedInternet.GetServerAddress(site)}", StringComparison.Ordinal))
-        .Distinct().Count();
-
     public ValueTask DisposeAsync() => process.DisposeAsync();
 
-    private static string[] GetCommand(string machine, string script, [CallerFilePath] string here = "") =>
+    /// <summary>Returns the arguments of <c>ip</c> that run one of the integration tests' client scripts.</summary>
+    public static string[] GetCommand(string machine, string script, [CallerFilePath] string here = "") =>
     [
         "netns", "exec", machine, "/usr/bin/python3",
         Path.Combine(Path.GetDirectoryName(here)!, "../../WeightSwarm.IntegrationTests/Support/Clients", script),

@@ -4,7 +4,7 @@ namespace WeightSwarm.Benchmarks.Relay;
 
 /// <summary>
 /// A closed internet of network namespaces whose links have a fixed speed in both directions, or no limit if it is 0.
-/// Homes are behind symmetric NAT, which rules out hole punching.
+/// Homes without forwarded ports are behind symmetric NAT, which rules out hole punching.
 /// </summary>
 /// <param name="mbit">The speed of each link.</param>
 /// <param name="queueMs">If set, only the uplinks are limited, each with a queue of this length.</param>
@@ -20,6 +20,10 @@ internal sealed class ShapedInternet(int mbit, int? queueMs = null, string? tcp 
 
     public static string GetServerAddress(int site) => $"45.{10 + site}.1.2";
 
+    public static string GetServerIPv6Address(int site) => $"{GetIPv6Prefix(site)}:1::2";
+
+    public static string GetHomeIPv6Address(int site) => $"{GetIPv6Prefix(site)}:2::2";
+
     /// <summary>Adds a machine with a public address, and returns its namespace.</summary>
     public string AddServer(int site)
     {
@@ -28,13 +32,46 @@ internal sealed class ShapedInternet(int mbit, int? queueMs = null, string? tcp 
     }
 
     /// <summary>Adds a machine behind a router, and returns its namespace.</summary>
-    public string AddHome(int site)
+    public string AddHome(int site) => AddHome(site, symmetric: true);
+
+    /// <summary>
+    /// Adds a machine behind a router that preserves source ports and forwards these TCP and UDP ports to it. Returns
+    /// its namespace. The router has the site's server address.
+    /// </summary>
+    public string AddForwardedHome(int site, int[] ports, bool hasIPv6)
     {
-        Link(Backbone, $"router{site}", $"45.{10 + site}.1", isShaped: true);
-        Wait(_network.EnableNatAsync($"router{site}", symmetric: true));
-        Link($"router{site}", $"home{site}", "192.168.1", isShaped: false);
-        return _network.GetNamespace($"home{site}");
+        var (home, router) = (AddHome(site, symmetric: false), $"router{site}");
+        var isForwarded = $"meta l4proto {{ tcp, udp }} th dport {{ {string.Join(", ", ports)} }}";
+        Run(router, $"nft 'add rule ip home forwarded iifname wan {isForwarded} dnat to 192.168.1.2'");
+        if (!hasIPv6) return home;
+        var prefix = GetIPv6Prefix(site);
+        AssignIPv6Subnet(Backbone, router, $"{prefix}:1");
+        AssignIPv6Subnet(router, $"home{site}", $"{prefix}:2");
+        Run(Backbone, $"ip route add {prefix}:2::/64 via {GetServerIPv6Address(site)}");
+        // IPv6 needs no translation, but a home router's firewall still tracks every flow.
+        Run(router, $$"""
+            nft 'table ip6 home {
+              chain through {
+                type filter hook forward priority 0; {{isForwarded}} accept; iifname wan ct state new drop;
+              }
+            }'
+            """);
+        return home;
     }
+
+    /// <summary>Gives a server its IPv6 address.</summary>
+    public void EnableServerIPv6(int site) => AssignIPv6Subnet(Backbone, $"server{site}", $"{GetIPv6Prefix(site)}:1");
+
+    /// <summary>Makes every address of an IPv4 or IPv6 prefix a server's own.</summary>
+    public void RouteToServer(int site, string prefix)
+    {
+        var isIPv6 = prefix.Contains(':', StringComparison.Ordinal);
+        Run($"server{site}", $"ip route add local {prefix} dev lo");
+        Run(Backbone, $"ip route add {prefix} via {(isIPv6 ? GetServerIPv6Address(site) : GetServerAddress(site))}");
+    }
+
+    /// <summary>Runs a shell script on a home's router and returns its output.</summary>
+    public Task<string> RunOnRouterAsync(int site, string script) => _network.RunAsync($"router{site}", script);
 
     /// <summary>Limits one home's uplink, with a queue of 200 ms.</summary>
     public void LimitUplink(int site, int uplinkMbit) =>
@@ -43,6 +80,23 @@ internal sealed class ShapedInternet(int mbit, int? queueMs = null, string? tcp 
     public void Dispose() => Wait(_network.DisposeAsync().AsTask());
 
     private static void Wait(Task task) => task.GetAwaiter().GetResult();
+
+    private static string GetIPv6Prefix(int site) => $"2a01:{10 + site}";
+
+    private string AddHome(int site, bool symmetric)
+    {
+        Link(Backbone, $"router{site}", $"45.{10 + site}.1", isShaped: true);
+        Wait(_network.EnableNatAsync($"router{site}", symmetric));
+        Link($"router{site}", $"home{site}", "192.168.1", isShaped: false);
+        return _network.GetNamespace($"home{site}");
+    }
+
+    private void AssignIPv6Subnet(string upstream, string machine, string subnet)
+    {
+        Run(upstream, "echo 1 >/proc/sys/net/ipv6/conf/all/forwarding");
+        Run(upstream, $"ip addr add {subnet}::1/64 dev {machine} nodad");
+        Run(machine, $"ip addr add {subnet}::2/64 dev wan nodad; ip route add default via {subnet}::1");
+    }
 
     private void Run(string machine, string script) => Wait(_network.RunAsync(machine, script));
 

@@ -13,12 +13,13 @@ internal sealed class LibtorrentLibrary(PeerProcess process, int port, string do
     public int Port => port;
 
     /// <summary>Starts a session that downloads into a new folder below <paramref name="root"/>.</summary>
-    public static async Task<LibtorrentLibrary> StartAsync(string root)
-    {
-        var process = new PeerProcess("/usr/bin/python3", GetScriptPath());
-        var port = int.Parse((await process.WaitForLineAsync("port")).Split(' ')[1], CultureInfo.InvariantCulture);
-        return new LibtorrentLibrary(process, port, Path.Combine(root, $"libtorrent-{Guid.NewGuid():N}"));
-    }
+    public static Task<LibtorrentLibrary> StartAsync(string root) =>
+        AttachAsync(new PeerProcess("/usr/bin/python3", GetScriptPath()), root);
+
+    /// <summary>Starts a session with default network settings in a named network namespace.</summary>
+    public static Task<LibtorrentLibrary> StartInNamespaceAsync(string name, string root, string dhtNode) =>
+        AttachAsync(
+            new PeerProcess("/usr/sbin/ip", "netns", "exec", name, "/usr/bin/python3", GetScriptPath(), dhtNode), root);
 
     /// <summary>Seeds the models from their folders without hashing. Returns when all can be served.</summary>
     public async Task SeedAsync(IReadOnlyList<PlantedModel> models)
@@ -46,6 +47,12 @@ internal sealed class LibtorrentLibrary(PeerProcess process, int port, string do
     }
 
     public ValueTask DisposeAsync() => process.DisposeAsync();
+
+    private static async Task<LibtorrentLibrary> AttachAsync(PeerProcess process, string root)
+    {
+        var port = int.Parse((await process.WaitForLineAsync("port")).Split(' ')[1], CultureInfo.InvariantCulture);
+        return new LibtorrentLibrary(process, port, Path.Combine(root, $"libtorrent-{Guid.NewGuid():N}"));
+    }
 
     private Task<double[]> FetchAsync(
         IEnumerable<PlantedModel> models, int peer, int pieces, int parallel, bool keep, TimeSpan timeout) =>

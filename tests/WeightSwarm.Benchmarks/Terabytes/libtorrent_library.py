@@ -2,7 +2,10 @@
 
 Prints "port N", then reads one JSON command per line and replies "done JSON". Exits at the end of its input.
 Settings are libtorrent's defaults, except that nothing leaves the machine, uTP (which stalls over loopback) is off,
-and every interested peer is served, as the daemon does."""
+and every interested peer is served, as the daemon does.
+
+With a DHT node as its argument, it bootstraps from that node and keeps all other network defaults, so it must then run
+in a closed network."""
 import json
 import sys
 import time
@@ -12,13 +15,16 @@ import libtorrent as lt
 ERRORS = (lt.fastresume_rejected_alert, lt.file_error_alert, lt.torrent_error_alert, lt.hash_failed_alert)
 # An unfinished torrent keeps trying after this time, but no longer holds up the next one.
 STALL_SECONDS = 15
-
-categories = lt.alert.category_t
-session = lt.session({
+LOOPBACK_SETTINGS = {
     "listen_interfaces": "127.0.0.1:0",
     "enable_dht": False, "enable_lsd": False, "enable_upnp": False, "enable_natpmp": False,
     "enable_outgoing_utp": False, "enable_incoming_utp": False,
     "unchoke_slots_limit": -1,
+}
+
+categories = lt.alert.category_t
+session = lt.session({
+    **({"dht_bootstrap_nodes": sys.argv[1]} if sys.argv[1:] else LOOPBACK_SETTINGS),
     "alert_queue_size": 100_000,
     "alert_mask": categories.status_notification | categories.error_notification | categories.connect_notification,
 })
