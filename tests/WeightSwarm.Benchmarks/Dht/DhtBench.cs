@@ -105,7 +105,7 @@ internal sealed class DhtBench(ShapedInternet internet, DhtModel dht) : IAsyncDi
         var second = await MeasurePhaseAsync("steady", steady, () => SearchAsync(searches, steady / searches));
         Console.WriteLine(
             $"the DHT model used {100 * (dht.Process.GetCpuSeconds() - cpuBefore) / watch.Elapsed.TotalSeconds:0} % " +
-            $"of a core and dropped {dht.CountDrops()} queries");
+            $"of a core and was overloaded for {dht.CountLateSeconds()} s, which should be near 0");
         List<HolderResult> results = [];
         foreach (var (index, holder) in _holders.Index())
         {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using WeightSwarm.Benchmarks.Relay;
 using WeightSwarm.Benchmarks.Speed;
 
@@ -11,7 +10,6 @@ internal sealed class DhtModel(PeerProcess process) : IAsyncDisposable
     public const string Bootstrap = "64.0.0.1:6881", BootstrapIPv6 = "[2a0e::1]:6881";
 
     private static readonly string[] _prefixes = ["64.0.0.0/3", "128.0.0.0/3", "2a0e::/16"];
-    private static readonly string[] _socketTables = ["udp", "udp6"];
 
     private readonly Dictionary<string, HashSet<string>> _keysByAddress = [];
     private int _linesRead;
@@ -44,10 +42,8 @@ internal sealed class DhtModel(PeerProcess process) : IAsyncDisposable
         }
     }
 
-    /// <summary>Counts the queries that were lost because the model could not keep up.</summary>
-    public long CountDrops() => _socketTables
-        .SelectMany(table => File.ReadLines($"/proc/{process.Id}/net/{table}").Skip(1))
-        .Sum(line => long.Parse(line.TrimEnd().Split(' ')[^1], CultureInfo.InvariantCulture));
+    /// <summary>Counts the seconds in which the model could not keep up, which distorts all results.</summary>
+    public int CountLateSeconds() => process.Lines.Count(line => line == "late");
 
     public ValueTask DisposeAsync() => process.DisposeAsync();
 }

@@ -7,16 +7,19 @@ namespace, route these prefixes to that namespace, and make them local there (`i
     64.0.0.0/3  128.0.0.0/3  2a0e::/16
 
 Clients bootstrap from 64.0.0.1:6881 or [2a0e::1]:6881. Prints "ready" when it listens, and then
-"announced KEY ADDRESS PORT" for each announcement, except for repetitions within a minute.
+"announced KEY ADDRESS PORT" for each announcement, except for repetitions within a minute. Prints "late" once
+in each second in which it cannot keep up with the queries.
 
 The id space is divided into equal slots, each occupied by one node at a time. A node's id, address and routing table
 are computed from its slot and generation, so only announcements take memory. Unlike real nodes, these never send
 queries, never add a client to their routing tables, and have ids that do not follow BEP 42.
 """
+import contextlib
 import functools
 import hashlib
 import heapq
 import itertools
+import os
 import select
 import socket
 import struct
@@ -51,8 +54,11 @@ SCATTER = 0x13C6EF
 GATHER = pow(SCATTER, -1, SLOTS)
 
 # Linux's values, which the socket module lacks.
-IP_PKTINFO, IPV6_FREEBIND, SO_RCVBUFFORCE = 8, 78, 33
+IP_PKTINFO, IPV6_FREEBIND, SO_TIMESTAMP, SO_RCVBUFFORCE = 8, 78, 29, 33
 RECEIVE_BUFFER_BYTES = 16 << 20
+# With an ordinary share of a busy machine, it falls seconds behind and lookups time out.
+NICENESS = -15
+MAX_WAIT_S = 0.25
 
 Message = dict[bytes, Any]
 Endpoint = tuple[Any, ...]
@@ -223,6 +229,8 @@ class Listener:
             self.socket.setsockopt(socket.IPPROTO_IP, IP_PKTINFO, 1)
         # On a busy machine, dropped queries would look like more silent nodes.
         self.socket.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, RECEIVE_BUFFER_BYTES)
+        self.socket.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
+        self.late_second = 0
         self.socket.bind(("", PORT))
 
     def fileno(self) -> int:
@@ -230,7 +238,11 @@ class Listener:
 
     def receive(self) -> tuple[bytes, bytes, Endpoint]:
         """Returns a packet, the address that it was sent to, and its sender."""
-        packet, [(_, _, info)], _, sender = self.socket.recvmsg(2048, socket.CMSG_SPACE(20))
+        packet, [(_, _, stamp), (_, _, info)], _, sender = self.socket.recvmsg(2048, 2 * socket.CMSG_SPACE(20))
+        (seconds, microseconds), now = struct.unpack("ll", stamp), time.time()
+        if now - seconds - microseconds / 1e6 > MAX_WAIT_S and int(now) != self.late_second:
+            self.late_second = int(now)
+            print("late", flush=True)
         return packet, info[:16] if self.is_ipv6 else info[8:12], sender
 
     def send(self, packet: bytes, source: bytes, recipient: Endpoint) -> None:
@@ -268,6 +280,8 @@ def receive_query(listener: Listener, dht: Dht, now: float) -> Reply | None:
 
 
 def main() -> None:
+    with contextlib.suppress(PermissionError):
+        os.setpriority(os.PRIO_PROCESS, 0, NICENESS)
     listeners, dht = [Listener(is_ipv6=False), Listener(is_ipv6=True)], Dht()
     replies: list[Reply] = []
     # Every run starts with the same nodes.
