@@ -13,7 +13,7 @@ public sealed class AnnounceSchedule(long startedUnixMs)
 
     // Keys that are due together are spread out, but must all have had their turn before the first is due again.
     private const long SpreadMs = 20 * 60_000, MaxGapMs = 1000, MinGapMs = 100;
-    private const long MaxLateMs = 60_000;
+    private const long MaxLateMs = 60_000, CatchUpMs = 2_000;
 
     private SortedDictionary<string, Entry> _byHash = new(StringComparer.Ordinal);
     private List<Entry> _ordered = [];
@@ -53,7 +53,8 @@ public sealed class AnnounceSchedule(long startedUnixMs)
         if (nowMs < _gapEndMs) return null;
         // Of equal entries, MaxBy returns the first.
         if (_ordered.Where(one => one.DueMs <= nowMs).MaxBy(GetUrgency) is not { } entry) return null;
-        _gapEndMs = nowMs + Math.Clamp(SpreadMs / _ordered.Count, MinGapMs, MaxGapMs);
+        // On a busy machine every timer is late, which must not add up to a longer round.
+        _gapEndMs = Math.Max(_gapEndMs, nowMs - CatchUpMs) + Math.Clamp(SpreadMs / _ordered.Count, MinGapMs, MaxGapMs);
         (entry.DueMs, entry.UrgentSinceMs, entry.IsAnnounced) = (nowMs + GetRoundMs(_ordered.Count), 0, true);
         return entry.Key;
 

@@ -72,6 +72,18 @@ public sealed class AnnounceScheduleTests
         Assert.Equal(["a Name", "a Hybrid"], Take(9));
     }
 
+    [Fact]
+    public void LateTimers_DoNotLengthenTheRound()
+    {
+        _schedule.Update(Enumerable.Range(0, 3_000).Select(number => Create($"{number}", hasName: false)));
+        var announced = 0;
+
+        for (; _nowMs < AnnounceSchedule.RoundMs; _nowMs += 1_500)
+            while (_schedule.TakeNext(_nowMs) is not null) announced++;
+
+        Assert.Equal(3_000, announced);
+    }
+
     [Theory]
     [InlineData(1, 25)]
     [InlineData(15_000, 25)]

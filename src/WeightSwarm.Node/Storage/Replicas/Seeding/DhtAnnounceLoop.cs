@@ -46,11 +46,13 @@ internal sealed class DhtAnnounceLoop(
         var hasMoved = await _address.CheckAsync(host.Engine, endpoints, NowMs, stopping);
         if (hasMoved || _ports != endpoints.OutsidePorts) _schedule.Restart();
         _ports = endpoints.OutsidePorts;
-        if (NowMs < _budget.ReadyMs || _schedule.TakeNext(NowMs) is not { } key) return;
-        // An announcement takes seconds, and the next must not start on the same allowance.
-        var advance = _budget.KeyCost.Charge;
-        _budget.Charge(advance, NowMs);
-        _running.Add(new Running(key, advance, AnnounceAsync(key, stopping)));
+        while (NowMs >= _budget.ReadyMs && _schedule.TakeNext(NowMs) is { } key)
+        {
+            // An announcement takes seconds, and the next must not start on the same allowance.
+            var advance = _budget.KeyCost.Charge;
+            _budget.Charge(advance, NowMs);
+            _running.Add(new Running(key, advance, AnnounceAsync(key, stopping)));
+        }
     }
 
     protected override Task WaitAsync(CancellationToken stopping) =>
