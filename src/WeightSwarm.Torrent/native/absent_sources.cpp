@@ -215,6 +215,8 @@ public:
     std::shared_ptr<lt::torrent_plugin> new_torrent(lt::torrent_handle const& torrent, lt::client_data_t) override
     {
         auto list = std::make_shared<source_list>(session_, torrent);
+        // A torrent that is loaded without a check has reached its state before it gets its plugins.
+        list->on_state(torrent.status({}).state);
         lists_.push_back(list);
         return list;
     }

@@ -89,9 +89,12 @@ private:
     std::shared_ptr<bool> is_seeding_ = std::make_shared<bool>(false);
 };
 
-std::shared_ptr<lt::torrent_plugin> create_linger_plugin(lt::torrent_handle const&, lt::client_data_t)
+std::shared_ptr<lt::torrent_plugin> create_linger_plugin(lt::torrent_handle const& torrent, lt::client_data_t)
 {
-    return std::make_shared<lingering_torrent>();
+    auto plugin = std::make_shared<lingering_torrent>();
+    // A torrent that is loaded without a check has reached its state before it gets its plugins.
+    plugin->on_state(torrent.status({}).state);
+    return plugin;
 }
 
 } // namespace ws

@@ -46,6 +46,31 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("takes", "medium")]
+    public async Task IdleSeed_LoadedForAnAbsentPeer_DoesNotKeepDiallingIt()
+    {
+        const string ThreeDials = "max_failcount=3";
+        var limits = new TorrentMemoryLimits { KeepAllBytes = 0, Time = _time };
+        var holder = await StartAsync(LibtorrentTestFactory.Options with { Memory = limits, Settings = [ThreeDials] });
+        await SeedAsync(holder, _torrent);
+        var leecher = await StartPeerAsync(ThreeDials);
+        await leecher.AddAndCheckAsync(
+            new TorrentSpec { Metainfo = _torrent.Metainfo, SaveFolder = _folder.Make("leecher") });
+        // The holder's own port is reserved, and nothing listens on it at this address.
+        var absent = new IPEndPoint(IPAddress.Parse("127.0.0.98"), holder.Engine.ListenPort);
+
+        foreach (var probe in new[] { holder, leecher })
+            await probe.Engine.ConnectPeerAsync(_torrent.Key, absent, default);
+
+        // A download does keep dialling, which shows that the holder has had its chances.
+        await Eventually.True(async () => await CountDialsAsync(leecher) >= 5, _timeout, () => "too few dials failed");
+        Assert.InRange(await CountDialsAsync(holder), 1, 3);
+
+        static async Task<long> CountDialsAsync(EngineProbe probe) =>
+            (await probe.Engine.GetCountersAsync(default))["peer.connect_timeouts"];
+    }
+
+    [Fact]
     public async Task IdleTorrent_PlaintextPeer_IsServedOnItsFirstConnection()
     {
         var holder = await StartHolderAsync();
