@@ -28,7 +28,9 @@ public sealed class DhtLimitTests
         var omitted = reach.GetProperty("models_not_announced").GetInt32();
         Assert.InRange(omitted, 1, Models / 2);
         Assert.InRange(reach.GetProperty("dht_monthly_bytes").GetInt64(), 5_000_000_000, 20_000_000_000);
-        Assert.StartsWith($"{omitted} models are not announced", GetText(note, "text"), StringComparison.Ordinal);
+        // Notes are cached, so this one may still count an earlier list.
+        await WaitForStatusAsync(node, status => $"{FindNote(status, "dht-")}".Contains(
+            $"\"{omitted} models are not announced", StringComparison.Ordinal));
         // Models of equal priority are taken in the order of their ids.
         var last = models.MaxBy(model => model.Entry.ModelId)!.Entry.Model;
         Assert.Equal("not-announced", await GetFindabilityAsync(node, last));
