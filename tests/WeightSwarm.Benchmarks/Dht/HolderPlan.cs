@@ -1,6 +1,6 @@
 namespace WeightSwarm.Benchmarks.Dht;
 
-/// <summary>What runs in one home. <c>IsStock</c> selects a stock libtorrent instead of the daemon.</summary>
+/// <summary>The holder in one home. <c>IsStock</c> selects a stock libtorrent instead of the daemon.</summary>
 internal sealed record HolderPlan(
     string Name, bool IsLarge, bool IsStock = false, bool HasIPv6 = false, bool IsUnlimited = false)
 {

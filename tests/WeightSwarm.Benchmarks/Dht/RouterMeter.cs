@@ -4,7 +4,7 @@ using WeightSwarm.Benchmarks.Relay;
 
 namespace WeightSwarm.Benchmarks.Dht;
 
-/// <summary>What a home cost its router in one phase. Traffic is the sum of both directions, in IP packets.</summary>
+/// <summary>The load on a home's router in one phase. Traffic is the sum of both directions, in IP packets.</summary>
 internal sealed record RouterLoad(double GigabytesPerMonth, int PeakEntries);
 
 /// <summary>Measures a home router's WAN traffic and connection tracking table, one phase after another.</summary>

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>What this node announces in the DHT, and the estimated cost. Empty while it knows no DHT node.</summary>
+/// <summary>This node's DHT announcements and their estimated cost. Empty while it knows no DHT node.</summary>
 public sealed record AnnouncementState
 {
     /// <summary>The number of models that it announces.</summary>
@@ -21,7 +21,7 @@ public sealed record AnnouncementState
     /// <summary>The omitted models with a name that no other model brings into the DHT.</summary>
     internal IReadOnlySet<Hash256> Unfindable { get; init; } = new HashSet<Hash256>();
 
-    /// <summary>What <see cref="MonthlyBytes"/> would be without a limit.</summary>
+    /// <summary>The value of <see cref="MonthlyBytes"/> without a limit.</summary>
     internal long FullMonthlyBytes { get; init; }
 
     /// <summary>The entries of the router's NAT table that announcing everything would occupy.</summary>

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
 public sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
 {
-    /// <summary>What this node announces in the DHT.</summary>
+    /// <summary>The state of this node's DHT announcements.</summary>
     public AnnouncementState Announcements { get; init; } = new();
 
     /// <summary>The router's own external IPv4 address, if it forwards the gossip port and has reported it.</summary>

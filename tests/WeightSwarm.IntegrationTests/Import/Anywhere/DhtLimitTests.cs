@@ -7,7 +7,7 @@ using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
 
 namespace WeightSwarm.IntegrationTests.Import.Anywhere;
 
-/// <summary>What a node announces in the DHT, and what it tells its owner about that.</summary>
+/// <summary>A node's DHT announcements, and its notes about the limit.</summary>
 public sealed class DhtLimitTests
 {
     private const int Large = 1, Server = 2, Home = 3;
