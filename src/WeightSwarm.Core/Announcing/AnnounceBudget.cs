@@ -25,8 +25,8 @@ public sealed class AnnounceBudget
     // The cost of renewing a key in one IP version, as measured in a DHT of two million nodes.
     private static readonly AnnounceCost _usualCost = AnnounceCost.Create(bytes: 4_900, asked: 10, told: 5);
 
-    private AnnounceCost _recentSum = _usualCost.Scale(AverageWindow), _planned = _usualCost;
-    private long _paidUntilMs;
+    private AnnounceCost _recentSum = _usualCost.Scale(AverageWindow);
+    private long _plannedCharge = _usualCost.Charge, _paidUntilMs;
 
     /// <summary>The limit in bytes a month; 0 is unlimited.</summary>
     public long LimitBytes
@@ -46,8 +46,8 @@ public sealed class AnnounceBudget
     /// <summary>The monotonic time from which the next announcement may start.</summary>
     public long ReadyMs => _paidUntilMs;
 
-    /// <summary>The expected cost of announcing one key in all IP versions.</summary>
-    public AnnounceCost KeyCost => _planned.Scale(Families);
+    /// <summary>The expected charge for announcing one key in all IP versions, in bytes.</summary>
+    public long KeyCharge => _plannedCharge * Families;
 
     /// <summary>
     /// The DHT's upload rate above which other nodes get no reply, in bytes per second. This node's own queries count
@@ -55,18 +55,20 @@ public sealed class AnnounceBudget
     /// </summary>
     public long UploadBytesPerSecond => LimitBytes == 0 ? long.MaxValue : LimitBytes / (MonthMs / 1000) * 2 / 5;
 
+    private AnnounceCost AverageCost => _recentSum.Scale(1, AverageWindow);
+
     /// <summary>Returns the number of keys that a limit keeps announced; 0 stands for no limit.</summary>
     public int CountKeys(long limitBytes)
     {
         if (limitBytes == 0) return int.MaxValue;
         var roundBytes = GetAllowance(limitBytes) / (MonthMs / AnnounceSchedule.RoundMs);
-        return (int)Math.Min(int.MaxValue, roundBytes * PlannedPercent / 100 / Math.Max(1, KeyCost.Charge));
+        return (int)Math.Min(int.MaxValue, roundBytes * PlannedPercent / 100 / Math.Max(1, KeyCharge));
     }
 
     /// <summary>Estimates the DHT traffic a month and the NAT entries of a node that announces so many keys.</summary>
     public (long MonthlyBytes, long NatEntries) Estimate(int keys)
     {
-        var (round, roundMs) = (KeyCost.Scale(keys), AnnounceSchedule.GetRoundMs(keys));
+        var (round, roundMs) = (AverageCost.Scale(keys * Families), AnnounceSchedule.GetRoundMs(keys));
         return (round.Bytes * (MonthMs / roundMs) + UpkeepBytes * Families, round.EntrySeconds * 1000 / roundMs);
     }
 
@@ -81,13 +83,10 @@ public sealed class AnnounceBudget
     public void OnRenewed(AnnounceCost cost)
     {
         _recentSum = _recentSum.Scale(AverageWindow - 1, AverageWindow).Add(cost);
-        var average = _recentSum.Scale(1, AverageWindow);
         // Following every small change would announce and drop the last few models in turn.
-        if (IsFarFrom(average.Charge, _planned.Charge) || IsFarFrom(average.Bytes, _planned.Bytes)) _planned = average;
+        var charge = AverageCost.Charge;
+        if (Math.Abs(charge - _plannedCharge) > _plannedCharge * (100 - PlannedPercent) / 100) _plannedCharge = charge;
     }
-
-    private static bool IsFarFrom(long value, long planned) =>
-        Math.Abs(value - planned) > planned * (100 - PlannedPercent) / 100;
 
     // The last tenth is for the queries of other nodes.
     private long GetAllowance(long limitBytes) =>

@@ -52,6 +52,20 @@ public sealed class AnnounceBudgetTests
         Assert.Equal(before, budget.CountKeys(budget.LimitBytes));
     }
 
+    /// <summary>The packets of IPv6 are larger, but the charge still comes from the NAT entries.</summary>
+    [Fact]
+    public void MoreBytesAtNearlyTheSameCharge_RaiseTheEstimate_AndDropNoKey()
+    {
+        var budget = CreateDefault();
+        var keys = budget.CountKeys(budget.LimitBytes);
+        var before = budget.Estimate(keys).MonthlyBytes;
+
+        for (var i = 0; i < 2_000; i++) budget.OnRenewed(AnnounceCost.Create(bytes: 5_900, asked: 11, told: 5));
+
+        Assert.Equal(keys, budget.CountKeys(budget.LimitBytes));
+        Assert.InRange(budget.Estimate(keys).MonthlyBytes, before * 115 / 100, before * 125 / 100);
+    }
+
     [Fact]
     public void RaisingTheLimit_EndsTheWait()
     {

@@ -49,7 +49,7 @@ internal sealed class DhtAnnounceLoop(
         while (NowMs >= _budget.ReadyMs && _schedule.TakeNext(NowMs) is { } key)
         {
             // An announcement takes seconds, and the next must not start on the same allowance.
-            var advance = _budget.KeyCost.Charge;
+            var advance = _budget.KeyCharge;
             _budget.Charge(advance, NowMs);
             _running.Add(new Running(key, advance, AnnounceAsync(key, stopping)));
         }
