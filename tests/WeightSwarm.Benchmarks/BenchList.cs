@@ -104,7 +104,7 @@ internal static class BenchList
         ["idle"] = new("CPU, traffic and disk writes of three idle nodes, compared with Syncthing; needs root", $"""
               --files N         files of 64 KiB that every node stores (1000)
               --models N        models that they are divided into (10)
-              --rest SECONDS    wait between the last copy and the measurement (600)
+              --rest SECONDS    wait between the last copy and the measurement (2400)
               --seconds N       duration of the measurement (3600)
               --cut SECONDS     fails if copying takes longer (1800)
             {Folder}

@@ -46,7 +46,8 @@ internal static class IdleBench
     {
         var (files, models) = (options.GetNumber("files", 1000), options.GetNumber("models", 10));
         if (models < 1 || models > files) throw new BenchUsageException($"--models must be from 1 to {files}");
-        var (rest, seconds) = (options.GetNumber("rest", 600), options.GetNumber("seconds", 3600));
+        // New nodes catch up on a day's audits in their first 40 minutes, which must not be extrapolated.
+        var (rest, seconds) = (options.GetNumber("rest", 2400), options.GetNumber("seconds", 3600));
         if (rest < 0 || seconds < 1)
             throw new BenchUsageException("--rest must be at least 0, and --seconds at least 1");
         using var scratch = new Scratch(options.GetText("folder", Path.GetTempPath()));
