@@ -11,7 +11,10 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// </summary>
 internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
 {
-    private const int Burst = 1024, IntentsPerTick = 8, MaxOpenSamples = 32;
+    private const int Burst = 1024, IntentsPerTick = 8;
+
+    // A holder answers in order. If this many answers take longer than a proof is valid, every later one is late too.
+    private const int MaxOpenSamples = 8;
 
     // More than a disk reads between two planner passes.
     private const long MaxOpenProofBytes = 16L << 30;

@@ -18,7 +18,7 @@ internal sealed partial class AuditSender(
     PeerChallenger challenger, ICopyChallenger copies, SwarmHandle swarm, NodeStore store, CopyProofs proofs,
     DaemonOptions options, Clock clock, ILogger<AuditSender> log) : BackgroundLoop
 {
-    private const int MaxConcurrent = 16, MaxAwaitedFullProofs = 256, LeavesPerProof = 3;
+    private const int MaxConcurrent = 16, MaxConcurrentProofs = 256, LeavesPerProof = 3;
 
     private static readonly TimeSpan _fullProofWait = TimeSpan.FromDays(1);
 
@@ -60,8 +60,10 @@ internal sealed partial class AuditSender(
 
     private async ValueTask RunAllAsync(Channel<Job> queue, CancellationToken stopping)
     {
-        // Checking a timed audit makes this node read as much data as the peer does.
-        var limit = queue == _timed ? 1 : queue == _fullProofs ? MaxAwaitedFullProofs : MaxConcurrent;
+        // Checking a timed audit makes this node read as much data as the peer does. The core paces the proofs for each
+        // holder, and they would expire while queued behind those for a holder that does not answer.
+        var limit = queue == _timed ? 1
+            : queue == _proofs || queue == _fullProofs ? MaxConcurrentProofs : MaxConcurrent;
         await Parallel.ForEachAsync(
             queue.Reader.ReadAllAsync(stopping),
             new ParallelOptions { MaxDegreeOfParallelism = limit, CancellationToken = stopping },

@@ -24,6 +24,7 @@ public sealed class LargeDrainTests
     [Theory]
     [InlineData(2_000, 100, 60)]
     [InlineData(2_000, 5, 150)]
+    [InlineData(200, 1, 90)]
     public void Drain_TakesAsLongAsTheHolderNeedsToAnswer(int slices, int answersPerStep, int minutes)
     {
         Run(Start(slices, scalesLimits: true), minutes, answersPerStep, StorageChallengeOutcome.Proven);
