@@ -63,7 +63,9 @@ public sealed class RealClientTests : IAsyncLifetime
             await home.RunAsync($"HF_ENDPOINT={hub.Url}", WithoutXet, "hf", "download", Model, "--include", Q4);
         }
 
-        var error = await home.RunAsync($"HF_ENDPOINT={Endpoint}", "sh", "-c", $"! hf download {Model} 2>&1");
+        // While one of the client's threads looks for hf_xet, the others take it for missing, and do not use Xet.
+        var error = await home.RunAsync(
+            $"HF_ENDPOINT={Endpoint}", "sh", "-c", $"! hf download {Model} --max-workers 1 2>&1");
         Assert.Contains("set HF_HUB_DISABLE_XET=1", error, StringComparison.Ordinal);
 
         await home.UseEndpointAsync(_swarm[1]);
