@@ -74,6 +74,8 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
     {
         await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
         await node.AskAsync("network", "create", "large");
+        // Until the owner decides about a donation, the first steps come before the models.
+        await node.AskAsync("donate", "100MB");
         await SyntheticCatalogue.HoldModelsAsync(node, 0, 2_000);
         await using var tab = await SignInAsync(node);
 
