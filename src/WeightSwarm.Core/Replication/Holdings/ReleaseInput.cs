@@ -62,8 +62,12 @@ internal sealed record ReleaseInput
     public int Neighbours { get; init; }
     /// <summary>Whether this node has few enough deletions in progress to start another.</summary>
     public bool MayAnnounce { get; init; } = true;
-    /// <summary>Whether the holders have few enough challenges to answer to be sent another.</summary>
+    /// <summary>Whether few enough of this node's deletions are collecting proofs for another to start.</summary>
     public bool MayChallenge { get; init; } = true;
+    /// <summary>The holders that must answer an earlier challenge before they are sent another.</summary>
+    public ImmutableArray<NodeId> BusyHolders { get; init; } = [];
+    /// <summary>The holders that answer slowly or not at all. A deletion waits for them only if it must.</summary>
+    public ImmutableArray<NodeId> SlowHolders { get; init; } = [];
     /// <summary>Whether a holder is still proving every piece, so that a missing proof is not its failure.</summary>
     public bool IsFullProofRunning { get; init; }
     /// <summary>Whether this is one of many releases for the owner, which one interruption hits together.</summary>

@@ -169,7 +169,7 @@ internal sealed class ReleaseManager(
         var key = (proof.Model, proof.Slice);
         if (view is null) return;
         _selector.Rebalancer.OnProofReceived(proof, view.Policy.Timings, now);
-        pacer.OnAnswered(new ReplicaKey(proof.Holder, proof.Model, proof.Slice));
+        pacer.OnAnswered(proof.Holder, proof.Nonce, now.MonotonicMs);
         var finder = _selector.CreateFinder(view, now);
         if (_releases.TryGetValue(key, out var attempt) && attempt.Phase == ReleasePhase.Collecting
             && proof.Nonce == DeriveNonce(attempt, proof.Holder))
@@ -177,7 +177,7 @@ internal sealed class ReleaseManager(
             var received = ReleaseProcedure.RecordProof(attempt, proof.Holder, proof.Outcome, proof.TicketMs);
             Advance(received, ReadInput(finder, received), view, conditions, now);
         }
-        if (Pending > MaxPending) StartDueChallenges(finder, conditions, now);
+        StartDueChallenges(finder, conditions, now);
     }
 
     /// <summary>Advances the releases whose wait is over, oldest first, until the holders are busy.</summary>
@@ -209,6 +209,9 @@ internal sealed class ReleaseManager(
         var known = input ?? new ReleaseInput { Target = 1, Holders = [] };
         // A pin takes effect at once, not at the next planner pass.
         var isKeptByPin = candidate is { IsOwnerRequested: false } && replication.Pinned.Contains(attempt.Model);
+        var mayChallenge = attempt.Phase == ReleasePhase.Announced && attempt.DueMs <= now.MonotonicMs
+            && _collecting.Count < MaxPending;
+        if (mayChallenge) known = pacer.AddHolderPace(known, now.MonotonicMs);
         return known with
         {
             Wanted = candidate is not null && replication.GetReleasable(attempt.Model).Contains(attempt.Slice)
@@ -219,8 +222,7 @@ internal sealed class ReleaseManager(
             MonitorsUnreachable = conditions.MonitorsUnreachable,
             Neighbours = conditions.Neighbours,
             MayAnnounce = !attempt.IsPending && candidate is not null && MayAnnounce(candidate, known, timings, now),
-            MayChallenge = attempt.Phase == ReleasePhase.Announced && _collecting.Count < MaxPending
-                && pacer.MayChallenge(known, now.MonotonicMs),
+            MayChallenge = mayChallenge,
             IsFullProofRunning = pacer.IsProving(attempt, known),
             IsLargeHandover = candidate is { IsOwnerRequested: true } && _releases.Count > MaxPending,
         };
@@ -255,7 +257,7 @@ internal sealed class ReleaseManager(
             case ReleaseAction.Withdraw:
                 PublishIntent(next, timings, new V1.ReleaseIntent { Cancelled = true });
                 break;
-            case ReleaseAction.Challenge: SendChallenges(next, timings); break;
+            case ReleaseAction.Challenge: SendChallenges(next, timings, now); break;
             case ReleaseAction.Drop: _releases.Remove(key); break;
             case ReleaseAction.Complete:
                 CompleteRelease(next, ReleaseProcedure.CountProven(next, input), unproven: false, timings, now);
@@ -278,13 +280,14 @@ internal sealed class ReleaseManager(
         if (attempt.Reason == ReleaseReason.Trim) _pendingTrims += by;
     }
 
-    private void SendChallenges(ReleaseAttempt attempt, TimingProfile timings)
+    private void SendChallenges(ReleaseAttempt attempt, TimingProfile timings, Instant now)
     {
         foreach (var holder in attempt.Challenged)
         {
-            pacer.OnChallenged(new ReplicaKey(holder, attempt.Model, attempt.Slice), attempt.DueMs);
+            var nonce = DeriveNonce(attempt, holder);
+            pacer.OnChallenged(holder, nonce, timings, now.MonotonicMs);
             outbox.Add(new CoreOutput.PossessionChallengeRequest(
-                holder, attempt.Model, attempt.Slice, DeriveNonce(attempt, holder), timings.ProofValidityMs)
+                holder, attempt.Model, attempt.Slice, nonce, timings.ProofValidityMs)
             {
                 NeedsEveryPiece = attempt.NeedsEveryPiece,
             });

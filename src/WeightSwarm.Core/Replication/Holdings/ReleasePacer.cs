@@ -13,9 +13,6 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
 {
     private const int Burst = 1024, IntentsPerTick = 8;
 
-    // A holder answers in order. If this many answers take longer than a proof is valid, every later one is late too.
-    private const int MaxOpenSamples = 8;
-
     // More than a disk reads between two planner passes.
     private const long MaxOpenProofBytes = 16L << 30;
 
@@ -40,13 +37,23 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
         foreach (var load in ListLoads(input)) load.TakeFixedToken(nowMs);
     }
 
-    /// <summary>Whether the holders have answered enough of the earlier challenges to be sent another.</summary>
-    public bool MayChallenge(ReleaseInput input, long nowMs) => ListLoads(input).All(load =>
-        load.Samples.Count < MaxOpenSamples || load.Samples.Values.Count(dueMs => dueMs > nowMs) < MaxOpenSamples);
+    /// <summary>Adds to a release's inputs which of its holders are busy or slow.</summary>
+    public ReleaseInput AddHolderPace(ReleaseInput input, long nowMs)
+    {
+        var loads = ListLoads(input).ToList();
+        foreach (var load in loads) load.Window.Expire(nowMs);
+        return input with
+        {
+            BusyHolders = [.. loads.Where(load => load.Window.IsFull).Select(load => load.Node)],
+            SlowHolders = [.. loads.Where(load => load.Window.IsSlow(nowMs)).Select(load => load.Node)],
+        };
+    }
 
-    public void OnChallenged(ReplicaKey copy, long dueMs) => GetLoad(copy.Holder).Samples[copy] = dueMs;
+    public void OnChallenged(NodeId holder, Nonce nonce, TimingProfile timings, long nowMs) =>
+        GetLoad(holder).Window.OnSent(nonce, nowMs, timings.ProofValidityMs);
 
-    public void OnAnswered(ReplicaKey copy) => _holders.GetValueOrDefault(copy.Holder)?.Samples.Remove(copy);
+    public void OnAnswered(NodeId holder, Nonce nonce, long nowMs) =>
+        _holders.GetValueOrDefault(holder)?.Window.OnEnded(nonce, nowMs);
 
     /// <summary>Records the start of a proof of every piece; false if one is already running.</summary>
     public bool TryStartFullProof(ReplicaKey copy, long bytes)
@@ -84,8 +91,7 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
 
         public NodeId Node => node;
 
-        /// <summary>The unanswered challenges, and when each times out.</summary>
-        public SortedDictionary<ReplicaKey, long> Samples { get; } = [];
+        public ChallengeWindow Window { get; } = new();
 
         /// <summary>The running proofs of every piece, and their slices' sizes.</summary>
         public SortedDictionary<ReplicaKey, long> Proofs { get; } = [];

@@ -208,10 +208,16 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
             : null;
     }
 
-    private ReleaseStep StartChallenges(
-        ReleaseAttempt attempt, ReleaseInput input, Instant now)
+    private ReleaseStep StartChallenges(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
-        var asked = input.Holders.Where(h => h.Counts && !attempt.Excluded.Contains(h.Node)).Take(MaxChallenged);
+        var holders = input.Holders.Where(h => h.Counts && !attempt.Excluded.Contains(h.Node)).ToList();
+        var prompt = holders.Where(h => !input.SlowHolders.Contains(h.Node)).ToList();
+        var promptSuffice = CountIndependent(prompt, input.ProbationBasis) >= GetRequiredProofs(attempt, input)
+            && CheckCommits(attempt, input, prompt) is null;
+        var awaited = promptSuffice ? prompt : holders;
+        if (awaited.Any(h => input.BusyHolders.Contains(h.Node))) return new ReleaseStep(attempt, ReleaseAction.None);
+
+        var asked = holders.Where(h => !input.BusyHolders.Contains(h.Node)).Take(MaxChallenged);
         var collecting = attempt with
         {
             Phase = ReleasePhase.Collecting,
@@ -223,11 +229,16 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
             ? Decide(collecting, input, now) : new ReleaseStep(collecting, ReleaseAction.Challenge);
     }
 
+    private static int GetRequiredProofs(ReleaseAttempt attempt, ReleaseInput input)
+    {
+        var needed = input.GetRequiredReplicas(attempt.Reason);
+        // The requirement may have fallen to one since the announcement.
+        return attempt.NeedsEveryPiece ? needed : Math.Max(needed, 2);
+    }
+
     private ReleaseStep Decide(ReleaseAttempt attempt, ReleaseInput input, Instant now)
     {
-        var (proven, needed) = (CountProven(attempt, input), input.GetRequiredReplicas(attempt.Reason));
-        // The requirement may have fallen to one since the announcement.
-        if (!attempt.NeedsEveryPiece) needed = Math.Max(needed, 2);
+        var (proven, needed) = (CountProven(attempt, input), GetRequiredProofs(attempt, input));
         // If processing was delayed past the deadline, the proofs are too old to use.
         var late = now.MonotonicMs > attempt.DueMs;
         var commit = CheckCommits(attempt, input, ListProven(attempt, input));

@@ -34,11 +34,10 @@ public sealed class ReleaseManagerTests : ReleaseTestBase
         Demand();
         var outputs = Advance(Timings.ReleaseStepMs + Timings.PlanMs + Timings.ReleaseWaitMs + 500);
         Assert.Equal(4, GetOwnPersisted(outputs, RecordKind.ReleaseIntent).Count);
-        Assert.Equal(8, outputs.OfType<CoreOutput.PossessionChallengeRequest>().Count());
-        Assert.Equal(
-            8, outputs.OfType<CoreOutput.PossessionChallengeRequest>().Select(a => a.Nonce).Distinct().Count());
 
         var after = Answer(outputs, StorageChallengeOutcome.Proven);
+        var challenges = outputs.Concat(after).OfType<CoreOutput.PossessionChallengeRequest>().ToList();
+        Assert.Equal((8, 8), (challenges.Count, challenges.DistinctBy(challenge => challenge.Nonce).Count()));
         Assert.Equal([0, 1, 2, 3], after.OfType<CoreOutput.TrashSliceRequest>().Select(m => m.Slice).Order());
         Assert.All(
             after.OfType<CoreOutput.TrashSliceRequest>(), m => Assert.Equal((2, false), (m.CopiesLeft, m.Unproven)));

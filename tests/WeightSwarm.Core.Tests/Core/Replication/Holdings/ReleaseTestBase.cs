@@ -92,9 +92,17 @@ public abstract class ReleaseTestBase
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)))]));
 
     private protected List<CoreOutput> Answer(IEnumerable<CoreOutput> outputs, StorageChallengeOutcome outcome) =>
-        [.. outputs.OfType<CoreOutput.PossessionChallengeRequest>()
+        Answer(outputs, _ => outcome);
+
+    /// <summary>Answers the challenges among the outputs, and those that the answers let the core send.</summary>
+    private List<CoreOutput> Answer(
+        IEnumerable<CoreOutput> outputs, Func<CoreOutput.PossessionChallengeRequest, StorageChallengeOutcome> decide)
+    {
+        List<CoreOutput> after = [.. outputs.OfType<CoreOutput.PossessionChallengeRequest>()
             .SelectMany(request => Bench.Handle(new CoreInput.PossessionChallengeEnded(
-                request.Holder, request.Model, request.Slice, request.Nonce, outcome, 0)))];
+                request.Holder, request.Model, request.Slice, request.Nonce, decide(request), 0)))];
+        return after.Count == 0 ? after : [.. after, .. Answer(after, decide)];
+    }
 
     private protected static List<Record> GetOwnPersisted(IEnumerable<CoreOutput> outputs, RecordKind kind) =>
         [.. outputs.OfType<CoreOutput.SaveRecordRequest>().Select(p => p.Record)
@@ -117,9 +125,9 @@ public abstract class ReleaseTestBase
         {
             var outputs = Advance(100);
             all.AddRange(outputs);
-            foreach (var request in outputs.OfType<CoreOutput.PossessionChallengeRequest>())
-                all.AddRange(Answer(
-                    [request], isProven(request) ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld));
+            all.AddRange(Answer(
+                outputs,
+                request => isProven(request) ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld));
         }
         return all;
     }
