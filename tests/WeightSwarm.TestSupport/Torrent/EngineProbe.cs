@@ -94,6 +94,9 @@ internal sealed class EngineProbe : IAsyncDisposable
         var states = new List<string>();
         foreach (var key in Events.Select(static what => what.Key).Distinct())
             states.Add((await Engine.GetStatusAsync(key, default))?.ToString() ?? $"{key} is gone");
+        // These tell whether a peer was dialled, and why its connection ended.
+        foreach (var (name, count) in await Engine.GetCountersAsync(default))
+            if (count != 0 && name.Split('.')[0] is "peer" or "ses") states.Add($"{name} = {count}");
         return string.Join("; ", states);
     }
 }
