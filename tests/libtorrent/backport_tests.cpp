@@ -7,6 +7,8 @@
 #include <libtorrent/aux_/utp_stream.hpp>
 #include <libtorrent/file_storage.hpp>
 #include <libtorrent/hash_picker.hpp>
+#include <libtorrent/hasher.hpp>
+#include <libtorrent/pe_crypto.hpp>
 #include <libtorrent/performance_counters.hpp>
 #include <libtorrent/piece_picker.hpp>
 #include <libtorrent/xml_parse.hpp>
@@ -108,4 +110,17 @@ TEST(xml_tokens_lie_within_the_input)
     lt::string_view const input = "<?>";
 
     lt::xml_parse(input, [&](int, lt::string_view name, lt::string_view) { CHECK(name.size() <= input.size()); });
+}
+
+TEST(short_secret_is_hashed_with_its_leading_zeros)
+{
+    lt::dh_key_exchange exchange;
+    lt::key_t remote_key = 2;
+
+    // One key in 256 gives such a secret.
+    do
+        exchange.compute_secret(++remote_key);
+    while (lt::export_key(exchange.get_secret()).front() != 0);
+
+    CHECK(exchange.get_hash_xor_mask() == lt::hasher("req3", 4).update(lt::export_key(exchange.get_secret())).final());
 }
