@@ -122,6 +122,7 @@ public static class NodeServices
         .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
         .AddSingleton<NetworkMembershipManager>()
         .AddSingleton<NetworkRuleEditor>()
+        .AddSingleton<StateFileRepairer>()
         .AddSingleton<RequiredFileVerifier>()
         .AddSingleton<IRequiredFileVerifier>(s => s.GetRequiredService<RequiredFileVerifier>())
         .AddSingleton<RecoveryMetadataWriter>()

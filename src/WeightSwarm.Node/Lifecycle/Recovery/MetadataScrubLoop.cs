@@ -1,4 +1,3 @@
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
@@ -8,7 +7,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// Scrubs the local models' files in the state folder, while <see cref="RecoveryMetadataUpdateLoop"/> scrubs those on
 /// the donated disks. What neither place has is left to the loops that fetch from peers, which have budgets.
 /// </summary>
-internal sealed class MetadataScrubLoop(RequiredFileVerifier verifier, NodeStore store, SwarmHandle swarm, Clock clock)
+internal sealed class MetadataScrubLoop(StateFileRepairer repairer, SwarmHandle swarm, Clock clock)
     : PeriodicLoop(clock)
 {
     private long? _lastPass;
@@ -21,8 +20,7 @@ internal sealed class MetadataScrubLoop(RequiredFileVerifier verifier, NodeStore
     {
         var pass = MetadataScrubSchedule.GetPass(Clock.Now.MonotonicMs, swarm.Timings);
         if (pass == _lastPass) return Task.CompletedTask;
-        foreach (var entry in store.Entries.Snapshot.Values)
-            verifier.Scrub(entry, MetadataScrubSchedule.HashesAll(entry.ModelId, pass), stopping);
+        repairer.Scrub(pass, stopping);
         _lastPass = pass;
         return Task.CompletedTask;
     }

@@ -1,6 +1,8 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Export.Offline;
 using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Tests.Support;
 using static WeightSwarm.Tests.Node.Lifecycle.Recovery.RecoveryRig;
 
@@ -55,6 +57,26 @@ public sealed class RequiredFileTests : IDisposable
         File.WriteAllBytes(_rig.OnDisk(Template.Name), intact);
         Assert.Null(_rig.Store.Content.Read(Template.Hash).Bytes);
         Assert.True(_rig.Store.Content.TryRepair(Template.Hash));
+    }
+
+    [Fact]
+    public void LostFileOfManyModels_IsSearchedForOnceInEachScrub()
+    {
+        for (byte model = 0; model < 20; model++)
+            _rig.Store.Entries.Save(_rig.Entry with { ModelId = Hash256.Compute([model]) });
+        var (lost, failedSearches) = (Template, 0);
+        var intact = File.ReadAllBytes(_rig.OnDisk(lost.Name));
+        File.Delete(_rig.InState(lost.Hash));
+        File.Delete(_rig.OnDisk(lost.Name));
+        _rig.Store.Content.Changed += hash => failedSearches += hash == lost.Hash ? 1 : 0;
+        var repairer = new StateFileRepairer(_rig.Store, new ReplicaTable());
+
+        repairer.Scrub(pass: 0, default);
+        Assert.Equal(1, failedSearches);
+
+        File.WriteAllBytes(_rig.OnDisk(lost.Name), intact);
+        repairer.Scrub(pass: 1, default);
+        Assert.Equal(intact, File.ReadAllBytes(_rig.InState(lost.Hash)));
     }
 
     [Fact]
