@@ -24,6 +24,7 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     private const long DonationBytes = 20_000_000_000;
 
     private static readonly TimeSpan _fetchPollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _metadataPollInterval = TimeSpan.FromSeconds(5);
 
     private readonly List<PlantedModel> _models = [];
     private string? _founderState;
@@ -94,6 +95,19 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
         return new StartCost(answerSeconds, Process.GetCpuSeconds());
     }
 
+    /// <summary>As <see cref="StartAsync"/>, but also waits until every model has its recovery metadata.</summary>
+    public async Task<StartCost> StartAfterPlantingAsync()
+    {
+        var (start, watch) = (await StartAsync(), Stopwatch.StartNew());
+        // A daemon that waits for its disk seems to have settled, and would leave this work to its next start.
+        while (CountDescribed() < _models.Count)
+        {
+            CheckProgress(watch, "has not written all recovery metadata");
+            await Pause.WhileMeasuringAsync(_metadataPollInterval);
+        }
+        return start with { CpuSeconds = Process.GetCpuSeconds() };
+    }
+
     /// <summary>Replaces the state folder with a backup of the keys, and starts as after a dead system disk.</summary>
     public async Task RecoverAsync()
     {
@@ -112,10 +126,6 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
         using var database = Database.Open(Path.Combine(state, NodeStore.DatabaseName));
         return _earlierBans + database.Read(session => session.Query("SELECT 1 FROM ban", _ => 1)).Count;
     }
-
-    /// <summary>Counts the models for which the daemon has written what recovery needs to the donation.</summary>
-    public int CountDescribed() =>
-        Directory.EnumerateFiles($"{state}-donation", "signed-entry.pb", SearchOption.AllDirectories).Count();
 
     /// <summary>Counts the models of which <c>health</c> counts exactly so many copies.</summary>
     public int CountModels(int copies) =>
@@ -191,6 +201,9 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
 
     private long MeasureStateBytes() => long.Parse(
         Command.GetOutput("du", "--summarize", "--block-size=1", state).Split('\t')[0], CultureInfo.InvariantCulture);
+
+    private int CountDescribed() =>
+        Directory.EnumerateFiles($"{state}-donation", "signed-entry.pb", SearchOption.AllDirectories).Count();
 
     private void CheckProgress(Stopwatch watch, string problem)
     {

@@ -92,7 +92,8 @@ internal sealed class TerabytesBench(TerabytesOptions options, string root, File
     private async Task<LibtorrentLibrary> MeasureStartAsync(BenchNode node, string size, string target)
     {
         // The first start also does work that a node normally does once, as each model arrives.
-        table.Add($"{size}: first start after planting, CPU time", "s", (await node.StartAsync()).CpuSeconds);
+        var firstStart = await node.StartAfterPlantingAsync();
+        table.Add($"{size}: first start after planting, CPU time", "s", firstStart.CpuSeconds);
         var start = await node.StartAsync();
         var rival = await LibtorrentLibrary.StartAsync(root);
         await rival.SeedAsync(node.Models);

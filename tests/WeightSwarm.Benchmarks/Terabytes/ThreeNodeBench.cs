@@ -97,8 +97,7 @@ internal sealed class ThreeNodeBench(TerabytesOptions options, string root, int 
         var planted = Enumerable.Range(0, models)
             .Select(i => new SparseModel($"m{i}", [32 << 10], ReplicationPolicy.Default.SliceBytes));
         await node.PlantAsync(planted, origin: null, areCatalogued: node != Founder);
-        await node.StartAsync();
-        await WaitAsync(() => node.CountDescribed() >= models, "the donation lacks recovery files", options.Timeout);
+        await node.StartAfterPlantingAsync();
     }
 
     private async Task RestartAsync()
