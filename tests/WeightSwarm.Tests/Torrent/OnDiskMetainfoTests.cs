@@ -115,7 +115,10 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
 
         await holder.Engine.ExpectPeerAsync(_torrent.Key, IPAddress.Loopback, default);
 
-        await FetchAsync(await StartPeerAsync(RequireEncryption, "min_reconnect_time=3600"), holder, _torrent);
+        Assert.Equal(1, CountLoaded(holder));
+        // Without secret-padding.patch, libtorrent refuses one encrypted handshake in 256 even for a loaded torrent.
+        var reconnect = $"min_reconnect_time={(LibtorrentEngine.IsPatched ? 3600 : 1)}";
+        await FetchAsync(await StartPeerAsync(RequireEncryption, reconnect), holder, _torrent);
     }
 
     [Theory]
