@@ -111,7 +111,7 @@ public sealed class AddReplyWriter(
             Proposed = result.Proposed || isProposedCommit,
             Holders = (uint)(ModelSourceFinder.GetCompleteHolders(snapshot, commit.ModelId).Count + (isOnline ? 1 : 0)),
             Facts = result.Inspection is { } inspection
-                ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(commit.Entry, result.Paths),
+                ? ModelMetadataReplyMapper.Map(inspection) : ModelMetadataReplyMapper.Map(commit, result.Paths),
             Notes = { result.Notes },
             Needed = { dependencies.Map(related).WithHub(hubs, commit.Model) },
         };

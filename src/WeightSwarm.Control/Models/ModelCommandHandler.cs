@@ -44,8 +44,7 @@ public sealed class ModelCommandHandler(
         reply.Findable = await findability.DescribeAsync(commit, isProposed, isSeeded: false, cancellation);
         reply.Read = scrubs.Map(commit.ModelId);
         reply.ProofKept = commit.ProofHash is not null;
-        reply.Facts =
-            ModelMetadataReplyMapper.Map(commit.Entry, content?.CommitManifest.Files.Select(f => f.Path) ?? []);
+        reply.Facts = ModelMetadataReplyMapper.Map(commit, content?.CommitManifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
                 ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)

@@ -132,7 +132,7 @@ public sealed class ProposalHandler(
         ProposedMs = (ulong)proposal.ProposedMs,
         Note = proposal.Note,
         Refusal = proposal.RejectionReason ?? "",
-        Hazards = { proposal.Entry.WeightMetadata?.Hazards ?? [] },
+        Hazards = { proposal.Entry.GetHazards(proposal.Entry.Attachments) },
         Effects = { state.View is { } v ? ProposalEffects.List(proposal, v, wasWithdrawn, state.Now.UnixMs) : [] },
     };
 }

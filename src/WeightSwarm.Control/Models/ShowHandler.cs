@@ -64,7 +64,7 @@ public sealed class ShowHandler(
         reply.Model.TargetCopies = (uint)(entry.Copies > 0 ? entry.Copies : swarm.RequireCharter().Policy.Copies);
         reply.Proposal = (await proposals.DescribeAsync([proposal with { Entry = entry }], cancellation))[0];
         if (reviews.HasChanged(proposal.Entry)) reply.Notes.Add("warning: this differs from the proposal you last saw");
-        if (entry.WeightMetadata != proposal.Entry.WeightMetadata)
+        if (entry.GetHazards(entry.Attachments).Except(proposal.Entry.GetHazards(proposal.Entry.Attachments)).Any())
             reply.Notes.Add("warning: the file names imply hazards that the proposer did not declare");
         reply.Notes.Add(await metadata.CheckCommitProofAsync(content, cancellation) switch
         {

@@ -12,12 +12,13 @@ public static class ModelMetadataReplyMapper
     internal static ModelFactsInfo Map(ModelInspectionResult facts) => Map(facts.WeightMetadata, facts.MissingShards);
 
     /// <summary>
-    /// Maps the model metadata in a catalogue entry; null if the model was never inspected. An entry names only the
-    /// first missing files, so further shards are inferred from the other file names.
+    /// Maps the metadata of a catalogued commit; null if it was never inspected. An entry names only the first missing
+    /// files, so further shards are inferred from the other file names.
     /// </summary>
-    internal static ModelFactsInfo? Map(CatalogueEntry entry, IEnumerable<string> paths)
+    internal static ModelFactsInfo? Map(ModelCommit commit, IEnumerable<string> paths)
     {
-        if (entry.WeightMetadata is not { } facts) return null;
+        if (commit.Entry.WeightMetadata is null && commit.Hazards.IsEmpty) return null;
+        var facts = (commit.Entry.WeightMetadata ?? new()) with { Hazards = commit.Hazards };
         var inferred = WeightShardFileInventory.FromPaths(
             paths.Where(path => ModelFileNames.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing;
         var count = facts.ShardsExpected - facts.ShardsPresent;

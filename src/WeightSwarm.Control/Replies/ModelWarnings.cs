@@ -21,8 +21,7 @@ public static class ModelWarnings
     /// <summary>Returns sentences without a final full stop, the most serious first.</summary>
     public static IEnumerable<string> List(ModelCommit commit)
     {
-        if (commit.Entry.WeightMetadata?.Hazards.Contains(ModelSafetyLabels.DangerousPickle) == true)
-            yield return DangerousPickle;
+        if (commit.Hazards.Contains(ModelSafetyLabels.DangerousPickle)) yield return DangerousPickle;
         if (ModelMetadataReplyMapper.MapMissingFiles(commit.Entry) is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
         if (commit.Entry.WeightMetadata is { BrokenFiles: > 0 and var broken })

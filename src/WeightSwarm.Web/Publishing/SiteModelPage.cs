@@ -21,7 +21,7 @@ internal static class SiteModelPage
         // A browser checks nothing, so it gets no link to a file that may be false.
         var isContradicted = proof is { WrongFile: true };
         if (isContradicted) model = model with { Gateways = [] };
-        var warnings = ListWarnings(model);
+        var warnings = ListWarnings(model, commit);
         if (proof is { Problem.Length: > 0 }) warnings = warnings.Prepend($"The commit proof fails: {proof.Problem}");
         var downloads = new SiteDownloads(pages, model, content);
         return pages.Render(commit.Model, "../../", $"""
@@ -101,9 +101,9 @@ internal static class SiteModelPage
             """);
     }
 
-    private static IEnumerable<string> ListWarnings(ListedModel model) => model.HasMetadata
-        ? ModelWarnings.List(model.Site)
-        : ModelWarnings.List(model.Site)
+    private static IEnumerable<string> ListWarnings(ListedModel model, ModelCommit commit) => model.HasMetadata
+        ? ModelWarnings.List(model.Site, commit)
+        : ModelWarnings.List(model.Site, commit)
             .Append("No online node could supply this model's file list and .torrent. Try the magnet link");
 
     private static string DescribeProof(V1.ProofInfo? proof) => proof switch

@@ -13,6 +13,7 @@ public sealed class CommitList
         var listed = all.Where(one => !one.IsWithdrawn).DistinctBy(one => (one.Model, one.Revision)).ToImmutableArray();
         // History is attached after the commits that it precedes, and backwards.
         Listed = [.. listed.Where(one => one.IsHistory).Reverse(), .. listed.Where(one => !one.IsHistory)];
+        HasHazards = listed.Any(one => !one.Hazards.IsEmpty);
     }
 
     /// <summary>The list of a model that has only its torrent's commit.</summary>
@@ -26,6 +27,9 @@ public sealed class CommitList
 
     /// <summary>The withdrawn commits, and rival file lists of the listed ones.</summary>
     internal IEnumerable<CommitAttachment> Unlisted => All.Length == Listed.Length ? [] : All.Except(Listed);
+
+    /// <summary>Whether the files of any listed commit have a safety label.</summary>
+    internal bool HasHazards { get; }
 
     /// <summary>One listed commit for each name. Only a rename makes them several.</summary>
     internal IReadOnlyList<CommitAttachment> OnePerName => field ??= [.. Listed.DistinctBy(one => one.Model)];

@@ -46,8 +46,8 @@ public static class EntryCommits
         entry.Commits.All.Where(one => one.IsWithdrawn).Select(one => new ModelCommit(entry, one));
 
     /// <summary>
-    /// Attaches commits, and adds their safety labels to the entry's. A commit that is attached already keeps its
-    /// files, and can only gain branches, tags and a proof. One that was withdrawn stays so.
+    /// Attaches commits. A commit that is attached already keeps its files, and can only gain branches, tags and a
+    /// proof. One that was withdrawn stays so.
     /// </summary>
     public static CatalogueEntry Attach(this CatalogueEntry entry, IEnumerable<CommitAttachment> attachments) =>
         entry.WithCommits(entry.Commits.Merge(attachments));
@@ -65,20 +65,21 @@ public static class EntryCommits
         this CatalogueEntry entry, CatalogueEntry catalogued) =>
         entry.Attachments.RemoveAll(one => catalogued.Commits.HasDecided(one) || IsOwnCommit(catalogued, one));
 
-    /// <summary>Replaces an entry's commits, and adds their safety labels to its own.</summary>
+    /// <summary>Returns the safety labels of an entry's torrent together with those of some attached commits.</summary>
+    public static ImmutableArray<string> GetHazards(this CatalogueEntry entry, IEnumerable<CommitAttachment> commits)
+    {
+        var own = entry.WeightMetadata?.Hazards ?? [];
+        var added = commits.SelectMany(commit => commit.Hazards).Except(own).ToList();
+        return added.Count == 0 ? own : ModelSafetyLabels.SelectHazards(own.Concat(added));
+    }
+
+    /// <summary>Replaces an entry's commits.</summary>
     internal static CatalogueEntry WithCommits(this CatalogueEntry entry, CommitList commits)
     {
         if (ReferenceEquals(entry.Commits, commits)) return entry;
         if (commits.All.Any(one => IsOwnCommit(entry, one)))
             commits = CommitList.Create(commits.All.Where(one => !IsOwnCommit(entry, one)));
-        var facts = entry.WeightMetadata ?? new ModelWeightMetadata();
-        var hazards = commits.Listed.SelectMany(one => one.Hazards).Except(facts.Hazards).ToList();
-        return entry with
-        {
-            Commits = commits,
-            WeightMetadata = hazards.Count == 0 ? entry.WeightMetadata
-                : facts with { Hazards = ModelSafetyLabels.SelectHazards(facts.Hazards.Concat(hazards)) },
-        };
+        return entry with { Commits = commits };
     }
 
     private static bool IsOwnCommit(CatalogueEntry entry, CommitAttachment commit) =>

@@ -50,6 +50,9 @@ public sealed record ModelCommit(CatalogueEntry Entry, CommitAttachment? Attachm
     public RelatedModels? Related => Attachment?.Related is { } own
         ? own with { DerivedFrom = Entry.WeightMetadata?.Related.DerivedFrom ?? [] } : Entry.WeightMetadata?.Related;
 
+    /// <summary>The safety labels of the torrent and of this commit's attached files; empty if unchecked.</summary>
+    public ImmutableArray<string> Hazards => Entry.GetHazards(Attachment is null ? [] : [Attachment]);
+
     /// <inheritdoc cref="CatalogueEntry.Aliases"/>
     public ModelAliases Aliases => Attachment?.Aliases ?? Entry.Aliases;
 

@@ -31,6 +31,10 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
     public ModelDeclineRule? FindMatchingRule(CatalogueEntry model) =>
         IsEmpty ? null : FindMatchingRule(new ModelFilterAttributes(model));
 
+    /// <summary>Whether the rules accept a model, but not the safety labels of one of its attached commits.</summary>
+    public bool DeclinesOnlyCommit(ModelCommit commit) => !IsEmpty && commit.Attachment is { Hazards.IsEmpty: false }
+        && FindMatchingRule(commit.Entry) is null && FindMatchingRule(new ModelFilterAttributes(commit)) is not null;
+
     /// <summary>Whether any rule stops the node from relaying a model.</summary>
     public bool ForbidsRelay(CatalogueEntry model)
     {
@@ -54,9 +58,15 @@ public sealed class ModelDeclineRuleSet(ImmutableArray<ModelDeclineRule> rules)
 /// <summary>A model's size, name, licence and safety labels, prepared once for matching against many rules.</summary>
 public sealed class ModelFilterAttributes(string name, string licence, long bytes)
 {
-    /// <summary>Describes a catalogued model, whose id and safety labels are known too.</summary>
+    private readonly CatalogueEntry? _model;
+    private ImmutableArray<string>? _hazards;
+
+    /// <summary>Describes a catalogued model, with the safety labels of its torrent and of main.</summary>
     public ModelFilterAttributes(CatalogueEntry model) : this(model.Model, model.Licence, model.Bytes) =>
-        (Prefix, Hazards) = (ModelDeclineRule.GetPrefix(model.ModelId), model.WeightMetadata?.Hazards ?? []);
+        (Prefix, _model) = (ModelDeclineRule.GetPrefix(model.ModelId), model);
+
+    /// <summary>Describes a catalogued model, with the safety labels of one commit.</summary>
+    internal ModelFilterAttributes(ModelCommit commit) : this(commit.Entry) => _hazards = commit.Hazards;
 
     internal ulong Prefix { get; }
 
@@ -64,7 +74,9 @@ public sealed class ModelFilterAttributes(string name, string licence, long byte
 
     internal string Name { get; } = AsciiCase.ToLower(name);
 
-    internal ImmutableArray<string> Hazards { get; } = [];
+    // The planner asks for every node and model, and finding main takes time.
+    internal ImmutableArray<string> Hazards =>
+        _hazards ??= _model?.GetHazards(_model.Commits.HasHazards ? _model.ListMainAttachments() : []) ?? [];
 
     internal LicenceExpression Licence { get; } = LicenceExpression.Parse(licence);
 }

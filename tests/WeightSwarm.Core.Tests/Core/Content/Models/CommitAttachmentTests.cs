@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
@@ -93,6 +94,22 @@ public sealed class CommitAttachmentTests
 
         Assert.Equal((Commit(3), catalogued.Copies), (Assert.Single(rest.Commits).Revision, rest.Entry.Copies));
         Assert.Null(proposal.Except(catalogued.Attach([Create(3)])));
+    }
+
+    [Fact]
+    public void Label_BelongsToItsCommit_AndOnlyThatOfMainDeclinesTheModel()
+    {
+        var rules = new ModelDeclineRuleSet([new() { Hazard = ModelSafetyLabels.ContainsPickle }]);
+        var clean = _entry with { WeightMetadata = new() { Hazards = [ModelSafetyLabels.SafeFormatsOnly] } };
+        var withPickle = clean.Attach([Create(1) with { Hazards = [ModelSafetyLabels.ContainsPickle] }]);
+        var afterDeletion = withPickle.Attach([Create(2)]);
+
+        Assert.NotNull(rules.FindMatchingRule(withPickle));
+        Assert.Null(rules.FindMatchingRule(afterDeletion));
+        Assert.Equal(
+            [ModelSafetyLabels.SafeFormatsOnly, ModelSafetyLabels.ContainsPickle, ModelSafetyLabels.SafeFormatsOnly],
+            afterDeletion.ListCommits().Select(commit => Assert.Single(commit.Hazards)));
+        Assert.Equal([false, true, false], afterDeletion.ListCommits().Select(rules.DeclinesOnlyCommit));
     }
 
     private static string Commit(int number) => new((char)('a' + number), 40);
