@@ -27,6 +27,7 @@ public static class ImportServices
             .AddSingleton<FilePublishPermissionCheck>()
             .AddSingleton<CatalogueMatcher>()
             .AddSingleton<LicenceInheritance>()
+            .AddSingleton<StoredCommitReader>()
             .AddSingleton<CommitDependencyReader>()
             .AddSingleton<WeightBranchFinder>()
             .AddSingleton<AddModelPlanner>()

@@ -11,8 +11,8 @@ namespace WeightSwarm.Control.Adding;
 
 /// <summary>Handles <c>follow</c>, <c>unfollow</c>, and <c>add</c> for a pattern or a collection.</summary>
 public sealed class FollowHandler(
-    FollowService service, FollowDownloads downloads, DonationLedger ledger, SwarmHandle swarm, Clock clock)
-    : IControlHandler, IStatusSource
+    FollowService service, FollowDownloads downloads, HistoryRequests history, DonationLedger ledger, SwarmHandle swarm,
+    Clock clock) : IControlHandler, IStatusSource
 {
     private static readonly TimeSpan _progressInterval = TimeSpan.FromMilliseconds(500);
 
@@ -122,7 +122,7 @@ public sealed class FollowHandler(
         reply.Notes.AddRange(rule.Exclude
             .Where(pattern => !draft.State.Repositories.Values.Any(one => FollowRule.Matches(pattern, one.Listed.Name)))
             .Select(pattern => $"--exclude '{pattern}' matches no repository's name; it does not apply to files"));
-        if (rule.Site is null) reply.Notes.Add(HistoryRequests.Note);
+        if (history.IsEnabled) reply.Notes.Add(HistoryRequests.Note);
         return reply;
     }
 

@@ -1,31 +1,17 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Scrub;
-using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Import.Add;
 
 /// <summary>Finds the dependencies of a commit that is being attached.</summary>
-public sealed class CommitDependencyReader(ContentAddressedStore store, IStoredModelSource storedModels)
+public sealed class CommitDependencyReader(StoredCommitReader stored)
 {
     /// <summary>Returns <see cref="CommitAttachment.Related"/>. The attached files must be in the store.</summary>
-    internal RelatedModels? Read(ModelContent torrent, string model, Manifest manifest)
-    {
-        Func<ManifestFile, string?>? locate = null;
-        return Read(model, manifest.Files, torrent.Entry.FirstCommit.Related ?? RelatedModels.None, ReadFile);
-
-        byte[]? ReadFile(ManifestFile file)
-        {
-            if (!torrent.Manifest.Files.Contains(file)) return store.Read(file.Sha256).Bytes;
-            locate ??= LocalModelFileLocator.CreatePathResolver(storedModels, torrent.Entry.ModelId);
-            var bytes = locate(file) is { } path ? DiskFiles.TryRead(path, file.Bytes) : null;
-            return bytes is not null && Hash256.Compute(bytes) == file.Sha256 ? bytes : null;
-        }
-    }
+    internal RelatedModels? Read(ModelContent torrent, string model, Manifest manifest) => Read(
+        model, manifest.Files, torrent.Entry.FirstCommit.Related ?? RelatedModels.None,
+        stored.Open(torrent.Entry, torrent.Manifest));
 
     /// <summary>
     /// Returns null if the commit needs the same as its entry. <paramref name="read"/> returns null for a file of the

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Threading;
 
@@ -10,20 +11,28 @@ namespace WeightSwarm.Import.Downloads;
 /// Remembers the hub from which each head was added, until its history has been read. A restart loses only the token
 /// and the proxy's password. Thread-safe.
 /// </summary>
-public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys)
+public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, LiveSettings settings)
 {
     /// <summary>Tells the reader of a preview that more than one commit is published.</summary>
     public const string Note =
-        "earlier commits that need no other weights are published too, with their tags, in the background";
+        "earlier commits that differ only in cards, licences and files that loaders read are published too, with " +
+        "their tags; the setting catalogue.earlier-commits turns that off";
 
     private readonly ConcurrentDictionary<(string Model, string Revision), HuggingFaceConnection> _connections = new();
 
     /// <summary>Set when a head may have been catalogued.</summary>
     internal WakeSignal Changed { get; } = new();
 
-    /// <summary>Whether a plan adds main, and not a revision at which main merely happens to be.</summary>
-    internal static bool IsHead(HuggingFaceAddPlan plan) =>
-        plan.Model.Aliases?.FindRef(GitRef.Main) is { IsIncidental: false };
+    /// <summary>Whether the owner lets this node publish earlier commits.</summary>
+    public bool IsEnabled => settings.Latest.Get<bool>(SettingTable.EarlierCommits);
+
+    /// <summary>Whether adding a plan's commit makes this node publish earlier ones.</summary>
+    internal bool LeadsToHistory(HuggingFaceAddPlan plan)
+    {
+        if (!IsEnabled || !IsHead(plan)) return false;
+        using var key = keys.FindForModel($"{plan.Name}");
+        return key is not null;
+    }
 
     /// <summary>Requests the history of a commit that is being added, if it is a head.</summary>
     internal void Record(HuggingFaceLookupResult found)
@@ -35,8 +44,7 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys)
             if (plan.Known is null) Remove(model, plan.Revision);
             return;
         }
-        using var key = keys.FindForModel(model);
-        if (key is null) return;
+        if (!LeadsToHistory(plan)) return;
         _connections[(model, plan.Revision)] = access with { Token = plan.Model.IsGated ? access.Token : "" };
         store.Values.HistoryHub(model, plan.Revision)
             .Save(new() { Endpoint = access.Hub, Proxy = ProofHubSelector.ToStored(access.Proxy) });
@@ -60,4 +68,8 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys)
         _connections.TryRemove((model, revision), out _);
         store.Values.HistoryHub(model, revision).Save(null);
     }
+
+    /// <summary>Whether a plan adds main, and not a revision at which main merely happens to be.</summary>
+    private static bool IsHead(HuggingFaceAddPlan plan) =>
+        plan.Model.Aliases?.FindRef(GitRef.Main) is { IsIncidental: false };
 }

@@ -1,8 +1,11 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -32,6 +35,8 @@ public sealed class HuggingFaceAddPlanner(
     HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, HistoryRequests history,
     WeightBranchFinder branches, SwarmHandle swarm, NodeStore store, Clock clock)
 {
+    private const int MaxNamedFiles = 20;
+
     /// <summary>Describes the job that looks a model up in the background.</summary>
     internal (StoredDownloadJob Job, HuggingFaceConnection Access) PlanLookup(HuggingFaceAddRequest request)
     {
@@ -101,10 +106,12 @@ public sealed class HuggingFaceAddPlanner(
         if (plan.SharedWeights is not null && !isPreview)
             plan = await attacher.AttachAsync(new(plan, access, request.Options), client, cancellation);
         if (plan.SharedWeights is { } shared)
-            plan = plan with { Notes = plan.Notes.Add(CommitAttacher.FormatNote(shared.Entry)) };
+            plan = plan with { Notes = plan.Notes.AddRange(DescribeAttachment(plan, shared, isPreview)) };
         else if (plan.Known is null)
             await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
-        if (isPreview && HistoryRequests.IsHead(plan))
+        // A commit that is catalogued already is added without a preview.
+        var isCatalogued = plan.Known is not null && !plan.IsNewCommit;
+        if ((isPreview || isCatalogued) && history.LeadsToHistory(plan))
             plan = plan with { Notes = plan.Notes.Add(HistoryRequests.Note) };
         var isModelHead = !choice.IsDataset && GitRef.Shorten(choice.Revision) is "" or GitRef.Main;
         var leftOut = isModelHead
@@ -136,6 +143,18 @@ public sealed class HuggingFaceAddPlanner(
         {
             return (plan with { Notes = plan.Notes.Add($"not checked for missing files: {e.Message}") }, related);
         }
+    }
+
+    private static IEnumerable<string> DescribeAttachment(HuggingFaceAddPlan plan, ModelContent shared, bool isPreview)
+    {
+        yield return CommitAttacher.FormatNote(shared.Entry);
+        if (!isPreview || plan.Known is not null) yield break;
+        // A preview lists only the largest files, and these are the ones that history would have left out.
+        var others = AttachmentRule.ListChanged(plan.Commit.Files, shared.Manifest.Files).Select(file => file.Path)
+            .Where(path => !LoaderFiles.IsKnownName(path)).ToList();
+        if (others.Count > 0)
+            yield return "besides cards, licences, configurations, tokenizers and templates, it differs in " +
+                SentenceFormatter.JoinFirst(others, MaxNamedFiles);
     }
 
     /// <summary>

@@ -1,5 +1,7 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -13,7 +15,8 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>Copies the commits that are attached to a followed site's models.</summary>
 public sealed partial class MirroredCommits(
     CommitAttacher attacher, ModelContentProvider contents, ContentAddressedStore store, CommitCurator curator,
-    DeclinedHashMatcher declined, AttachedFileGate gate, Clock clock, ILogger<MirroredCommits> log)
+    DeclinedHashMatcher declined, StoredCommitReader stored, HistoryRequests history, AttachedFileGate gate,
+    Clock clock, ILogger<MirroredCommits> log)
 {
     /// <summary>Attaches to a mirrored entry the commits that the site has gained since.</summary>
     /// <exception cref="CommandException">The site is unreachable, or the state folder is full.</exception>
@@ -51,6 +54,7 @@ public sealed partial class MirroredCommits(
         // History comes last, so that it cannot use up the room of a release.
         foreach (var commit in listed.ListUncatalogued(torrent.Entry).OrderBy(one => (one.IsHistory, one.AddedMs)))
         {
+            if (commit.IsHistory && !history.IsEnabled) continue;
             if (!curator.CanAttach(torrent.Entry, commit.Model)) continue;
             try
             {
@@ -81,22 +85,36 @@ public sealed partial class MirroredCommits(
         store.PutAttached(torrent.Manifest.ToBytes().Span);
         if (store.Attachments.CountBytes(listed) >= CommitAttachment.MaxTotalBytes
             && !store.Attachments.IsComplete(listed, commit)) throw Reject("the model has too many attached files");
-        foreach (var content in store.Attachments.List(listed, commit))
+        await FetchAsync(new(commit.ManifestHash, Manifest.MaxBytes));
+        var manifest = store.Attachments.ReadManifest(listed, commit) ?? throw Reject("its manifest is invalid");
+        // Which code is named shows only once the configurations have arrived.
+        if (commit.IsHistory) CheckHistory(manifest.Files.Select(file => file.Path).Where(LoaderFiles.IsPython));
+        foreach (var content in store.Attachments.List(listed, commit)) await FetchAsync(content);
+        if (commit.IsHistory) CheckHistory(stored.ListNamedCode(listed, torrent.Manifest, manifest));
+        if (commit.ProofHash is not { } hash) return manifest;
+        var (proof, problem) = CommitProofProvider.Check(store.Read(hash).Bytes ?? [], commit.Revision, manifest);
+        if (proof is not null)
+            problem = GitCommitFileVerifier.Run(proof.Chain, store.Attachments.FindPath, false, cancellation).Fault;
+        return problem.Length == 0 ? manifest : throw Reject(problem);
+
+        async Task FetchAsync(AttachedContent content)
         {
             if (declined.Match(listed with { Attachments = [commit] }).Any()) throw Reject("this node declines it");
-            if (known.Contains(content.Hash)) continue;
+            if (known.Contains(content.Hash)) return;
             gate.CheckDownloads();
             var bytes = await site.Limit(gate.OnReceivedAsync)
                 .ReadAttachedAsync(listed.FirstCommit, content, cancellation);
             store.PutAttached(bytes ?? throw Reject("the site lacks a file"));
             known.Add(content.Hash);
         }
-        var manifest = store.Attachments.ReadManifest(listed, commit) ?? throw Reject("its manifest is invalid");
-        if (commit.ProofHash is not { } hash) return manifest;
-        var (proof, problem) = CommitProofProvider.Check(store.Read(hash).Bytes ?? [], commit.Revision, manifest);
-        if (proof is not null)
-            problem = GitCommitFileVerifier.Run(proof.Chain, store.Attachments.FindPath, false, cancellation).Fault;
-        return problem.Length == 0 ? manifest : throw Reject(problem);
+
+        // Nobody has previewed a site's history, and version 0.6 published it without this rule.
+        void CheckHistory(IEnumerable<string> namedCode)
+        {
+            var rule = new HistoryFileRule(stored.ListAddedFiles(listed, torrent.Manifest), namedCode);
+            if (rule.FindForbidden(CommitFile.From(manifest.Files)) is { } path)
+                throw Reject(HistoryFileRule.Explain(path));
+        }
     }
 
     private static CommandException Reject(string reason) => new(CommandExitCode.Refused, ErrorCode.Rejected, reason);

@@ -13,10 +13,11 @@ namespace WeightSwarm.Import.History;
 
 /// <summary>
 /// Keeps the history of each head that this node catalogued, one repository at a time. A head that has just been added
-/// goes first. The others are read from the hubs that may be asked for their proofs.
+/// goes first. Only a hub from which the owner added or followed the model is asked, never its catalogued origin: that
+/// may come from a proposal or a mirrored site.
 /// </summary>
 internal sealed partial class HistoryLoop(
-    HistoryRequests requests, HistoryWalker walker, ChosenHubs chosen, ProofHubSelector origins,
+    HistoryRequests requests, HistoryWalker walker, ChosenHubs chosen,
     CatalogueService catalogue, NetworkMembershipService network, NodeStore store, WorkPauseGate gate,
     SwarmHandle swarm, Clock clock, ILogger<HistoryLoop> log) : PeriodicLoop(clock)
 {
@@ -37,7 +38,7 @@ internal sealed partial class HistoryLoop(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
-        if (gate.Fetches.IsPaused) return;
+        if (!requests.IsEnabled || gate.Fetches.IsPaused) return;
         using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.Fetches.PauseToken);
         try
         {
@@ -67,7 +68,7 @@ internal sealed partial class HistoryLoop(
                 SetAttempts(head, attempts with { DueMs = long.MaxValue });
                 continue;
             }
-            var access = requested ?? hubs[head.Model].Concat(origins.List(head, view.Policy)).FirstOrDefault();
+            var access = requested ?? hubs[head.Model].FirstOrDefault();
             if (access is not null && failures.GetValueOrDefault(access.Hub) >= MaxFailures) continue;
             if (access is not null && await catalogue.IsAuthorAsync(head, cancellation)
                 && !await TryWalkAsync(head, access, cancellation))
@@ -75,7 +76,7 @@ internal sealed partial class HistoryLoop(
             var dueMs = Clock.Now.MonotonicMs + Backoff.Compute(IntervalMs / 2, attempts.Count, MaxRetryMs);
             SetAttempts(head, attempts with { Count = attempts.Count + 1, DueMs = dueMs });
             // The next round starts at once, with the new head.
-            if (requests.Changed.IsSet || swarm.Network != snapshot.Network) return;
+            if (requests.Changed.IsSet || !requests.IsEnabled || swarm.Network != snapshot.Network) return;
         }
     }
 

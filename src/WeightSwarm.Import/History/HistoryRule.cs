@@ -78,18 +78,12 @@ internal static class HistoryRule
     }
 
     /// <summary>
-    /// Whether a commit's safety labels, which pass to its model, would make a donor give up the weights or mark them
-    /// as dangerous.
+    /// Whether a commit's own files are dangerous, or have a safety label that one of its model's donors declines.
+    /// Version 0.6 would give up the weights for that label.
     /// </summary>
-    public static bool HasHarmfulLabel(
-        CatalogueEntry entry, CommitAttachment commit, IEnumerable<ModelDeclineRuleSet> declines)
-    {
-        var added = commit.Hazards.Except(entry.WeightMetadata?.Hazards ?? []).ToList();
-        if (added.Count == 0) return false;
-        var labelled = entry.Attach([commit]);
-        return added.Contains(ModelSafetyLabels.DangerousPickle) || declines.Any(
-            rules => rules.FindMatchingRule(entry) is null && rules.FindMatchingRule(labelled) is not null);
-    }
+    public static bool HasHarmfulLabel(ModelCommit commit, IEnumerable<ModelDeclineRuleSet> declines) =>
+        commit.Attachment!.Hazards.Contains(ModelSafetyLabels.DangerousPickle)
+        || declines.Any(rules => rules.DeclinesOnlyCommit(commit));
 
     // A tag called main would move the branch.
     private static bool IsUsableTag(GitRef one) =>

@@ -12,7 +12,9 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.History;
 
-/// <summary>Goes through the commits before one head. A repeated walk skips those that are catalogued.</summary>
+/// <summary>
+/// Goes through the commits before one head. Of those that are catalogued, it only fetches what this node has lost.
+/// </summary>
 internal sealed partial class HistoryWalker(
     HuggingFaceClientFactory clients, CommitFetcher git, HistoryAttacher attacher, ModelAliasRecorder aliases,
     CatalogueService catalogue, ModelContentProvider contents, ContentAddressedStore store, SwarmHandle swarm,
@@ -64,7 +66,7 @@ internal sealed partial class HistoryWalker(
         return isComplete;
     }
 
-    /// <summary>Attaches a commit or records its tags. Returns null, or the reason why it is left out.</summary>
+    /// <summary>Attaches a commit, or updates a known one. Returns null, or the reason why it is left out.</summary>
     private async Task<string?> ExamineAsync(
         HubHistory history, HistoryCandidate candidate, string hubMain, HashSet<string>? selection,
         CancellationToken cancellation)
@@ -74,29 +76,32 @@ internal sealed partial class HistoryWalker(
         var commits = entries.ListCommitsOf(head.Model);
         var seenMs = MainHistory.GetNextSeenMs(commits, clock.Now.UnixMs);
         var tags = ModelAliases.Create(candidate.Tags, []).WithTimes(_ => seenMs);
-        if (await TryTagAsync(candidate.Id)) return null;
+        if (FindKnown(candidate.Id) is { } listed) return await UpdateAsync(listed);
         if (commits.Count(commit => commit.IsHistory) >= HistoryRule.GetMaxKept(entries.Count))
             return "enough history is kept";
 
         var model = await history.ReadAsync(candidate.Revision, cancellation);
-        if (await TryTagAsync(model.Commit)) return null;
+        if (FindKnown(model.Commit) is { } tagged) return await UpdateAsync(tagged);
         if (model.Commit == hubMain) return "it is a new release";
         var withdrawn = commits.ListEntries().SelectMany(entry => entry.ListWithdrawnCommits());
         if (withdrawn.Any(commit => commit.Id == model.Commit)) return "it was withdrawn";
         model = model with { Aliases = tags.WithoutMain() };
         return await attacher.TryAttachAsync(history, model, selection, cancellation);
 
-        // Returns whether the commit is catalogued.
-        async Task<bool> TryTagAsync(string id)
+        ModelCommit? FindKnown(string id) => commits.FirstOrDefault(
+            commit => commit.Revision == id || (commit.Id == id && commit.ModelId == head.ModelId));
+
+        async Task<string?> UpdateAsync(ModelCommit known)
         {
-            var known = commits.FirstOrDefault(
-                commit => commit.Revision == id || (commit.Id == id && commit.ModelId == head.ModelId));
             // An entry without any reference stands for main, which a tag would change.
-            if (!tags.Refs.IsEmpty && known?.Aliases is { IsOffMain: true } or { Refs.IsEmpty: false })
+            if (!tags.Refs.IsEmpty && known.Aliases is { IsOffMain: true } or { Refs.IsEmpty: false })
                 await aliases.RecordAsync(known, tags, isRequested: false, cancellation);
-            return known is not null;
+            return LacksContent(known) ? await attacher.TryRepairAsync(history, known, selection, cancellation) : null;
         }
     }
+
+    private bool LacksContent(ModelCommit commit) => commit.Attachment is { } attached
+        && store.Attachments.List(commit.Entry, attached).Any(content => store.GetSize(content.Hash) is null);
 
     /// <summary>Returns the head's paths if it lacks some of its commit's files, which then stay unpublished.</summary>
     private static async Task<HashSet<string>?> FindSelectionAsync(

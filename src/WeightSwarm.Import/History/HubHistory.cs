@@ -17,6 +17,7 @@ internal sealed class HubHistory(
 {
     private const int MaxPages = 100;
 
+    private readonly Dictionary<HuggingFaceFile, List<string>> _namedCode = [];
     private List<string> _newest = [];
     private FetchedCommits? _fetched;
     private bool _hasGitFailed;
@@ -62,6 +63,26 @@ internal sealed class HubHistory(
 
     public Task<ModelLicence> ReadLicenceAsync(HuggingFaceModel commit, CancellationToken cancellation) =>
         CreateReader(commit.Commit).ReadLicenceAsync(commit, cancellation);
+
+    /// <summary>Lists the Python files that a commit's configurations name in "auto_map".</summary>
+    public async Task<List<string>> ListNamedCodeAsync(HuggingFaceModel commit, CancellationToken cancellation)
+    {
+        List<string> named = [];
+        if (!commit.Files.Any(file => LoaderFiles.IsPython(file.Path))
+            || OriginUrl.Parse(Target.Hub.GetFilesUrl(commit.Name, commit.Commit), out _) is not { } origin)
+            return named;
+        var configs = commit.Files.Where(file => LoaderFiles.MayNameCode(file.Path, file.Bytes));
+        foreach (var config in configs.OrderBy(file => file.Path.Length).Take(RelatedModelsReader.MaxFiles))
+        {
+            if (!_namedCode.TryGetValue(config, out var paths))
+            {
+                var content = await client.ReadFileAsync(origin, config, cancellation);
+                _namedCode[config] = paths = LoaderFiles.ListNamedCode(config.Path, content);
+            }
+            named.AddRange(paths);
+        }
+        return named;
+    }
 
     /// <summary>Returns a commit's proof, or null if Git fails. The newest commits share one request.</summary>
     public async Task<GitCommitProof?> FetchProofAsync(string commit, Manifest files, CancellationToken cancellation)

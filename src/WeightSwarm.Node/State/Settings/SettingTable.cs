@@ -284,6 +284,16 @@ public static class SettingTable
         IsLive = true,
     };
 
+    /// <summary>Whether adding or mirroring a model also publishes its earlier commits.</summary>
+    public static Setting EarlierCommits { get; } = new(
+        "catalogue.earlier-commits", SettingValueType.Boolean, "true",
+        "With a model, also publish its earlier commits that differ only in cards, licences and files that loaders " +
+        "read")
+    {
+        Variable = "WEIGHTSWARM_EARLIER_COMMITS",
+        IsLive = true,
+    };
+
     /// <summary>Whether transfers and checks continue on battery power.</summary>
     public static Setting WorkOnBattery { get; } = new(
         "pause.work-on-battery", SettingValueType.Boolean, "false",
@@ -403,7 +413,7 @@ public static class SettingTable
         Upload, Download, MonthlyTraffic, DhtTraffic, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         Relay, RelayRate,
         DonationSize, DonationPath,
-        DeleteWithdrawn,
+        DeleteWithdrawn, EarlierCommits,
         WorkOnBattery, WorkOnMetered,
         HubProxy, HubNoProxy, HubFallback,
         NotifyTo, NotifyAlive, SmtpPort, MailFrom,
