@@ -60,6 +60,14 @@ internal static class ReleasedState
     /// </summary>
     internal const string Version05 = "f7dce066";
 
+    /// <summary>
+    /// Written by the package of b5aaa9d6e (0.6.0): org/own in place, and two models with history in the donation. The
+    /// founder added lab/chosen, whose commit 0 has a table and a pickle that the lab deleted, 1 has code, and 2 is
+    /// tagged v1. A member proposed lab/proposed from its own hub. The originals are in NAME/NUMBER-COMMIT, and
+    /// <c>backup.key</c> was written last.
+    /// </summary>
+    internal const string Version06 = "b5aaa9d6e";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
