@@ -49,6 +49,8 @@ public static class ImportServices
             .AddSingleton<FolderCommitAttacher>()
             .AddSingleton<HubCommitAttacher>()
             .AddSingleton<HistoryRequests>()
+            .AddSingleton<HistoryAudit>()
+            .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<HistoryAudit>())
             .AddSingleton<HistoryAttacher>()
             .AddSingleton<HistoryWalker>()
             .AddSingleton<ChosenHubs>()

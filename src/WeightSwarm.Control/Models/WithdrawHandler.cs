@@ -1,6 +1,7 @@
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.History;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
@@ -10,10 +11,10 @@ namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>withdraw</c>, which takes a model or one attached commit out of the catalogue.</summary>
 public sealed class WithdrawHandler(
-    ModelLookup lookup, CatalogueService catalogue, CommitCurator curator) : IControlHandler
+    ModelLookup lookup, CatalogueService catalogue, CommitCurator curator, HistoryAudit audit) : IControlHandler
 {
     /// <inheritdoc/>
-    public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync)];
+    public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync), new("WithdrawUnreviewed", WithdrawUnreviewedAsync)];
 
     /// <summary>Withdraws a model or a commit. No file is deleted.</summary>
     public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
@@ -42,6 +43,29 @@ public sealed class WithdrawHandler(
         {
             return false;
         }
+    }
+
+    /// <summary>Withdraws the commits that the audit of history reports, or only lists them.</summary>
+    /// <exception cref="CommandException">This node may not withdraw one of them. The others are withdrawn.</exception>
+    internal async Task<WithdrawUnreviewedReply> WithdrawUnreviewedAsync(
+        WithdrawUnreviewedRequest request, CancellationToken cancellation)
+    {
+        var reply = new WithdrawUnreviewedReply { DryRun = request.DryRun };
+        CommandException? refusal = null;
+        foreach (var (commit, reason) in await audit.ListAsync(cancellation))
+        {
+            reply.Commits.Add(
+                new UnreviewedCommitInfo { Name = commit.Model, Revision = commit.Revision, Reason = reason });
+            try
+            {
+                if (!request.DryRun) await curator.WithdrawCommitAsync(commit, cancellation);
+            }
+            catch (CommandException e) when (e.Exit == CommandExitCode.Refused)
+            {
+                refusal ??= e;
+            }
+        }
+        return refusal is null ? reply : throw refusal;
     }
 
     private async Task<WithdrawReply> CheckAsync(RemovalTarget target, CancellationToken cancellation)

@@ -18,5 +18,5 @@ internal static class QueryRpcs
 
     public static bool Contains(string name, object? request) => Names.Contains(name)
         || request is DrainRequest { Action: DrainAction.Show } or FollowRequest { DryRun: true }
-            or UnshareRequest { Preview: true };
+            or UnshareRequest { Preview: true } or WithdrawUnreviewedRequest { DryRun: true };
 }

@@ -17,7 +17,7 @@ namespace WeightSwarm.Import.History;
 /// may come from a proposal or a mirrored site.
 /// </summary>
 internal sealed partial class HistoryLoop(
-    HistoryRequests requests, HistoryWalker walker, ChosenHubs chosen,
+    HistoryRequests requests, HistoryWalker walker, ChosenHubs chosen, HistoryAudit audit,
     CatalogueService catalogue, NetworkMembershipService network, NodeStore store, WorkPauseGate gate,
     SwarmHandle swarm, Clock clock, ILogger<HistoryLoop> log) : PeriodicLoop(clock)
 {
@@ -38,6 +38,7 @@ internal sealed partial class HistoryLoop(
 
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        await audit.RunUnlessDoneAsync(stopping);
         if (!requests.IsEnabled || gate.Fetches.IsPaused) return;
         using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.Fetches.PauseToken);
         try
@@ -69,6 +70,7 @@ internal sealed partial class HistoryLoop(
                 continue;
             }
             var access = requested ?? hubs[head.Model].FirstOrDefault();
+            if (access is not null) audit.OnHubChosen(access.Hub);
             if (access is not null && failures.GetValueOrDefault(access.Hub) >= MaxFailures) continue;
             if (access is not null && await catalogue.IsAuthorAsync(head, cancellation)
                 && !await TryWalkAsync(head, access, cancellation))

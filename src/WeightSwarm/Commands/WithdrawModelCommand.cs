@@ -8,17 +8,56 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>withdraw MODEL</c>: stops the replication of a model without deleting its copies.</summary>
 internal static class WithdrawModelCommand
 {
+    private const string CommitFilesNote =
+        "The files of a commit that the founder withdraws are deleted on nodes with catalogue.delete-withdrawn.";
+
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
+        model.Arity = ArgumentArity.ZeroOrOne;
+        var unreviewed = new Option<bool>("--unreviewed")
+        {
+            Description = "Instead of MODEL: the earlier commits that version 0.6 published without review",
+        };
+        var dryRun = new Option<bool>("--dry-run") { Description = "With --unreviewed: only list the commits" };
         var command = new Command(
-            "withdraw",
-            "Remove a model from the catalogue; existing copies are kept, but no new ones are made") { model };
-        return commandLine.BindCall(
-            command,
-            (daemon, parsed) => daemon.Client.WithdrawAsync(
-                new() { Model = parsed.GetRequiredValue(model) }, daemon.Unary()),
-            WriteText);
+            "withdraw", "Remove a model from the catalogue; existing copies are kept, but no new ones are made")
+        {
+            model, unreviewed, dryRun,
+        };
+        command.Validators.Add(result =>
+        {
+            var hasModel = result.GetResult(model) is { Tokens.Count: > 0 };
+            if (hasModel == result.GetValue(unreviewed)) result.AddError("specify either MODEL or --unreviewed");
+            else if (hasModel && result.GetValue(dryRun)) result.AddError("--dry-run requires --unreviewed");
+        });
+        return commandLine.Bind(command, (parsed, session) => parsed.GetValue(model) is { } name
+            ? session.PrintReplyAsync(
+                daemon => daemon.Client.WithdrawAsync(new() { Model = name }, daemon.Unary()), WriteText)
+            : session.PrintReplyAsync(
+                daemon => daemon.Client.WithdrawUnreviewedAsync(
+                    new() { DryRun = parsed.GetValue(dryRun) }, daemon.Streaming()),
+                WriteUnreviewed));
+    }
+
+    private static void WriteUnreviewed(TextOutput text, WithdrawUnreviewedReply reply)
+    {
+        if (reply.Commits.Count == 0)
+        {
+            text.Line("This node has no unreviewed commits in the catalogue.");
+            return;
+        }
+        foreach (var commit in reply.Commits)
+            text.Line($"{commit.Name}@{DisplayFormatter.Abbreviate(commit.Revision)}: {commit.Reason}");
+        var count = Plural.Format(reply.Commits.Count, "commit");
+        if (reply.DryRun)
+        {
+            text.Line($"To withdraw {count}: weightswarm withdraw --unreviewed");
+            text.Line("To keep one, add it first: weightswarm add ORG/MODEL@COMMIT");
+            return;
+        }
+        text.Line($"Withdrew {count}; the weights and the other commits stay. {CommitFilesNote}");
+        text.Line("To list one again: weightswarm network offer ORG/MODEL@COMMIT");
     }
 
     private static void WriteText(TextOutput text, WithdrawReply reply)
@@ -32,6 +71,7 @@ internal static class WithdrawModelCommand
         if (reply.OnlyCommit)
         {
             text.Line($"Only the commit {name} is withdrawn; the weights and the other commits stay.");
+            text.Line(CommitFilesNote);
             text.Line($"{reply.Name} now leads to {(reply.Current.Length > 0 ? reply.Current : "no single commit")}.");
             text.Line($"To undo this: weightswarm network offer {ShellQuoting.Quote(name)}");
             return;

@@ -61,6 +61,7 @@ public static class DiagnosticKinds
         PublishFailing = new("publish-failing", Attention, "the published site is out of date"),
         ProposalsWait = new("proposals-wait", Attention, "proposed models await your review"),
         ModelsWithdrawn = new("models-withdrawn", Attention, "a model on this node was withdrawn"),
+        CommitsUnreviewed = new("commits-unreviewed", Attention, "commits were published without review"),
         FounderAbsent = new("founder-absent", Attention, "the founder has been gone for 30 days"),
         KeyWaiting = new("key-waiting", Note, "the imported key is not in use yet"),
         PortsClosed = new("ports-closed", Note, "other nodes cannot connect to this one"),

@@ -51,6 +51,9 @@ internal sealed class MetaKey
     public static readonly MetaKey HistoryHub = Prefix("history_hub:", Kept.AsKnowledge);
     public static readonly MetaKey Reviewed = Prefix("reviewed:", Kept.AsKnowledge);
 
+    // The audit of what version 0.6 published. Its evidence expires, so it cannot be repeated.
+    public static readonly MetaKey UnreviewedCommits = Key("unreviewed_commits", Kept.AsKnowledge);
+
     // Evidence that a model needed a login, which its hub may no longer give.
     public static readonly MetaKey Gated = Prefix("gated:", Kept.AsKnowledge);
 

@@ -96,6 +96,12 @@ public sealed class StoredValues(Database database)
     public StoredValue<string?> HistoryHead(Hash256 entry, string model) =>
         Text<string>(MetaKey.HistoryHead.For($"{entry}:{model}"), id => id, id => $"{id}");
 
+    /// <summary>The findings of the audit of history; null until it has run.</summary>
+    public StoredValue<ImmutableList<UnreviewedCommit>?> UnreviewedCommits => Text<ImmutableList<UnreviewedCommit>>(
+        MetaKey.UnreviewedCommits,
+        text => [.. text.Split('\n').Select(UnreviewedCommit.Parse).OfType<UnreviewedCommit>()],
+        commits => $"{string.Join('\n', commits.Select(commit => commit.Format()))}\n");
+
     /// <summary>The networks for which this node has signed a site with a key derived from its own.</summary>
     internal StoredValue<ImmutableList<NetworkId>?> SiteNetworks => Text<ImmutableList<NetworkId>>(
         MetaKey.SiteNetworks,

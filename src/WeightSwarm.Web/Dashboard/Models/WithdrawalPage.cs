@@ -17,7 +17,7 @@ internal static class WithdrawalPage
 
     public static DashboardPage RenderPreview(List<WithdrawReply> previews, List<string> subjects) =>
         ConfirmationPage.Render(
-            $"Withdraw {(previews is [var only] ? only.Name : Plural.Format(previews.Count, "model"))}?",
+            $"Withdraw {Summarise(previews)}?",
             Html.Each(previews, one => Html.Of($"""
                 {(previews.Count == 1 ? Html.None : Html.Of($"<h3><bdi>{one.Name}</bdi></h3>"))}
                 {RenderRevision(one)}{RenderEffects(one)}
@@ -37,6 +37,9 @@ internal static class WithdrawalPage
                 """))}
             <p><a href="/">Back to the overview</a></p></div>
             """));
+
+    private static string Summarise(List<WithdrawReply> previews) => previews is [var only] ? only.Name
+        : Plural.Format(previews.Count, previews.TrueForAll(one => one.OnlyCommit) ? "commit" : "model");
 
     private static Html RenderUndo(WithdrawReply reply) => RenderButton(
         "offer", "List it again", [reply.OnlyCommit ? $"{reply.Name}@{reply.Revision}" : reply.InfoHashV2]);
