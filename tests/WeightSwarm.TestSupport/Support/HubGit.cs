@@ -6,6 +6,8 @@ namespace WeightSwarm.Tests.Support;
 /// <summary>The git repository behind a model on the test hub. Large files are stored as LFS pointers.</summary>
 internal static class HubGit
 {
+    public const string DefaultMessage = "Upload the model\n\nWith all files.";
+
     private const UnixFileMode Executable = UnixFileMode.UserExecute;
 
     /// <summary>Returns the repository's path, next to the model folder.</summary>
@@ -15,7 +17,8 @@ internal static class HubGit
     /// Commits a model folder deterministically and returns the commit id. The callback returns the blob to store for
     /// each file. The repository includes the history of the parent, if there is one.
     /// </summary>
-    public static string Create(string files, Func<string, byte[]> getBlob, HubRepository? parent = null)
+    public static string Create(
+        string files, Func<string, byte[]> getBlob, HubRepository? parent = null, string message = DefaultMessage)
     {
         var folder = GetRepositoryPath(files);
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
@@ -32,7 +35,7 @@ internal static class HubGit
         }
         Write("commit refs/heads/main\nauthor A. Author <author@example.org> 1700000000 +0100\n"
             + $"committer Hub <hub@example.org> {time} +0000\n");
-        WriteData("Upload the model\n\nWith all files."u8.ToArray());
+        WriteData(Encoding.UTF8.GetBytes(message));
         if (parent is not null) Write($"from {parent.Commit}\ndeleteall\n");
         foreach (var path in Directory.EnumerateFiles(files, "*", SearchOption.AllDirectories))
         {

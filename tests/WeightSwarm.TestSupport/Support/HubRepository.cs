@@ -10,7 +10,9 @@ namespace WeightSwarm.Tests.Support;
 /// <param name="Name">The repository's name.</param>
 /// <param name="Folder">All files of this commit. Each commit of a history needs its own folder.</param>
 /// <param name="Parent">The previous commit. The hub lists commits and tags only if there is a parent or a tag.</param>
-internal sealed record HubRepository(string Name, string Folder, HubRepository? Parent = null)
+/// <param name="Message">The commit's message.</param>
+internal sealed record HubRepository(
+    string Name, string Folder, HubRepository? Parent = null, string Message = HubGit.DefaultMessage)
 {
     // Cached, because hashing large files for every listing is slow.
     private static readonly ConcurrentDictionary<(string File, long Bytes, DateTime Written), Lazy<object>> _entries =
@@ -20,7 +22,7 @@ internal sealed record HubRepository(string Name, string Folder, HubRepository? 
     private const int MaxGitFileBytes = 10_000;
 
     /// <summary>40 hexadecimal digits, determined by the files.</summary>
-    public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob, Parent);
+    public string Commit { get; init; } = HubGit.Create(Folder, GetGitBlob, Parent, Message);
 
     /// <summary>The Git tags that point to this commit.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];

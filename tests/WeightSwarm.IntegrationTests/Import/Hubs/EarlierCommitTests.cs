@@ -134,6 +134,25 @@ public sealed class EarlierCommitTests
     }
 
     [Fact]
+    public async Task CommitWithASecretInItsMessage_OrFilesThatContradictItsProof_IsLeftOut()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var token = "hf_" + string.Concat(Enumerable.Repeat("aB3", 12));
+        var sound = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"));
+        var leak = new HubRepository(Model, Commit(lab, sound, (Card, "second")).Folder, sound, $"Use {token}");
+        var forged = Commit(lab, leak, (Card, "third"));
+        var head = Commit(lab, forged, (Card, "fourth"));
+        await File.WriteAllTextAsync(Path.Combine(forged.Folder, Card), "not what was committed");
+        lab.Hub.Add(head);
+
+        (await lab.AddAsync()).Succeeded();
+        await WaitForWalksAsync(lab, 1);
+
+        Assert.Equal([sound.Commit, head.Commit], await ListCommitsAsync(lab.Swarm[0]));
+        await AssertLacksAsync(lab.Swarm[0], token);
+    }
+
+    [Fact]
     public async Task AcceptedProposal_GainsNoHistory_UntilTheCuratorChoosesItsHub()
     {
         await using var lab = await LabUnderTest.StartAsync(nodes: 2);
