@@ -92,14 +92,46 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         }
     }
 
+    [Fact]
+    public async Task Consumer_SlowsDownNearTheMonthlyCap_ButNotAtIt()
+    {
+        var options = new DaemonOptions { StateFolder = _folder, Listen = IPAddress.Loopback, TorrentPort = 0 };
+        var clock = new Clock(TimeProvider.System);
+        await using var host = new TorrentEngineHost(options, new LibtorrentEngineFactory(), clock);
+        using var store = NodeStore.Open(_folder, TimeProvider.System);
+        store.Values.TrafficCap.Save(10 * Limit);
+        var settings = new LiveSettings(
+            NodeSettings.Read(DaemonConfigSources.Empty), clock, NullLogger<LiveSettings>.Instance);
+        var monthly = new MonthlyTrafficCounter(store, settings, new RelayStatistics(), clock);
+        var bandwidth = new BandwidthLimiter(host, store, settings, monthly, new(), clock);
+        var consumer = new CountingConsumer();
+        using var joined = await bandwidth.JoinAsync(consumer, default);
+
+        consumer.Bytes = 4 * Limit;
+        await bandwidth.ApplyAsync(default);
+        Assert.InRange(consumer.Limits.Down, 1, monthly.GetUsage().MaxRate);
+        Assert.InRange(consumer.Limits.Up, 1, monthly.GetUsage().MaxRate);
+
+        // Only the owner's restores still run at the cap.
+        consumer.Bytes = 5 * Limit;
+        await bandwidth.ApplyAsync(default);
+        Assert.Equal(default, consumer.Limits);
+    }
+
     private sealed class CountingConsumer : IBandwidthConsumer
     {
         public long Bytes { get; set; }
 
+        public RateLimits Limits { get; private set; }
+
         public Task<(long Up, long Down)> GetByteCountsAsync(CancellationToken cancellation) =>
             Task.FromResult((Bytes, Bytes));
 
-        public Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation) => Task.CompletedTask;
+        public Task SetLimitsAsync(RateLimits limits, CancellationToken cancellation)
+        {
+            Limits = limits;
+            return Task.CompletedTask;
+        }
     }
 
     private void AssertWithinLimit((long Bytes, double Seconds) measured)

@@ -70,6 +70,26 @@ public sealed class CommitListTests
         Assert.Equal([3, 1, 2], list.Listed.Select(one => one.AddedMs));
     }
 
+    [Fact]
+    public void Overrule_TakesAMissingProof_ButNeverReplacesOne()
+    {
+        // A merge of equals would choose the larger hash.
+        var (own, other) = (default(Hash256), Hash256.Compute("other"u8));
+        var strong = CommitList.Create([Create(1) with { ProofHash = own }, Create(2)]);
+        var weak = CommitList.Create([Create(1) with { ProofHash = other }, Create(2) with { ProofHash = other }]);
+
+        Assert.Equal([own, other], strong.Overrule(weak).Listed.Select(one => one.ProofHash));
+    }
+
+    [Fact]
+    public void Merge_KeepsACommitOffMain_InEitherOrder()
+    {
+        var (plain, offMain) = (Create(1), Create(1) with { Aliases = ModelAliases.None.WithoutMain() });
+
+        Assert.True(Assert.Single(CommitList.Create([plain, offMain]).Listed).Aliases.IsOffMain);
+        Assert.True(Assert.Single(CommitList.Create([offMain, plain]).Listed).Aliases.IsOffMain);
+    }
+
     internal static CommitAttachment Create(int number) => new(
         "org/m", number.ToString("x40", CultureInfo.InvariantCulture), Hash256.Compute(BitConverter.GetBytes(number)),
         Bytes: 1, Files: 1, AddedMs: number);

@@ -37,6 +37,20 @@ public sealed class ModelReferenceResolverTests
         Assert.Equal("Qwen/Qwen3-8B", Assert.Single(ModelReferenceResolver.Find(text, _entries)).Model);
 
     [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Resolve_TwoEntriesOfOneCommit_NeverChoosesTheOneWithAFalseProof(int forged)
+    {
+        CatalogueEntry[] entries = [NamedEntry.Create("lab/m", Commit, 1), NamedEntry.Create("lab/m", Commit, 2)];
+        var commits = entries.ListFirstCommits();
+
+        var name = ModelReferenceResolver.Resolve($"lab/m@{Commit}", new(commits) { FalseClaims = [commits[forged]] });
+
+        Assert.Equal(entries[1 - forged].ModelId, name.Commit?.ModelId);
+        Assert.Empty(name.Rivals);
+    }
+
+    [Theory]
     [InlineData("acme/Tiny", 2)]
     [InlineData("tiny", 2)]
     [InlineData("tiny@r2", 1)]

@@ -55,6 +55,16 @@ public sealed class ReleaseProcedureTests
         _rule.Advance(release, facts, _start.Plus(_timings.ReleaseWaitMs + afterMs));
 
     [Fact]
+    public void Collecting_RequirementFallsToOne_StillNeedsTwoSamples()
+    {
+        var release = Collecting(Facts(3));
+        var lowered = Facts(3) with { Target = 1 };
+
+        Assert.Equal(ReleaseAction.None, Decide(WithProofs(release, 2), lowered).Action);
+        Assert.Equal(ReleaseAction.Complete, Decide(WithProofs(release, 2, 3), lowered).Action);
+    }
+
+    [Fact]
     public void Waiting_TooFewCopiesElsewhere_Waits()
     {
         var (release, action) = _rule.Advance(Wanted(), Facts(2), _start);

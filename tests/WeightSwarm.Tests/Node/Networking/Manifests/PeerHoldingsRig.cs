@@ -27,7 +27,9 @@ internal static class PeerHoldingsRig
 {
     public static IPEndPoint GetTorrentAddress(int peer) => new(CoreRig.GetPeerAddress(peer).Address, 7001);
 
-    public static SwarmCore CreateCore(CatalogueEntry entry, params PeerCopy[] copies)
+    public static SwarmCore CreateCore(CatalogueEntry entry, params PeerCopy[] copies) => CreateRig(entry, copies).Core;
+
+    public static CoreRig CreateRig(CatalogueEntry entry, params PeerCopy[] copies)
     {
         var rig = new CoreRig();
         var (model, all) = (entry.ModelId.ToArray(), ByteString.CopyFrom(SliceSet.All(entry.Slices).ToBitmap()));
@@ -61,6 +63,6 @@ internal static class PeerHoldingsRig
                 ]));
         }
         Assert.Equal(copies.Length, rig.Core.View!.Find(entry.ModelId)!.Holders.Length);
-        return rig.Core;
+        return rig;
     }
 }
