@@ -11,6 +11,7 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Durability;
 using WeightSwarm.Node.State.Store;
@@ -40,27 +41,42 @@ public sealed class ModelHealthHandler(
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("Health", ReadAsync)];
 
-    /// <summary>Rates the models that a name covers, or all catalogued ones.</summary>
+    /// <summary>Rates the commit that a name asks for, the models that it covers, or all catalogued ones.</summary>
     public async Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
-        var only = request.Model.Length > 0 ? await FindCataloguedAsync(request.Model, cancellation) : null;
+        if (request.Model.Length == 0) return await RateAsync(only: null, named: [], cancellation);
+        var name = await lookup.FindQuicklyAsync(request.Model, cancellation);
+        return await RateAsync(await RequireCataloguedAsync(name, cancellation), name.NamedCommits, cancellation);
+    }
+
+    /// <summary>Rates one catalogued commit.</summary>
+    public Task<HealthReply> ReadCommitAsync(ModelCommit commit, CancellationToken cancellation) =>
+        RateAsync([commit.ModelId], [commit], cancellation);
+
+    private async Task<HealthReply> RateAsync(
+        Hash256[]? only, ImmutableArray<ModelCommit> named, CancellationToken cancellation)
+    {
         var report = await reports.ReadAsync(only is [var one] ? one : null, cancellation);
-        var reply = report is null ? DescribeNotJoined() : DescribeModels(report, only);
+        var reply = report is null ? DescribeNotJoined() : DescribeModels(report, only, named);
         if (report is not null) AddNetworkProblems(reply, report.Reach, only);
         if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
         return reply;
     }
 
-    private async Task<Hash256[]> FindCataloguedAsync(string name, CancellationToken cancellation)
+    private async Task<Hash256[]> RequireCataloguedAsync(ResolvedName name, CancellationToken cancellation)
     {
-        var entries = await lookup.FindEntriesAsync(name, cancellation);
+        var entries = name.RequireEntries();
         var model = await lookup.DescribeAsync(entries[0].FirstCommit, cancellation);
-        if (model.GetState() == ModelState.Active) return [.. entries.Select(entry => entry.ModelId).Order()];
-        throw new CommandException(
+        if (model.GetState() != ModelState.Active) throw CreateError(model.Name, model.State);
+        var view = await swarm.GetViewAsync(cancellation);
+        if (name.NamedCommits.FirstOrDefault(commit => !ModelLookup.IsCatalogued(commit, view)) is { } local)
+            throw CreateError(local.ShortName, ModelState.Local.ToName());
+        return [.. entries.Select(entry => entry.ModelId).Order()];
+
+        CommandException CreateError(string subject, string state) => new(
             CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-            $"{model.Name} is not in the catalogue ({model.State}), so its copies are " +
-            $"neither tracked nor repaired; `weightswarm show {ShellQuoting.Quote(name)}` shows what this node has " +
-            "of it");
+            $"{subject} is not in the catalogue ({state}), so its copies are neither tracked nor repaired; " +
+            $"`weightswarm show {ShellQuoting.Quote(name.Text)}` shows what this node has of it");
     }
 
     /// <summary>Narrows the view to some models, unless <paramref name="only"/> is null.</summary>
@@ -75,7 +91,7 @@ public sealed class ModelHealthHandler(
         return reply;
     }
 
-    private HealthReply DescribeModels(ModelReportSnapshot report, Hash256[]? only)
+    private HealthReply DescribeModels(ModelReportSnapshot report, Hash256[]? only, ImmutableArray<ModelCommit> named)
     {
         var (reach, view, now) = (report.Reach, report.View, report.Reach.Now);
         var lastDrills = testRestores.GetLatest().ToDictionary(d => d.Model);
@@ -98,7 +114,8 @@ public sealed class ModelHealthHandler(
         var verdicts = new ModelVerdictEvaluator(reach, context, id => moved.Value.Contains(id));
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
-        foreach (var (model, health) in requested.Watched.Zip(ModelHealthReport.Enumerate(reach.WithView(requested))))
+        var ratings = ModelHealthReport.Enumerate(reach.WithView(requested), named);
+        foreach (var (model, health) in requested.Watched.Zip(ratings))
         {
             var verdict = verdicts.Decide(model, health);
             var info = Map(health, verdict, view, withChoices: only is not null);
@@ -117,7 +134,9 @@ public sealed class ModelHealthHandler(
             if (health.WeightsRisk != ModelLossRisk.Safe && mayGrow && next.Estimate(model) is { } copy
                 && (failure is null || copy.IsRunning))
                 info.NextCopy = CopyProgressFormatter.Map(copy, now);
-            info.Needed.AddRange(needed.MapCurrent(model.Entry).WithHub(hubs, model.Entry.Model));
+            var dependencies =
+                health.NamedCommit is { } commit ? needed.Map(commit.Related) : needed.MapCurrent(model.Entry);
+            info.Needed.AddRange(dependencies.WithHub(hubs, info.Name));
             // The estimate is about the weights, so it would understate the risk of a commit with fewer copies.
             if (loss is not null && health.Risk != ModelLossRisk.Checking && health.Risk == health.WeightsRisk)
                 info.LossWithinAYear = loss.Compute(model);
@@ -157,17 +176,20 @@ public sealed class ModelHealthHandler(
             .Select(intent => intent.Beneficiary),
     ];
 
-    internal static V1.ModelHealth Map(
-        ModelHealth health, ModelVerdict verdict, SwarmView view, bool withChoices) => new()
+    internal static V1.ModelHealth Map(ModelHealth health, ModelVerdict verdict, SwarmView view, bool withChoices)
+    {
+        var commit = health.NamedCommit ?? health.Entry.FirstCommit;
+        return new()
         {
             Verdict = ModelVerdictMapper.Map(verdict, withChoices),
             WantedByNobody = verdict.Failure?.Text ?? "",
             HasSpareNode = verdict.HasSpareNode,
-            Name = health.Entry.Model,
-            Revision = health.Entry.Revision,
+            Name = commit.Model,
+            Revision = commit.Revision,
+            IsCommit = health.NamedCommit is not null,
             Source = health.Entry.Source,
             InfoHashV2 = health.Entry.ModelId.ToString(),
-            Bytes = (ulong)health.Entry.Bytes,
+            Bytes = (ulong)commit.Bytes,
             Slices = (uint)health.Entry.Slices,
             TargetCopies = (uint)health.Target,
             Counted = (uint)health.Counted,
@@ -181,8 +203,9 @@ public sealed class ModelHealthHandler(
             SlicesUnreachable = (uint)health.Unreachable.Slices,
             SlicesBelowTarget = (uint)health.SlicesBelowTarget,
             Missing = ModelMetadataReplyMapper.MapMissingFiles(health.Entry),
-            Extent = ModelReplyMapper.FormatExtent(health.Entry.FirstCommit),
+            Extent = ModelReplyMapper.FormatExtent(commit),
         };
+    }
 
     private static LifetimeInfo Map(NodeLifetimeEstimate lifetime) => new()
     {

@@ -64,7 +64,7 @@ public sealed class ReplicationPlanHandler(
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
             NotWatched = report.Untracked ?? "",
             AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(entry.ModelId),
-            CommitNotes = { CommitMessages.Explain(report.Reach, model) },
+            CommitNotes = { CommitMessages.Explain(report.Reach, model, name.NamedCommits) },
         };
         ModelReplyMapper.AddOthers(reply.Model, name);
         if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));

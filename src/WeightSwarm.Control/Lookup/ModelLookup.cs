@@ -34,14 +34,18 @@ public sealed class ModelLookup(
             text, await swarm.GetSnapshotAsync(cancellation), await ListCataloguedAsync(cancellation), cancellation);
 
     /// <summary>Like <see cref="FindAsync"/>, but returns the entries that the name covers.</summary>
-    public async Task<ImmutableArray<CatalogueEntry>> FindEntriesAsync(string text, CancellationToken cancellation)
+    public async Task<ImmutableArray<CatalogueEntry>> FindEntriesAsync(string text, CancellationToken cancellation) =>
+        (await FindQuicklyAsync(text, cancellation)).RequireEntries();
+
+    /// <summary>Like <see cref="FindAsync"/>, but reads no file lists if the model has only one entry.</summary>
+    internal async Task<ResolvedName> FindQuicklyAsync(string text, CancellationToken cancellation)
     {
-        // With only one entry, `health` need not wait for file lists from holders that may be failing.
+        // `health` must not wait needlessly for holders that may be failing.
         var name = ModelReferenceResolver.Resolve(
             text, new(ListAll(await swarm.GetSnapshotAsync(cancellation), store).ListCommits()));
-        return !name.MatchesByFiles && name.Commit is not null
-            && name.Revisions.SelectMany(one => one.Entries).ListEntries() is [var only]
-            ? [only] : (await FindAsync(text, cancellation)).RequireEntries();
+        var isDecided = !name.MatchesByFiles && name.Commit is not null
+            && name.Revisions.SelectMany(one => one.Entries).ListEntries() is [_];
+        return isDecided ? name : await FindAsync(text, cancellation);
     }
 
     /// <summary>Finds the catalogued or local model that <c>unshare</c> names.</summary>
@@ -99,6 +103,10 @@ public sealed class ModelLookup(
                 .Where(listing => listing.State == ListingState.WithdrawnByCurator).Select(listing => listing.Entry!)];
     }
 
+    /// <summary>Whether the network lists a commit. This node may keep others of a catalogued model.</summary>
+    internal static bool IsCatalogued(ModelCommit commit, SwarmView? view) =>
+        view?.Find(commit.ModelId)?.Entry.FindCommit(commit.Model, commit.Revision) is not null;
+
     /// <summary>Lists the local models that are not in the catalogue, sorted by name.</summary>
     internal static IEnumerable<CatalogueEntry> ListUnlisted(SwarmSnapshot? snapshot, NodeStore store)
     {
@@ -138,13 +146,13 @@ public sealed class ModelLookup(
 
     private List<CatalogueEntry> ListPreferred(SwarmSnapshot? snapshot, string text)
     {
-        bool IsCatalogued(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId) is not null;
+        bool IsListed(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId) is not null;
         var entries = ListAll(snapshot, store);
         var scope = new NameScope(entries.ListCommits());
         var name = ModelReferenceResolver.Resolve(text, scope);
         if (name.Tag.Length > 0)
             name = ModelReferenceResolver.Resolve(ModelReference.Parse(text).SplitTag().Reference.Format(), scope);
-        return name.Matches.ListEntries().Any(IsCatalogued) ? entries.FindAll(IsCatalogued) : entries;
+        return name.Matches.ListEntries().Any(IsListed) ? entries.FindAll(IsListed) : entries;
     }
 
     private async Task<ResolvedName> RequireAsync(

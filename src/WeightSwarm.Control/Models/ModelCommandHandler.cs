@@ -27,17 +27,20 @@ public sealed class ModelCommandHandler(
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
         var name = await lookup.FindAsync(request.Model, cancellation);
-        var reply = await ShowAsync(request, name.RequireCommit(), cancellation);
+        var reply = await ShowAsync(request, name.RequireCommit(), name.NamedCommits, cancellation);
         ModelReplyMapper.AddOthers(reply.Model, name);
         reply.Notes.Add(ModelWarnings.ListOthers(name));
         return reply;
     }
 
-    internal async Task<ShowReply> ShowAsync(ShowRequest request, ModelCommit commit, CancellationToken cancellation)
+    /// <summary>Describes a commit. If any are <paramref name="named"/>, warns about the copies of those.</summary>
+    internal async Task<ShowReply> ShowAsync(
+        ShowRequest request, ModelCommit commit, ImmutableArray<ModelCommit> named, CancellationToken cancellation)
     {
         var reply = new ShowReply { Model = await lookup.DescribeAsync(commit, cancellation) };
         var report = await reports.ReadAsync(commit.ModelId, cancellation);
-        if (report?.View.Find(commit.ModelId) is { } catalogued) AddNetworkState(reply, report, catalogued, commit);
+        if (report?.View.Find(commit.ModelId) is { } catalogued)
+            AddNetworkState(reply, report, catalogued, commit, named);
         var (content, problem) = await files.GetMetadataAsync(commit, cancellation);
         reply.Commits.AddRange(MapCommits(commit.Entry, report?.View, reply.Model.AddedMs));
         var isProposed = request.Proposal || reply.Model.GetState() == ModelState.Proposed;
@@ -73,13 +76,18 @@ public sealed class ModelCommandHandler(
         });
     }
 
-    private void AddNetworkState(ShowReply reply, ModelReportSnapshot report, ModelView model, ModelCommit commit)
+    private void AddNetworkState(
+        ShowReply reply, ModelReportSnapshot report, ModelView model, ModelCommit commit,
+        ImmutableArray<ModelCommit> named)
     {
         reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, report.Reach.Now));
         var old = model.Holders.Count(one => report.View.Nodes.GetValueOrDefault(one.Node)?.IsBeforeVersion05 == true);
         if (old > 0 && !model.Entry.Attachments.IsEmpty)
             reply.Notes.Add($"warning: only the first commit is kept on {Plural.Format(old, "node")} older than 0.5");
-        reply.Notes.AddRange(CommitMessages.Explain(report.Reach, model).Select(note => $"warning: {note}"));
+        if (named.IsEmpty || ModelLookup.IsCatalogued(commit, report.View))
+            reply.Notes.AddRange(CommitMessages.Explain(report.Reach, model, named).Select(note => $"warning: {note}"));
+        else
+            reply.Notes.Add($"warning: the commit {commit.ShortName} is not in the catalogue; only its weights are");
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         reply.Needed.AddRange(reports.FindDependencies(report).Map(commit.Related).WithHub(hubs, commit.Model));
     }

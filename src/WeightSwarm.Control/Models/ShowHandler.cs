@@ -59,7 +59,7 @@ public sealed class ShowHandler(
         // A proposal's ID stands for all of it, so the commit that the name would lead to is shown.
         var commit = (proposal with { Entry = entry }).FindCommit(request.Model.Contains('@') ? request.Model : "");
         content = (await files.GetMetadataAsync(commit, cancellation)).Content ?? content;
-        var reply = await models.ShowAsync(request, commit, cancellation);
+        var reply = await models.ShowAsync(request, commit, named: [], cancellation);
         reply.Model.State = ModelState.Proposed.ToName();
         reply.Model.TargetCopies = (uint)(entry.Copies > 0 ? entry.Copies : swarm.RequireCharter().Policy.Copies);
         reply.Proposal = (await proposals.DescribeAsync([proposal with { Entry = entry }], cancellation))[0];

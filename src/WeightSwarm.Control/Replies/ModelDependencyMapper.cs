@@ -51,10 +51,12 @@ internal sealed class ModelDependencyMapper(
 
     private string FindState(string reference)
     {
-        var models = Catalogue.Resolve(reference).Matches.ListEntries().OrderBy(entry => entry.ModelId)
+        var name = Catalogue.Resolve(reference);
+        var pinned = name.FollowsMain ? [] : name.Matches;
+        var models = name.Matches.ListEntries().OrderBy(entry => entry.ModelId)
             .Select(entry => reach?.View.Find(entry.ModelId)).OfType<ModelView>().ToImmutableArray();
         var best = reach is null || models.IsEmpty ? null
-            : ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = models }))
+            : ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = models }), pinned)
                 .Select(RateUse).MinBy(GetRank);
         if (best is { Risk: not ModelLossRisk.Lost })
             return IsPartial(best) ? DependencyState.Partial.ToName() : best.Risk.ToName();
@@ -65,9 +67,9 @@ internal sealed class ModelDependencyMapper(
         return best is null ? DependencyState.None.ToName() : best.Risk.ToName();
     }
 
-    // A model that has lost only a commit still runs from an earlier one.
+    // A model that has lost only a commit still runs from an earlier one, unless that commit is pinned.
     private static ModelHealth RateUse(ModelHealth health) =>
-        health is { Risk: ModelLossRisk.Lost, WeightsRisk: not ModelLossRisk.Lost }
+        health is { NamedCommit: null, Risk: ModelLossRisk.Lost, WeightsRisk: not ModelLossRisk.Lost }
             ? health with { Risk = ModelLossRisk.Critical } : health;
 
     /// <summary>Ranks a revision by health: complete, then partial, then lost. Lower is better.</summary>
@@ -79,5 +81,5 @@ internal sealed class ModelDependencyMapper(
     /// model contains a '+'.
     /// </summary>
     private static bool IsPartial(ModelHealth health) => health.Risk != ModelLossRisk.Lost
-        && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
+        && (health.NamedCommit ?? health.Entry.FirstCommit).Revision.Contains('+', StringComparison.Ordinal);
 }

@@ -134,19 +134,21 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             ? " Some of its files are missing." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
         var isFragile = reply.Models.Any(LossProbabilityFormatter.IsFragile);
         var checking = reply.Models.Count(model => model.GetRisk() == ModelLossRisk.Checking);
+        var subject = reply.Models is [{ IsCommit: true } only]
+            ? $"The commit {DisplayFormatter.Abbreviate(only.Revision)}" : "The model";
         var summary = (all, unsafeCount) switch
         {
             (0, _) when reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
             (0, _) when reply.CutOff => "No models are known yet.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
-            (1, 0) when isFragile => "The model meets its target.",
+            (1, 0) when isFragile => $"{subject} meets its target.",
             (_, 0) when isFragile => $"All {all} models meet their target.",
-            (1, 0) => $"The model {(reply.CutOff ? "was" : "is")} safe.",
+            (1, 0) => $"{subject} {(reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(reply.CutOff ? "were" : "are")} safe.",
-            (1, _) when checking > 0 => "The model is being checked.",
+            (1, _) when checking > 0 => $"{subject} is being checked.",
             _ when checking > 0 => $"{checking} of {all} models {(checking == 1 ? "is" : "are")} being checked."
                 + (unsafeCount == checking ? "" : $" Not safe: {unsafeCount - checking} more."),
-            (1, _) => "The model is not safe.",
+            (1, _) => $"{subject} is not safe.",
             _ => $"{unsafeCount} of {all} models {(unsafeCount == 1 ? "is" : "are")} not safe.",
         };
         return summary + missingNote;
@@ -239,7 +241,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
         var (condition, cause) = (model.GetCondition(), FormatCause(model));
-        var why = $"`weightswarm why {ShellQuoting.Quote(model.Name)}`";
+        var why = $"`weightswarm why {ShellQuoting.Quote(GetNamedCommit(model) ?? model.Name)}`";
         if (condition == ModelCondition.Checking) return "found on a node's disks, and not verified yet";
         if (condition == ModelCondition.Lost) return $"some of its data is lost{cause}";
         if (condition == ModelCondition.Uncounted && model.NextCopy is null)
@@ -264,7 +266,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private string DescribeFragile(ModelHealth model)
     {
-        var name = reply.Models.Count > MaxShortList ? "MODEL" : ShellQuoting.Quote(GetName(model));
+        var name = reply.Models.Count > MaxShortList ? "MODEL"
+            : ShellQuoting.Quote(GetNamedCommit(model) ?? GetName(model));
         if (model.HasSpareNode)
             return "another copy would help it to last, and there is room: the founder can run " +
                 $"`weightswarm network set --model {name} --copies {model.Counted + 1}`";
@@ -290,6 +293,10 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     }
 
     private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);
+
+    // In a suggested command, the name alone could lead to other weights.
+    private static string? GetNamedCommit(ModelHealth model) =>
+        model.IsCommit ? $"{model.Name}@{model.Revision}" : null;
 
     private static string FormatNames(IReadOnlyList<string> names) => names.Count <= 3 ? string.Join(", ", names)
         : $"{string.Join(", ", names.Take(2))} and {names.Count - 2} more";

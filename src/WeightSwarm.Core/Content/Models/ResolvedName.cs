@@ -46,4 +46,8 @@ public sealed record ResolvedName(string Text)
 
     /// <summary><see cref="Commit"/>, which must exist, and then <see cref="Others"/>.</summary>
     public ImmutableArray<ModelCommit> Covered => [Commit!, .. Others.Select(other => other.Commit)];
+
+    /// <summary>The commits that the text asks for by id, branch or tag; empty if it follows main.</summary>
+    public ImmutableArray<ModelCommit> NamedCommits =>
+        FollowsMain || Commit is null ? [] : Rivals.IsEmpty ? Covered : Rivals;
 }

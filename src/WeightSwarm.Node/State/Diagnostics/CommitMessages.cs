@@ -10,15 +10,24 @@ namespace WeightSwarm.Node.State.Diagnostics;
 /// </summary>
 public static class CommitMessages
 {
-    /// <summary>Explains each commit of a model that is lost, or that a name leads to and is not safe.</summary>
-    public static IEnumerable<string> Explain(PeerReachability reach, ModelView model) =>
-        ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = [model] }))
+    /// <summary>Rates a model, or its commit among <paramref name="named"/>, and explains the result.</summary>
+    public static IEnumerable<string> Explain(
+        PeerReachability reach, ModelView model, ImmutableArray<ModelCommit> named) =>
+        ModelHealthReport.Enumerate(reach.WithView(reach.View with { Models = [model] }), named)
             .SelectMany(health => Explain(reach, health));
 
-    /// <inheritdoc cref="Explain(PeerReachability, ModelView)"/>
-    public static IEnumerable<string> Explain(PeerReachability reach, ModelHealth health) => health.Commits
-        .Where(commit => commit.Group.IsMain ? commit.Risk != ModelLossRisk.Safe : commit.Risk == ModelLossRisk.Lost)
-        .Select(commit => $"The commit {Describe(commit, reach.View)}. {SuggestRemedy(commit, reach)}");
+    /// <summary>Explains each commit that is lost, or that decides the model's risk and is not safe.</summary>
+    public static IEnumerable<string> Explain(PeerReachability reach, ModelHealth health)
+    {
+        return health.Commits.Where(NeedsNote)
+            .Select(commit => $"The commit {Describe(commit, reach.View)}. {SuggestRemedy(commit, reach)}");
+
+        bool NeedsNote(CommitHealth commit)
+        {
+            var decidesRisk = commit.Group.IsMain || health.NamedCommit is not null;
+            return decidesRisk ? commit.Risk != ModelLossRisk.Safe : commit.Risk == ModelLossRisk.Lost;
+        }
+    }
 
     /// <summary>Explains that a handover waits for some commits, at least one.</summary>
     public static string ExplainHandover(IReadOnlyList<ModelCommit> commits) =>
@@ -50,13 +59,16 @@ public static class CommitMessages
             .ToLookup(node => node.IsBeforeVersion06);
         var online = awaited[false].ToLookup(node => reach.IsOnline(node.Id));
         var hasSource = health.Group.Confirmed.Any(reach.IsOnline);
+        // A node that lacks history reports no problem.
+        var otherCause = commit.IsHistory ? "it may have no spare space for earlier commits"
+            : "`weightswarm status` there shows why";
         List<RemedyList> steps = [];
         if (awaited[true].Any())
             steps.Add($"Upgrade {FormatNodes(awaited[true])}: versions before 0.6 do not confirm commits");
         if (online[false].Any()) steps.Add($"It waits for {FormatNodes(online[false])} to come back online");
         if (online[true].Any() && hasSource)
             steps.Add($"It has yet to reach {FormatNodes(online[true])}. If a node is paused, run " +
-                "`weightswarm resume` there; otherwise `weightswarm status` there shows why");
+                $"`weightswarm resume` there; otherwise {otherCause}");
         if (!hasSource || steps.Count == 0)
             steps.Add(health.Group.Confirmed.IsEmpty ? recovery : SuggestFetch(commit));
         return steps.Aggregate((all, step) => all.Or(step));

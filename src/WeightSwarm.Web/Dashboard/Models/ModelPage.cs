@@ -34,7 +34,8 @@ internal sealed class ModelPage(
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var (named, shown) = await ModelDownloadEndpoint.FindAsync(lookup, model, cancellation);
         var found = ModelLookup.RequireView(snapshot, shown.Entry);
-        var link = shown == shown.Entry.GetLatestCommit() ? $"{shown.ModelId}" : $"{shown.ModelId}@{shown.Id}";
+        var isLatest = shown == shown.Entry.GetLatestCommit();
+        var link = isLatest ? $"{shown.ModelId}" : $"{shown.ModelId}@{shown.Id}";
         var (view, id, name) = (snapshot!.View!, found.Entry.ModelId.ToString(), found.Entry.Model);
         // Commands refer to the model by its name if that is unique.
         var handle = view.Models.Count(other => other.Entry.Model == name) == 1 ? name : id[..12];
@@ -43,7 +44,9 @@ internal sealed class ModelPage(
         var commit = shown.ExactName;
         var show = await models.ShowAsync(new ShowRequest { Model = commit }, cancellation);
         var why = await plans.WhyAsync(new WhyRequest { Model = id }, cancellation);
-        var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
+        var rating = isLatest ? await health.ReadAsync(new HealthRequest { Model = id }, cancellation)
+            : await health.ReadCommitAsync(shown, cancellation);
+        var copies = rating.Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
         var isLost = copies?.GetCondition() == ModelCondition.Lost;
         var hasSource = !isLost && copies?.GetCondition() != ModelCondition.DiskMissing;

@@ -54,10 +54,11 @@ internal static class ModelStatusHeadline
         var unrestorable = UnreachableNodeFormatter.ExplainUnrestorable(health);
         if (health.GetCondition() == ModelCondition.DiskMissing) return $"This model {unrestorable}.";
         var (counted, wanted) = (health.Counted, health.TargetCopies);
+        var commit = health.IsCommit ? "This commit" : "Its latest commit";
         var state = health.GetCondition() switch
         {
             _ when health.WeightsRisk.Length > 0 =>
-                $"Its latest commit is not safe. The weights have {counted} of {wanted} copies.",
+                $"{commit} is not safe. The weights have {counted} of {wanted} copies.",
             ModelCondition.Lost => "This model is lost: some of its data has no usable copy left.",
             ModelCondition.Checking => "It is being checked on a node's disks, and counts once it is verified.",
             ModelCondition.Uncounted => "A copy exists, but does not count.",

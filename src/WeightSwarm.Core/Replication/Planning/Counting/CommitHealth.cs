@@ -30,6 +30,20 @@ public sealed record CommitHealth(ModelView Model, CommitGroup Group, int Counte
             .Select(group => Rate(reach, nodes, model, group)),
     ];
 
+    /// <summary>Rates one commit, or returns null if every holder of the weights has it.</summary>
+    internal static CommitHealth? Find(
+        PeerReachability reach, PlannerNodeTable nodes, ModelView model, ModelCommit commit)
+    {
+        // The first commit's files are in the torrent.
+        if (commit.Attachment is not { } attachment) return null;
+        var known = model.Commits.Groups
+            .FirstOrDefault(one => one.Commits.Any(other => other.ManifestHash == attachment.ManifestHash));
+        // No node reports a commit that the catalogue does not list.
+        var group = known is null ? new CommitGroup([attachment], IsMain: false, Confirmed: [], Unknown: [])
+            : known with { Commits = [attachment] };
+        return ListAwaited(model, group).Any() ? Rate(reach, nodes, model, group) : null;
+    }
+
     /// <summary>
     /// Rates commits by the rules for weights, as a model with one slice. Only holders of some of the weights count,
     /// because no other node keeps the files on its donated disks or is bound to keep them at all.

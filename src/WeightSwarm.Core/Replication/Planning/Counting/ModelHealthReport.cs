@@ -12,7 +12,10 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 /// <param name="Online">The fewest counted replicas whose node and disk are online, over all slices.</param>
 /// <param name="WorstSlice">The first slice that has only <c>Counted</c> replicas.</param>
 /// <param name="SlicesBelowTarget">Number of slices with fewer replicas than the target.</param>
-/// <param name="Risk">The worse of the risk levels of the weights and of the commit that the name leads to.</param>
+/// <param name="Risk">
+/// The worse of the risk levels of the weights and of <see cref="NamedCommit"/>, or else of the commit that the name
+/// leads to.
+/// </param>
 public sealed record ModelHealth(
     CatalogueEntry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget,
     ModelLossRisk Risk)
@@ -20,7 +23,13 @@ public sealed record ModelHealth(
     /// <summary>The risk level of the weights alone, on which any decision to copy them must be based.</summary>
     public ModelLossRisk WeightsRisk { get; } = Risk;
 
-    /// <summary>The attached commits that are lost, and those that a name leads to and some holder may lack.</summary>
+    /// <summary>The one commit that was rated on request; null if the model was rated as a whole.</summary>
+    public ModelCommit? NamedCommit { get; init; }
+
+    /// <summary>
+    /// The attached commits that are lost, and those that a name leads to and some holder may lack. With a
+    /// <see cref="NamedCommit"/>, only that one, if some holder may lack it.
+    /// </summary>
     public ImmutableArray<CommitHealth> Commits { get; init; } = [];
 
     /// <summary>
@@ -65,10 +74,20 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     public static ModelHealthReport Compute(PeerReachability reach) => new([.. Enumerate(reach)]);
 
     /// <summary>Rates the models one at a time, for a caller that need not keep all the results.</summary>
-    public static IEnumerable<ModelHealth> Enumerate(PeerReachability reach)
+    public static IEnumerable<ModelHealth> Enumerate(PeerReachability reach) => Enumerate(reach, named: []);
+
+    /// <summary>
+    /// Like <see cref="Enumerate(PeerReachability)"/>, but a model with commits among <paramref name="named"/> gets the
+    /// rating of the worst of those, whatever the state of its other commits is.
+    /// </summary>
+    public static IEnumerable<ModelHealth> Enumerate(PeerReachability reach, ImmutableArray<ModelCommit> named)
     {
         var nodes = new PlannerNodeTable(reach.View, reach.Now);
-        return reach.View.Watched.Select(model => ComputeModelHealth(reach, nodes, model));
+        if (named.IsEmpty) return reach.View.Watched.Select(model => ComputeModelHealth(reach, nodes, model));
+        return reach.View.Watched.Select(model => RateNamed(model) ?? ComputeModelHealth(reach, nodes, model));
+
+        ModelHealth? RateNamed(ModelView model) => named.Where(commit => commit.ModelId == model.Entry.ModelId)
+            .Select(commit => ComputeCommitHealth(reach, nodes, model, commit)).MaxBy(health => health.Risk);
     }
 
     /// <summary>
@@ -91,6 +110,15 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var commits = CommitHealth.List(reach, nodes, model);
         var risks = commits.Where(commit => commit.Group.IsMain).Select(commit => commit.Risk);
         return weights with { Commits = commits, Risk = risks.Append(weights.Risk).Max() };
+    }
+
+    private static ModelHealth ComputeCommitHealth(
+        PeerReachability reach, PlannerNodeTable nodes, ModelView model, ModelCommit commit)
+    {
+        var weights = RateWeights(reach, nodes, model) with { NamedCommit = commit };
+        if (weights.Risk >= ModelLossRisk.Checking) return weights;
+        if (CommitHealth.Find(reach, nodes, model, commit) is not { } files) return weights;
+        return weights with { Commits = [files], Risk = files.Risk > weights.Risk ? files.Risk : weights.Risk };
     }
 
     /// <summary>Rates a model's slices, without its attached commits.</summary>
