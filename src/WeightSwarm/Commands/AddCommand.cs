@@ -193,7 +193,8 @@ internal static class AddCommand
         if (options.WithNeeded) shown.Models.AddRange(needed);
         if (options.DryRun) return AddModelPreviewReport.Print(session, shown);
         if (shouldConfirm && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
-        var withNeeded = options.WithNeeded || (shouldConfirm && MissingModelDependencies.AskToAdd(session, needed));
+        var withNeeded = options.WithNeeded
+            || (shouldConfirm && MissingModelDependencies.AskToAdd(session, preview, needed));
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
         foreach (var model in preview.Models)

@@ -77,7 +77,7 @@ internal static class HuggingFaceAddRunner
         if (needsConfirmation) AddCommand.Confirm(session, preview);
         else foreach (var failure in failures) session.PrintMessage(FormatFailure(failure));
         requests.RemoveAll(request => failures.Exists(failure => failure.Path == request.Path));
-        if (options.WithNeeded || (asks && MissingModelDependencies.AskToAdd(session, needed)))
+        if (options.WithNeeded || (asks && MissingModelDependencies.AskToAdd(session, preview, needed)))
             requests.AddRange(MissingModelDependencies.CreateRequests(needed, options, session));
         var code = await FetchAsync(daemon, session, requests, []);
         return failures is [var first, ..] ? (ExitCode)first.Problem.ExitCode : code;

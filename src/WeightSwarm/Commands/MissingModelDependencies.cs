@@ -37,15 +37,17 @@ internal static class MissingModelDependencies
         needed.Select(model => AddHandler.CreateNeededRequest(
             model.Reference, HuggingFaceAddRunner.CreateSource("", options.Hub, session), options.Request.Copies));
 
-    /// <summary>Asks whether to add the dependencies too. Returns false if there are none.</summary>
-    public static bool AskToAdd(CliSession session, IReadOnlyList<PreviewInfo> needed)
+    /// <summary>Previews the dependencies like any other model, and asks whether to add them; false if none.</summary>
+    public static bool AskToAdd(CliSession session, PreviewReply preview, IReadOnlyList<PreviewInfo> needed)
     {
         if (needed.Count == 0) return false;
-        var text = session.Terminal.CreateErrorOutput();
+        var text = session.Terminal.CreateErrorOutput(session.IsWide);
         foreach (var model in needed)
             text.Line(
                 $"It also needs {model.Reference}, which the network does not have: " +
                 $"{ByteSize.FormatCompact(model.Bytes)}, {DisplayFormatter.OrDash(model.Licence)}");
+        AddModelPreviewReport.WriteDependencies(text, preview, needed);
+        session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
         return session.Confirm(needed.Count == 1 ? "Publish that too?" : "Publish those too?");
     }
 }

@@ -18,12 +18,30 @@ internal static class AddModelPreviewReport
 
     public static void Write(TextOutput text, PreviewReply preview)
     {
+        WriteModels(text, preview);
+        WriteTotal(text, preview);
+    }
+
+    /// <summary>Writes the dependencies of a preview's models. They share those models' limits.</summary>
+    public static void WriteDependencies(TextOutput text, PreviewReply preview, IReadOnlyList<PreviewInfo> needed)
+    {
+        WriteModels(text, new PreviewReply { Models = { needed } });
+        WriteTotal(text, new PreviewReply(preview) { Models = { needed } });
+    }
+
+    private static void WriteModels(TextOutput text, PreviewReply preview)
+    {
         var valid = preview.Models.Where(model => model.Problem is null).ToList();
         if (ModelListSummary.Applies(text, preview.Models.Count)) WriteRows(text, preview, valid);
         else WriteDetails(text, preview);
         foreach (var model in valid.Where(model => model.Obstacle is not null))
             text.Field("Warning", $"cannot be added as it is: {model.Obstacle.Message}");
+    }
+
+    private static void WriteTotal(TextOutput text, PreviewReply preview)
+    {
         if (preview.Models.Count < 2) return;
+        var valid = preview.Models.Where(model => model.Problem is null).ToList();
         var sizes = valid.Where(model => model.Alike.Length == 0).Select(model => model.Bytes).ToList();
         text.Field("Total", $"{ModelListSummary.FormatTotal(sizes)}, new to the catalogue"
             + (valid.Count > sizes.Count ? $"; {valid.Count - sizes.Count} already catalogued" : ""));

@@ -9,6 +9,8 @@ namespace WeightSwarm.Web.Dashboard.Adding;
 internal static class AddModelPreviewPage
 {
     private const int MaxFiles = 10_000;
+    private const string AlreadyCatalogued =
+        "The catalogue has this model already. It is downloaded only if the network has no complete copy.";
 
     /// <summary>
     /// Returns a string that changes if the model's revision or licence does, or whether the network is private.
@@ -66,7 +68,8 @@ internal static class AddModelPreviewPage
             {Html.Each(needed.Models, model => Html.Of($"""
                 <label class="choice"><input type="checkbox" name="needed" value="{GetNeededTerms(model)}"
                 {(IsTicked(model) ? "checked" : "")}><span>Also add <bdi>{model.Reference}</bdi>, which it needs</span>
-                <span class="small">{ByteSize.Format(model.Bytes)}, {model.Licence}</span></label>
+                <span class="small">{ByteSize.Format(model.Bytes)}, {FormatLicence(model)}</span></label>
+                {ShellCommandMarkup.Notes(model.Notes)}
                 """))}
             {ShellCommandMarkup.Notes(needed.Problems)}
             """);
@@ -75,11 +78,13 @@ internal static class AddModelPreviewPage
     private static Html RenderFacts(PreviewReply preview)
     {
         var model = preview.Models[0];
+        var isCatalogued = model.Alike.Length > 0;
+        var publishes = !isCatalogued || preview.Needed is { Models.Count: > 0 };
         return Html.Of($"""
             <section class="card" aria-label="The model">
             <dl class="facts">
             <div><dt>Size</dt><dd>{ByteSize.Format(model.Bytes)} in {Plural.Format(model.Files, "file")}</dd></div>
-            <div><dt>Licence</dt><dd>{(model.Licence.Length > 0 ? model.Licence : "not stated")}</dd></div>
+            <div><dt>Licence</dt><dd>{FormatLicence(model)}</dd></div>
             <div><dt>Source</dt><dd><bdi>{model.Path}</bdi></dd></div>
             {Html.Each(model.Needed, needed => Html.Of($"""
                 <div><dt>Needs</dt><dd><bdi>{needed.GetReference()}</bdi>{(
@@ -87,10 +92,11 @@ internal static class AddModelPreviewPage
                 """))}
             </dl>
             {ShellCommandMarkup.Notes(model.Notes)}
-            <p>{(model.Alike.Length > 0
-                ? "The catalogue has this model already. It is downloaded only if the network has no complete copy."
-                : PrePublishNotices.DescribeAudience(preview.PrivateNetwork))}</p>
+            {(isCatalogued ? Html.Of($"<p>{AlreadyCatalogued}</p>") : Html.None)}
+            {(publishes ? Html.Of($"<p>{PrePublishNotices.DescribeAudience(preview.PrivateNetwork)}</p>") : Html.None)}
             </section>
             """);
     }
+
+    private static string FormatLicence(PreviewInfo model) => model.Licence.Length > 0 ? model.Licence : "not stated";
 }
