@@ -54,7 +54,7 @@ internal static class CommitInspector
         var newest = revisions.OrderByDescending(model => model.AddedMs).Take(MaxCompared).Select(model => model.Entry);
         var head = await CompareAsync(commit, files, licence.Id, newest, cancellation);
         return Record(
-            head with { InheritsLicence = licence.IsInherited },
+            head with { InheritsLicence = licence.IsInherited, LacksWeights = !hasWeights },
             licence.Conflict.Length > 0 ? new(FollowCode.Licence, licence.Conflict) : new(FollowCode.Ready));
     }
 

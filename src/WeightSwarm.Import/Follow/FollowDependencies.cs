@@ -100,11 +100,13 @@ internal static class FollowDependencies
     private static FollowedRepository Want(FollowedRepository repository, RepositoryNeed need, bool isForRelease)
     {
         var lackedWeights = repository.Verdict == CommitInspector.NoWeights;
-        var isPartOfRelease = isForRelease && (lackedWeights || repository.IsDependency);
+        // Code or a tokenizer is part of the release that needs it. A base model must leave the releases' reserve.
+        var mayBePartOfRelease = repository.IsDependency ? repository.Head is { LacksWeights: true } : lackedWeights;
+        var isListedRelease = repository is { IsNew: true, IsDependency: false };
         return repository with
         {
             Need = need,
-            IsNew = repository.IsNew || isPartOfRelease,
+            IsNew = mayBePartOfRelease ? repository.IsNew || isForRelease : isListedRelease,
             Verdict = lackedWeights ? null : repository.Verdict,
         };
     }

@@ -274,9 +274,12 @@ public sealed class FollowPlan
             .Any(job => job.IsStalled || job.Stored is HubDownloadJob { Outcome: JobOutcome.Failed }))
             return null;
         var room = Math.Max(0, _context.LargestDownloadBytes - (repository.IsNew ? 0 : ReservedSpaceBytes));
-        return repository.NewBytes <= room ? null : new(
-            FollowCode.NoRoom, $"larger than the {ByteSize.Format(room)} of donated space that this node can use for " +
-            (repository.NewBytes > _context.LargestDownloadBytes ? "a download" : "an older model"));
+        if (repository.NewBytes <= room) return null;
+        var purpose = repository.NewBytes > _context.LargestDownloadBytes ? "a download"
+            : repository.IsDependency ? "a dependency" : "an older model";
+        return new(
+            FollowCode.NoRoom,
+            $"larger than the {ByteSize.Format(room)} of donated space that this node can use for {purpose}");
     }
 
     /// <summary>Applies the owner's and the founder's restrictions.</summary>

@@ -7,7 +7,10 @@ namespace WeightSwarm.Import.Follow;
 /// <summary>A repository's latest commit, and the progress with it. The JSON names are a stored format.</summary>
 /// <param name="Listed">The latest listing.</param>
 /// <param name="SeenMs">When this commit was first listed, in Unix milliseconds.</param>
-/// <param name="IsNew">Whether it was released after the rule's first check, or has been lost.</param>
+/// <param name="IsNew">
+/// Whether it was released after the rule's first check, has no weights and is needed by such a release, or has been
+/// lost.
+/// </param>
 public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bool IsNew)
 {
     /// <summary>The name to show to users.</summary>
@@ -123,6 +126,9 @@ public sealed record InspectedCommit(long NewBytes, string Licence, string? Same
 
     /// <summary>Whether a catalogued revision has its weights, so that it needs no space or budget.</summary>
     public bool IsSmall { get; init; }
+
+    /// <summary>Whether it has no weights, like a repository of code; false if an older version inspected it.</summary>
+    public bool LacksWeights { get; init; }
 }
 
 /// <summary>The discovery that a repository is not the one whose files the catalogue has under its name.</summary>
