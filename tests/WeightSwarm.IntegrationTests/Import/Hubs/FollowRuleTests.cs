@@ -68,9 +68,11 @@ public sealed class FollowRuleTests
         hub.Add(Create(swarm, "a", 1, extra: "tokenizer.json"));
         await ExpectAsync(swarm, 0, "a=waiting b=withdrawn");
         await ExpectAsync(swarm, 0, "a= b=withdrawn");
-        Assert.Equal(
-            2 * ShardBytes + 791 + "{}".Length,
-            (await swarm[0].AskAsync("follow")).GetProperty("rules")[0].GetProperty("budget_used_bytes").GetInt32());
+        // An attached commit is charged when its lookup returns, which is after it has been catalogued.
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("follow")).GetProperty("rules")[0].GetProperty("budget_used_bytes")
+                .GetInt32() == 2 * ShardBytes + 791 + "{}".Length,
+            "the budget to include the attached commit");
 
         await swarm[0].TerminateAsync(TimeSpan.FromMinutes(1));
         Assert.NotEmpty(Directory.GetFiles(swarm[0].State, "*.db"));
