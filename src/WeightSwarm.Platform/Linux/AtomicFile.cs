@@ -15,6 +15,23 @@ public static class AtomicFile
     public static void Write(
         string path, ReadOnlySpan<byte> bytes, UnixFileMode mode, bool replace, Action<SafeFileHandle>? prepare = null)
     {
+        var temporary = WriteTemporary(path, bytes, mode, flush: true, prepare);
+        try
+        {
+            File.Move(temporary, path, replace);
+        }
+        catch
+        {
+            File.Delete(temporary);
+            throw;
+        }
+        FileFlusher.FlushFolder(Path.GetDirectoryName(path)!);
+    }
+
+    /// <summary>Writes the temporary file for a path, and returns its own path. A failure leaves no file.</summary>
+    internal static string WriteTemporary(
+        string path, ReadOnlySpan<byte> bytes, UnixFileMode mode, bool flush, Action<SafeFileHandle>? prepare = null)
+    {
         var folder = Path.GetDirectoryName(path)!;
         var temporary = Path.Combine(folder, $".{Path.GetFileName(path)}.{Guid.NewGuid():N}{TemporarySuffix}");
         var options = new FileStreamOptions
@@ -26,19 +43,16 @@ public static class AtomicFile
         };
         try
         {
-            using (var stream = new FileStream(temporary, options))
-            {
-                prepare?.Invoke(stream.SafeFileHandle);
-                stream.Write(bytes);
-                stream.Flush(flushToDisk: true);
-            }
-            File.Move(temporary, path, replace);
+            using var stream = new FileStream(temporary, options);
+            prepare?.Invoke(stream.SafeFileHandle);
+            stream.Write(bytes);
+            stream.Flush(flushToDisk: flush);
+            return temporary;
         }
         catch
         {
             File.Delete(temporary);
             throw;
         }
-        FileFlusher.FlushFolder(folder);
     }
 }

@@ -31,4 +31,30 @@ public static class FileFlusher
         if (error != 0)
             throw new IOException($"the folder '{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
     }
+
+    /// <summary>Flushes files with one syncfs(2) of their folder's file system, which must be a local one.</summary>
+    internal static void FlushVolume(string folder, IEnumerable<string> files)
+    {
+        const uint WaitAfter = 4;
+        using var handle = LinuxFileSyscalls.Open(folder, LinuxOpenFlags.Current.Folder, out var error);
+        if (handle is not null) error = LinuxFileSyscalls.GetError(Libc.SyncFileSystem(handle));
+        // Before Linux 5.8, only the file itself reports a failed write.
+        foreach (var path in files.TakeWhile(_ => error == 0))
+        {
+            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            error = LinuxFileSyscalls.GetError(Libc.SyncFileRange(file, 0, 0, WaitAfter));
+        }
+        if (error != 0)
+            throw new IOException($"'{folder}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
+    }
+
+    /// <summary>Returns the bytes that the machine has yet to write to its disks; null if that is hidden.</summary>
+    internal static long? ReadDirtyBytes()
+    {
+        const string MemoryInfo = "/proc/meminfo";
+        if (!File.Exists(MemoryInfo)) return null;
+        return File.ReadLines(MemoryInfo).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Where(words => words is ["Dirty:" or "Writeback:", _, "kB"])
+            .Sum(words => 1024 * long.Parse(words[1], provider: null));
+    }
 }

@@ -26,10 +26,13 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     internal static extern int Fsync(SafeHandle file);
 
+    [DllImport("libc", EntryPoint = "syncfs", SetLastError = true)]
+    internal static extern int SyncFileSystem(SafeHandle file);
+
     [DllImport("libc", EntryPoint = "flock", SetLastError = true)]
     internal static extern int Flock(SafeHandle file, int operation);
 
-    [DllImport("libc", EntryPoint = "sync_file_range")]
+    [DllImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
     internal static extern int SyncFileRange(SafeHandle file, long offset, long bytes, uint flags);
 
     [DllImport("libc", EntryPoint = "posix_fadvise")]
