@@ -22,7 +22,7 @@ internal sealed class MetricsCollector(
         page.Add(MetricDefinitions.Peers, snapshot?.Peers.Length ?? 0);
         page.Add(MetricDefinitions.Donated, ledger.DonatedBytes);
         var donations = ledger.GetRecentStatus();
-        page.Add(MetricDefinitions.Used, donations.Sum(d => d.UsedBytes));
+        page.Add(MetricDefinitions.Used, donations.Sum(d => d.UsedBytes + d.HistoryBytes));
         page.Add(MetricDefinitions.Free, donations.Sum(d => d.AvailableBytes));
         page.Add(MetricDefinitions.Held, CountSlices(snapshot?.Held.Values));
         page.Add(MetricDefinitions.Fetching, CountSlices(snapshot?.Fetching.Values));

@@ -8,6 +8,7 @@ using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
@@ -15,11 +16,12 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>
 /// Keeps the attached commits of every model of which this node stores a part, and reports those that it cannot get.
-/// It also keeps small ones of other models, whose holders may run a version that does not.
+/// It also keeps small ones of other models, whose holders may run a version that does not. History comes last, takes
+/// nothing from the budget of the other commits, and is never reported.
 /// </summary>
 internal sealed class AttachmentKeeper(
     AttachmentFetcher fetcher, CommitReporter reporter, NodeStore store, SwarmHandle swarm, WorkPauseGate gate,
-    Clock clock) : PeriodicLoop(clock), IDiagnosticSource
+    IVolumeInspector volumes, Clock clock) : PeriodicLoop(clock), IDiagnosticSource
 {
     private const long SpareBytesPerModel = 1 << 20, SpareBytes = 64 << 20;
 
@@ -71,7 +73,8 @@ internal sealed class AttachmentKeeper(
     private async Task KeepAllAsync(
         SwarmSnapshot snapshot, List<LocalCommits> models, bool isHeld, long budgetBytes, CancellationToken stopping)
     {
-        var bytesLeft = budgetBytes - models.Sum(one => one.Stored.Bytes);
+        var bytesLeft = budgetBytes - models.Sum(one => one.Stored.Bytes - one.Stored.HistoryBytes);
+        List<LocalCommits> attempted = [];
         foreach (var one in models.Where(one => one.Stored.LacksAny).OrderByDescending(LacksMain))
         {
             var isSpareBudgetUsed = !isHeld && bytesLeft <= 0;
@@ -82,24 +85,48 @@ internal sealed class AttachmentKeeper(
             if (last is null || last.DueMs <= Clock.Now.MonotonicMs || HasChanged(last.Before, one))
             {
                 var maxBytes = isHeld ? bytesLeft : Math.Min(bytesLeft, SpareBytesPerModel - one.Stored.Bytes);
-                var error = await FetchAsync(snapshot, one.Model, maxBytes, stopping);
+                var error = await FetchAsync(snapshot, one.Model, isHistory: false, maxBytes, stopping);
                 bytesLeft -= store.Content.Attachments.CountBytes(entry) - one.Stored.Bytes;
                 // The next pass removes this record if nothing is missing any more.
                 var count = (last?.Count ?? 0) + 1;
                 _failures[entry.ModelId] = last = new Failure(one, isHeld, count, GetRetryMs(isHeld, count), error);
+                attempted.Add(one);
             }
             _nextPassMs = Math.Min(_nextPassMs, last.DueMs);
         }
+        bytesLeft -= models.Sum(one => one.Stored.HistoryBytes);
+        if (isHeld) await KeepHistoryAsync(snapshot, attempted, bytesLeft, stopping);
     }
 
-    /// <summary>Fetches up to <paramref name="maxBytes"/>. Returns why nothing more can be saved, if so.</summary>
+    private async Task KeepHistoryAsync(
+        SwarmSnapshot snapshot, List<LocalCommits> models, long bytesLeft, CancellationToken stopping)
+    {
+        var index = store.Content.Attachments;
+        foreach (var model in models.Select(one => one.Model))
+        {
+            if (!model.Entry.Attachments.Any(commit => commit.IsHistory)) continue;
+            // Below its reserve, a donated folder on the same volume would give up weights.
+            var diskBytes = volumes.GetVolume(store.Content.Folder) is { } volume
+                ? volume.FreeBytes - volume.ReserveBytes : 0;
+            // History must leave room for the commits of a new release.
+            var maxBytes = Math.Min(bytesLeft, diskBytes) - CommitAttachment.MaxTotalBytes;
+            if (gate.IsPaused || maxBytes <= 0) return;
+            var before = index.CountBytes(model.Entry);
+            await FetchAsync(snapshot, model, isHistory: true, maxBytes, stopping);
+            bytesLeft -= index.CountBytes(model.Entry) - before;
+        }
+    }
+
+    /// <summary>
+    /// Fetches up to <paramref name="maxBytes"/> of a model's history, or of its other commits. Returns why nothing
+    /// more can be saved, if so.
+    /// </summary>
     private async Task<string> FetchAsync(
-        SwarmSnapshot snapshot, ModelView model, long maxBytes, CancellationToken stopping)
+        SwarmSnapshot snapshot, ModelView model, bool isHistory, long maxBytes, CancellationToken stopping)
     {
         var (entry, index) = (model.Entry, store.Content.Attachments);
         var online = ModelSourceFinder.GetHolders(snapshot, entry.ModelId);
         var counted = index.ListStored(entry).ToHashSet();
-        var error = "";
         try
         {
             foreach (var group in model.Commits.Groups)
@@ -107,20 +134,15 @@ internal sealed class AttachmentKeeper(
                 List<NodeId> sources = [.. group.Confirmed.Concat(group.Unknown).Intersect(online)];
                 foreach (var commit in group.Commits.Reverse().TakeWhile(_ => !gate.IsPaused))
                 {
+                    if (commit.IsHistory != isHistory) continue;
                     if (index.IsComplete(entry, commit) && index.HasProof(commit)) continue;
-                    // History must leave room for the commits of a new release.
-                    var allowedBytes = commit.IsHistory ? maxBytes - CommitAttachment.MaxTotalBytes : maxBytes;
-                    if (allowedBytes <= 0)
-                    {
-                        error = BudgetUsedText;
-                        break;
-                    }
+                    if (maxBytes <= 0) return BudgetUsedText;
                     // Nodes that could not be dialled for one commit are not dialled for each of the others.
-                    if (!await fetcher.FetchAsync(entry, commit, sources, allowedBytes, stopping)) sources = [];
+                    if (!await fetcher.FetchAsync(entry, commit, sources, maxBytes, stopping)) sources = [];
                     maxBytes -= CountNewBytes(commit);
                 }
             }
-            return error;
+            return "";
         }
         catch (Exception e) when (e is CommandException || Disk.IsError(e))
         {
@@ -156,7 +178,7 @@ internal sealed class AttachmentKeeper(
     private Diagnostic? Describe(ModelView? model, string error, AlertEvaluator alerts)
     {
         if (model is null) return null;
-        foreach (var group in model.Commits.Groups)
+        foreach (var group in model.Commits.Groups.Where(group => !group.Newest.IsHistory))
         {
             var state = error.Length > 0 ? AlertState.Due : alerts.CheckMissingCommit(group);
             if (state == AlertState.None || store.Content.Attachments.IsComplete(model.Entry, group.Newest)) continue;

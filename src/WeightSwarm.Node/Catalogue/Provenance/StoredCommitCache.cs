@@ -9,7 +9,11 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// <param name="Complete">The manifest hashes of the commits that can be restored.</param>
 /// <param name="LacksAny">Whether a commit is incomplete or lacks its proof.</param>
 /// <param name="Bytes">The size of what is stored.</param>
-internal sealed record StoredCommits(CatalogueEntry Entry, IReadOnlySet<Hash256> Complete, bool LacksAny, long Bytes);
+internal sealed record StoredCommits(CatalogueEntry Entry, IReadOnlySet<Hash256> Complete, bool LacksAny, long Bytes)
+{
+    /// <summary>The part of <see cref="Bytes"/> that only history needs.</summary>
+    public long HistoryBytes { get; init; }
+}
 
 /// <summary>
 /// Remembers which attached commits are stored, so that an idle node does not look at their files. Only
@@ -44,12 +48,18 @@ internal sealed class StoredCommitCache(ContentAddressedStore store)
         var complete = entry.Attachments.Where(commit => index.IsComplete(entry, commit))
             .Select(commit => commit.ManifestHash).ToHashSet();
         var hasAll = entry.Attachments.All(commit => complete.Contains(commit.ManifestHash) && index.HasProof(commit));
-        return _models[entry.ModelId] = new StoredCommits(entry, complete, !hasAll, index.CountBytes(entry));
+        var bytes = index.CountBytes(entry);
+        var added = entry.Attachments.RemoveAll(commit => commit.IsHistory);
+        var hasHistory = added.Length < entry.Attachments.Length;
+        return _models[entry.ModelId] = new StoredCommits(entry, complete, !hasAll, bytes)
+        {
+            HistoryBytes = hasHistory ? bytes - index.CountBytes(entry with { Attachments = added }) : 0,
+        };
     }
 
     private static bool HaveSameCommits(CatalogueEntry left, CatalogueEntry right) =>
         left.Attachments == right.Attachments || ListHashes(left).SequenceEqual(ListHashes(right));
 
-    private static IEnumerable<(Hash256, Hash256?)> ListHashes(CatalogueEntry entry) =>
-        entry.Attachments.Select(commit => (commit.ManifestHash, commit.ProofHash));
+    private static IEnumerable<(Hash256, Hash256?, bool)> ListHashes(CatalogueEntry entry) =>
+        entry.Attachments.Select(commit => (commit.ManifestHash, commit.ProofHash, commit.IsHistory));
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 
@@ -11,7 +12,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// </summary>
 internal static class DroppedCommitFinder
 {
-    private const string Prefix = RecoveryMetadataFiles.Checksums + "-";
+    private const string Prefix = DonationStructure.CommitChecksumsPrefix;
 
     /// <summary>Finds the commits in a recovery folder that the entry neither lists nor has withdrawn.</summary>
     public static IEnumerable<CommitAttachment> Find(string folder, CatalogueEntry entry, Func<Manifest?> readTorrent)

@@ -3,10 +3,16 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>The outcome of bringing a model's recovery folder up to date.</summary>
 internal sealed class MetadataWriteResult
 {
-    /// <summary>The bytes needed by the files that did not fit; 0 if all were written.</summary>
+    /// <summary>The bytes needed by the files that did not fit, except history; 0 if all were written.</summary>
     public long MissingBytes { get; set; }
 
-    /// <summary>The estimated bytes of the <see cref="Awaited"/> files.</summary>
+    /// <summary>The number of history's files that the folder has, and that may have to give way.</summary>
+    public int HistoryFiles { get; set; }
+
+    /// <summary>The bytes needed by the first of history's files that did not fit; 0 if all were written.</summary>
+    public long NextHistoryBytes { get; set; }
+
+    /// <summary>The estimated bytes of the <see cref="Awaited"/> files, except history.</summary>
     public long AwaitedBytes { get; set; }
 
     /// <summary>The files that the folder needs, and that this node does not have yet.</summary>

@@ -8,9 +8,11 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// <summary>Finds what is wrong with a model's recovery folders, from their own contents. Read-only.</summary>
 public static class RecoveryFolderCheck
 {
-    /// <summary>Lists the files that no folder has or, with <paramref name="verify"/>, has intact.</summary>
+    /// <summary>
+    /// Lists the files that no folder has or, with <paramref name="verify"/>, has intact. History may be absent.
+    /// </summary>
     public static IEnumerable<RequiredFile> FindLost(RecoverableModel model, CatalogueEntry entry, bool verify) =>
-        RequiredFile.List(entry, model.Read).Where(file =>
+        RequiredFile.List(entry, model.Read).Where(file => !file.IsHistory || model.Has(file.Name)).Where(file =>
             verify || file.Kind == RequiredFileKind.Manifest ? model.Read(file) is null : !model.Has(file.Name));
 
     /// <summary>Lists the paths of the damaged files, even of those that another file or disk can replace.</summary>

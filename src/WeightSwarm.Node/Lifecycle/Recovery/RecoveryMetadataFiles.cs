@@ -50,7 +50,7 @@ public static class RecoveryMetadataFiles
     internal static byte[] RenderChecksums(Manifest manifest) => JoinLines(manifest.Files.Select(FormatChecksum));
 
     internal static string GetChecksumsName(CommitAttachment commit) =>
-        $"{Checksums}-{commit.Revision.Replace('/', '-')}";
+        DonationStructure.CommitChecksumsPrefix + commit.Revision.Replace('/', '-');
 
     /// <summary>Parses the contents of <see cref="Commits"/>; null if they are damaged.</summary>
     internal static CatalogueEntry? ParseCommits(byte[] bytes) =>

@@ -75,8 +75,13 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return bad;
     }
 
-    public Task OnDeletingAsync(Guid donation, CancellationToken stopping) =>
-        RunLockedAsync(donation, () => new(), stopping);
+    public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
+    {
+        await RunLockedAsync(donation, () => new(), stopping);
+        // History that is deleted with its model must not count as free space twice.
+        var remaining = table.All.SelectMany(replica => replica.Folders).Where(folder => folder.Donation == donation);
+        ledger.TrimHistory(donation, remaining.Select(folder => folder.SaveFolder));
+    }
 
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         _attempts.Where(
@@ -112,12 +117,14 @@ internal sealed class RecoveryMetadataUpdateLoop(
         foreach (var status in ledger.GetStatus().Where(status => status.IsWritable))
         {
             var missingBytes = writer.GetCatalogueBacklog(status.Donation.Id);
-            foreach (var (replica, folder) in folders.Where(each => each.folder.Donation == status.Donation.Id))
+            var here = folders.FindAll(each => each.folder.Donation == status.Donation.Id);
+            foreach (var (replica, folder) in here)
             {
                 var outcome = await UpdateAsync(replica, folder, signed[replica.Entry.ModelId], status, stopping);
                 missingBytes += outcome.MissingBytes + outcome.AwaitedBytes;
             }
             ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
+            ledger.TrimHistory(status.Donation.Id, here.Select(each => each.folder.SaveFolder));
             if (missingBytes > status.MetadataAvailableBytes && ledger.Cache.GetBytes(status.Donation.Id) > 0)
                 ledger.Cache.Request(status.Donation.Id, missingBytes - status.MetadataAvailableBytes);
         }
@@ -132,7 +139,7 @@ internal sealed class RecoveryMetadataUpdateLoop(
         CancellationToken cancellation)
     {
         var (last, inputs) = (_attempts.GetValueOrDefault((replica, folder)), GetInputs(replica, signed));
-        if (last?.Inputs == inputs && !ShouldRetry(last, status, Clock.Now.MonotonicMs) && !HasAwaitedArrived(last))
+        if (last?.Inputs == inputs && !ShouldRetry(last, folder, status) && !HasAwaitedArrived(last))
             return last.Outcome;
         var isUnfinished = last is not null && last.Outcome is not { Error: null, MissingBytes: 0, Awaited: [] };
         var hashesAll = isUnfinished || MetadataScrubSchedule.HashesAll(replica.Entry.ModelId, inputs.Pass);
@@ -161,9 +168,17 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return last.Outcome.Awaited.Exists(hash => store.Content.GetStoredSize(hash) is not null);
     }
 
-    private bool ShouldRetry(MetadataWriteAttempt last, DonationStatus status, long nowMs) =>
-        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * swarm.Timings.PlanMs
-            : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
+    private bool ShouldRetry(MetadataWriteAttempt last, IReadOnlyReplicaFolder folder, DonationStatus status)
+    {
+        var outcome = last.Outcome;
+        var hasWaited = Clock.Now.MonotonicMs - last.AtMs >= PlansPerRetry * swarm.Timings.PlanMs;
+        if (outcome.Error is not null) return hasWaited;
+        if (outcome.MissingBytes > 0) return outcome.MissingBytes <= status.MetadataAvailableBytes;
+        // Free space can come and go all the time, and history must not follow every change.
+        if (!hasWaited || status.SpareBytes <= outcome.NextHistoryBytes) return false;
+        return outcome.NextHistoryBytes > 0
+            || outcome.HistoryFiles > ledger.CountHistoryFiles(status.Donation.Id, folder.SaveFolder);
+    }
 
     private async Task<MetadataWriteResult> RunLockedAsync(
         Guid donation, Func<MetadataWriteResult> write, CancellationToken cancellation)

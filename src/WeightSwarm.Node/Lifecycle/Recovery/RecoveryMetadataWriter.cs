@@ -5,18 +5,18 @@ using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
+using static WeightSwarm.Node.Lifecycle.Recovery.RecoveryFileBatch;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Writes metadata files next to a stored model, so that it can be recovered from that disk alone. Respects the donated
-/// folder's quota. Never drops a commit that the disk lists, and never deletes a commit's files.
+/// folder's quota, and gives history only spare space. Never drops a commit that the disk lists.
 /// </summary>
 internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger ledger)
 {
     private const long MinBlockBytes = 4096;
     private const string NoRoom = "its donated folder is full or read-only: see `weightswarm status`";
-    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
     private readonly ConcurrentDictionary<Guid, long> _catalogueBacklog = [];
 
@@ -51,11 +51,20 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         var byIsEntry = RecoveryMetadataFiles.Render(content, layout, torrent: null, proof: null, signed)
             .Where(file => file.Name != RecoveryMetadataFiles.Manifest)
             .ToLookup(file => file.Name is RecoveryMetadataFiles.Entry or RecoveryMetadataFiles.Commits);
-        WriteEntry(target, onDisk, byIsEntry[true]);
-        WriteRequired(target, content, hashesAll);
-        foreach (var (name, bytes) in byIsEntry[false].Concat(RenderChecksums(content.Entry)))
-            if (bytes.Length == 0) Delete(donation, Path.Combine(folder, name));
-            else TryWrite(target, name, bytes);
+        var history = HistoryItem.List(content.Entry, ListRequired(content), store.Content.Attachments);
+        // History that a later commit now needs must not give way, and the rest must make room for that commit.
+        RegisterHistory(target, saveFolder, history);
+        using (var batch = new RecoveryFileBatch(ledger, donation, folder, blockBytes))
+        {
+            WriteEntry(target, batch, onDisk, byIsEntry[true]);
+            WriteRequired(target, batch, content, hashesAll);
+            foreach (var (name, bytes) in byIsEntry[false].Concat(RenderChecksums(content.Entry)))
+                if (bytes.Length == 0) Delete(donation, Path.Combine(folder, name));
+                else TryWrite(target, batch, name, bytes);
+            if (target.Result.MissingBytes == 0) WriteHistory(target, batch, content.Entry, history, hashesAll);
+            batch.Commit();
+        }
+        RegisterHistory(target, saveFolder, history);
         if (!target.Exists || !TryWriteReadme(status.Donation, blockBytes)) target.Result.MissingBytes += blockBytes;
         return target.Result;
     }
@@ -66,45 +75,45 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
     {
         var marker = DiskFiles.ReadMetadata(DonationMarkerFile.GetPath(donation.Path))
             ?? throw new IOException("the donated folder is unavailable");
-        var needed = RoundUp(bytes.Length, Math.Max(MinBlockBytes, marker.AllocatedBytes));
-        var isWritten = TryWriteFile(donation.Id, DonationStructure.GetCataloguePath(donation.Path), bytes, needed);
-        _catalogueBacklog[donation.Id] = isWritten ? 0 : needed;
+        var blockBytes = Math.Max(MinBlockBytes, marker.AllocatedBytes);
+        var isWritten = TryWriteFile(donation, DonationStructure.GetCataloguePath(donation.Path), bytes, blockBytes);
+        _catalogueBacklog[donation.Id] = isWritten ? 0 : RoundUp(bytes.Length, blockBytes);
         return isWritten;
     }
 
     /// <summary>Returns the bytes that a folder's catalogue file needs if it did not fit, or else 0.</summary>
     public long GetCatalogueBacklog(Guid donation) => _catalogueBacklog.GetValueOrDefault(donation);
 
-    private static long RoundUp(long bytes, long blockBytes) => (bytes + blockBytes - 1) / blockBytes * blockBytes;
-
     private bool TryWriteReadme(Donation donation, long blockBytes) =>
         // Without the marker, this is an empty mount point.
         !DiskFiles.FileExists(DonationMarkerFile.GetPath(donation.Path)) || TryWriteFile(
-            donation.Id, DonationStructure.GetReadmePath(donation.Path),
+            donation, DonationStructure.GetReadmePath(donation.Path),
             Encoding.UTF8.GetBytes(RecoveryInstructions.Donation), blockBytes);
 
-    private void WriteEntry(Target target, RecoverableModel onDisk, IEnumerable<(string Name, byte[] Bytes)> copies)
+    private static void WriteEntry(
+        Target target, RecoveryFileBatch batch, RecoverableModel onDisk,
+        IEnumerable<(string Name, byte[] Bytes)> copies)
     {
         var damaged = RecoveryFolderCheck.FindDamagedEntries(onDisk).ToList();
         foreach (var (name, bytes) in copies)
         {
-            var (path, isWritten) = (Path.Combine(target.Folder, name), TryWrite(target, name, bytes));
+            var (path, isWritten) = (Path.Combine(target.Folder, name), TryWrite(target, batch, name, bytes));
             // The second copy is not needed for a restore, and a disk that an older version filled has none.
             if (damaged.Contains(path) || (!isWritten && name == RecoveryMetadataFiles.Entry))
                 target.Result.Bad.Add(new BadFile(null, path, isWritten ? "" : NoRoom));
         }
     }
 
-    private void WriteRequired(Target target, ModelContent content, bool hashesAll)
+    private void WriteRequired(Target target, RecoveryFileBatch batch, ModelContent content, bool hashesAll)
     {
         var result = target.Result;
-        foreach (var file in RequiredFile.List(content.Entry, Read))
+        foreach (var file in ListRequired(content).TakeWhile(file => !file.IsHistory))
         {
             var path = Path.Combine(target.Folder, file.Name);
             if (IsCurrent(path, file, hashesAll)) continue;
-            if (Read(file) is { } bytes)
+            if (Read(content, file) is { } bytes)
             {
-                result.Bad.Add(new BadFile(file, path, TryWrite(target, file.Name, bytes) ? "" : NoRoom));
+                result.Bad.Add(new BadFile(file, path, TryWrite(target, batch, file.Name, bytes) ? "" : NoRoom));
                 continue;
             }
             result.Bad.Add(new BadFile(file, path, BadFile.NoCopy));
@@ -112,10 +121,59 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
             var expected = RoundUp(EstimateBytes(content.Entry, file), target.BlockBytes) - Measure(path);
             result.AwaitedBytes = Math.Min(result.AwaitedBytes + Math.Max(0, expected), CommitAttachment.MaxTotalBytes);
         }
-
-        byte[]? Read(RequiredFile file) => file.Hash == content.Manifest.Hash
-            ? content.Manifest.ToBytes().ToArray() : store.Content.Read(file.Hash).Bytes;
     }
+
+    /// <summary>Writes history up to the first file that does not fit, and after that only repairs it.</summary>
+    private void WriteHistory(
+        Target target, RecoveryFileBatch batch, CatalogueEntry entry, List<HistoryItem> history, bool hashesAll)
+    {
+        var result = target.Result;
+        foreach (var (name, _, commit, file) in history.Where(item => !item.Commit.IsWithdrawn))
+        {
+            var path = Path.Combine(target.Folder, name);
+            var exists = DiskFiles.FileExists(path);
+            if (!exists && result.NextHistoryBytes > 0) continue;
+            if (file is not null && IsCurrent(path, file, hashesAll)) continue;
+            var bytes = file is null ? RenderChecksums(entry, commit) : store.Content.Read(file.Hash).Bytes;
+            if (bytes is null)
+            {
+                if (file is null) continue;
+                result.Bad.Add(new BadFile(file, path, BadFile.NoCopy));
+                result.Awaited.Add(file.Hash);
+            }
+            else if (batch.TryAddHistory(name, bytes))
+            {
+                if (file is not null) result.Bad.Add(new BadFile(file, path, ""));
+            }
+            else
+            {
+                if (exists) Delete(target.Donation, path);
+                if (result.NextHistoryBytes == 0) result.NextHistoryBytes = RoundUp(bytes.Length, target.BlockBytes);
+            }
+        }
+    }
+
+    /// <summary>Tells the ledger which files may give way: those that the state folder has too.</summary>
+    private void RegisterHistory(Target target, string saveFolder, List<HistoryItem> history)
+    {
+        List<HistoryFile> files = [];
+        foreach (var (name, source, _, _) in history)
+        {
+            var path = Path.Combine(target.Folder, name);
+            if (DiskFiles.ReadMetadata(path) is { Kind: FileKind.File } stored && store.Content.GetSize(source) != null)
+                files.Add(new HistoryFile(path, stored.AllocatedBytes, CreateCheck(source)));
+        }
+        ledger.SetHistory(target.Donation, saveFolder, files);
+        target.Result.HistoryFiles = files.Count;
+    }
+
+    private Func<bool> CreateCheck(Hash256 hash) => () => store.Content.IsIntact(hash);
+
+    private IEnumerable<RequiredFile> ListRequired(ModelContent content) =>
+        RequiredFile.List(content.Entry, file => Read(content, file));
+
+    private byte[]? Read(ModelContent content, RequiredFile file) => file.Hash == content.Manifest.Hash
+        ? content.Manifest.ToBytes().ToArray() : store.Content.Read(file.Hash).Bytes;
 
     private static long EstimateBytes(CatalogueEntry entry, RequiredFile file) => file switch
     {
@@ -128,10 +186,14 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
 
     private IEnumerable<(string Name, byte[] Bytes)> RenderChecksums(CatalogueEntry entry)
     {
-        foreach (var commit in entry.Attachments)
-            if (store.Content.Attachments.ReadManifest(entry, commit) is { } manifest)
-                yield return RecoveryMetadataFiles.RenderChecksums(commit, manifest);
+        foreach (var commit in entry.Attachments.Where(commit => !commit.IsHistory))
+            if (RenderChecksums(entry, commit) is { } bytes)
+                yield return (RecoveryMetadataFiles.GetChecksumsName(commit), bytes);
     }
+
+    private byte[]? RenderChecksums(CatalogueEntry entry, CommitAttachment commit) =>
+        store.Content.Attachments.ReadManifest(entry, commit) is { } manifest
+            ? RecoveryMetadataFiles.RenderChecksums(manifest) : null;
 
     private bool IsCurrent(string path, RequiredFile file, bool hashesAll)
     {
@@ -142,12 +204,10 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         return isSizeEnough || DiskFiles.HasHash(path, bytes, file.Hash);
     }
 
-    private bool TryWrite(Target target, string name, byte[] bytes)
+    private static bool TryWrite(Target target, RecoveryFileBatch batch, string name, byte[] bytes)
     {
-        var needed = RoundUp(bytes.Length, target.BlockBytes);
-        if (target.Exists && TryWriteFile(target.Donation, Path.Combine(target.Folder, name), bytes, needed))
-            return true;
-        target.Result.MissingBytes += needed;
+        if (target.Exists && batch.TryAdd(name, bytes)) return true;
+        target.Result.MissingBytes += RoundUp(bytes.Length, target.BlockBytes);
         return false;
     }
 
@@ -168,16 +228,11 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         return true;
     }
 
-    private bool TryWriteFile(Guid donation, string path, byte[] bytes, long neededBytes)
+    private bool TryWriteFile(Donation donation, string path, byte[] bytes, long blockBytes)
     {
-        if (DiskFiles.HasContent(path, bytes)) return true;
-        var before = Measure(path);
-        using var reservation = ledger.TryReserveMetadata(donation, Math.Max(0, neededBytes - before));
-        if (reservation is null) return false;
-        var namesNetwork = Path.GetFileName(path) is RecoveryMetadataFiles.Envelope or RecoveryMetadataFiles.Network;
-        DiskFiles.WriteAtomically(
-            path, bytes, namesNetwork ? Mode0640 : Mode0640 | UnixFileMode.OtherRead, replace: true);
-        ledger.AddUsed(donation, Measure(path) - before, path);
+        using var batch = new RecoveryFileBatch(ledger, donation.Id, Path.GetDirectoryName(path)!, blockBytes);
+        if (!batch.TryAdd(Path.GetFileName(path), bytes)) return false;
+        batch.Commit();
         return true;
     }
 
@@ -187,6 +242,4 @@ internal sealed class RecoveryMetadataWriter(NodeStore store, DonationLedger led
         DiskFiles.DeleteFile(path);
         ledger.AddUsed(donation, -file.AllocatedBytes, path);
     }
-
-    private static long Measure(string path) => DiskFiles.ReadMetadata(path)?.AllocatedBytes ?? 0;
 }

@@ -25,6 +25,9 @@ public sealed record RequiredFile(RequiredFileKind Kind, Hash256 Hash, long MaxB
     /// <summary>The latest attached commit that needs the file; null if it belongs to the torrent.</summary>
     public CommitAttachment? Commit { get; private init; }
 
+    /// <summary>Whether only history needs the file. A donated disk then has it only if there is spare space.</summary>
+    public bool IsHistory => Commit is { IsHistory: true };
+
     /// <summary>The file's name in a model's recovery folder.</summary>
     public string Name => (Commit, Kind) switch
     {

@@ -53,24 +53,30 @@ internal sealed class DonatedSpaceTracker(
         }
 
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).ToList();
-        var inQuota = donation.QuotaBytes - account.UsedBytes - account.ReservedBytes;
-        var aboveReserve = volume.FreeBytes - volume.ReserveBytes - onVolume.Sum(a => a.ReservedBytes);
+        var (historyBytes, volumeHistoryBytes) = (account.EvictableBytes, onVolume.Sum(a => a.EvictableBytes));
+        var usedBytes = Math.Max(0, account.UsedBytes - historyBytes);
+        var freeBytes = volume.FreeBytes + volumeHistoryBytes;
+        var inQuota = donation.QuotaBytes - usedBytes - account.ReservedBytes;
+        var aboveReserve = freeBytes - volume.ReserveBytes - onVolume.Sum(a => a.ReservedBytes);
         var available = Math.Min(inQuota, aboveReserve);
         var kept = Math.Max(
             account.MetadataBacklogBytes,
-            DonationStatus.GetMetadataRoom(Math.Min(donation.QuotaBytes, account.UsedBytes + volume.FreeBytes)));
+            DonationStatus.GetMetadataRoom(Math.Min(donation.QuotaBytes, usedBytes + freeBytes)));
         var isPresent = state == DonationState.Present;
         if (isPresent)
             fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonationFault.BackingOff
                 : account.Layout == DonationLayout.FullyAllocated ? DonationFault.NoSparseFiles(donation.Path)
                 : null;
         return new DonationStatus(
-            donation, state, fault, account.UsedBytes, account.ReservedBytes, volume.FreeBytes,
+            donation, state, fault, usedBytes, account.ReservedBytes, freeBytes,
             isPresent && fault is null ? Math.Max(0, available - kept) : 0)
         {
             RepairAvailableBytes = isPresent && fault is null ? Math.Max(0, available) : 0,
             MetadataBacklogBytes = account.MetadataBacklogBytes,
             MetadataAvailableBytes = Math.Max(0, Math.Min(inQuota, aboveReserve + volume.ReserveBytes / 2)),
+            HistoryBytes = historyBytes,
+            VolumeHistoryBytes = volumeHistoryBytes,
+            SpareBytes = Math.Min(inQuota - historyBytes, aboveReserve - volumeHistoryBytes) - kept,
             IsSuspended = isPresent && fault is not null,
             UnfreedBytes = onVolume.Sum(a => unfreed.GetBytes(a.Donation)),
             Volume = volume.Device,
@@ -79,6 +85,19 @@ internal sealed class DonatedSpaceTracker(
             Generation = generation,
             NeedsRecount = account.NeedsRecount,
         };
+    }
+
+    /// <summary>Deletes as much of a folder's history as exceeds the spare space.</summary>
+    public void TrimHistory(Donation donation)
+    {
+        var account = _accounts[donation.Id];
+        if (account.History.Bytes == 0) return;
+        if (ComputeStatus(donation) is not { HistoryBytes: > 0, SpareBytes: < 0 } status) return;
+        foreach (var file in account.History.Evict(-status.SpareBytes))
+        {
+            account.Adjust(-file.Bytes, reserved: 0);
+            account.Counter.Forget(file.Path);
+        }
     }
 
     /// <exception cref="InvalidDataException">The folder's marker file cannot be read.</exception>

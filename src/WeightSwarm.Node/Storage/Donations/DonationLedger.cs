@@ -251,22 +251,44 @@ public sealed class DonationLedger
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
         // New data could not be recorded.
         if (!_store.IsSaved) return null;
-        lock (_lock)
-            return GetStatus(donation) is { State: DonationState.Present } status
-                && (isRepair ? status.RepairAvailableBytes : status.AvailableBytes) >= bytes
-                ? new SpaceReservation(_space[donation], bytes)
-                : null;
+        return TryReserve(donation, bytes, status => status.State == DonationState.Present
+            && (isRepair ? status.RepairAvailableBytes : status.AvailableBytes) >= bytes);
     }
 
     /// <summary>
     /// Reserves space for the files that describe a stored model; null if the folder is not writable or too full.
     /// </summary>
-    internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
+    internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes) =>
+        TryReserve(donation, bytes, status => status.IsWritable && status.MetadataAvailableBytes >= bytes);
+
+    /// <summary>Reserves space for history; null if the folder is not writable or has too little to spare.</summary>
+    internal SpaceReservation? TryReserveHistory(Guid donation, long bytes) =>
+        TryReserve(donation, bytes, status => status.IsWritable && status.SpareBytes >= bytes);
+
+    /// <inheritdoc cref="HistoryFileTracker.Set"/>
+    internal void SetHistory(Guid donation, string modelFolder, IReadOnlyList<HistoryFile> files)
+    {
+        lock (_lock) _space.Find(donation)?.History.Set(modelFolder, files);
+    }
+
+    /// <summary>Counts the files given to <see cref="SetHistory"/> that have not had to give way since.</summary>
+    internal int CountHistoryFiles(Guid donation, string modelFolder)
+    {
+        lock (_lock) return _space.Find(donation)?.History.CountFiles(modelFolder) ?? 0;
+    }
+
+    /// <summary>
+    /// Forgets the history of the models that have left a folder, and deletes what no longer fits, as after the owner
+    /// has lowered the quota or filled the volume.
+    /// </summary>
+    internal void TrimHistory(Guid donation, IEnumerable<string> modelFolders)
     {
         lock (_lock)
-            return GetStatus(donation) is { IsWritable: true } status && status.MetadataAvailableBytes >= bytes
-                ? new SpaceReservation(_space[donation], bytes)
-                : null;
+        {
+            if (_donations.FirstOrDefault(d => d.Id == donation) is not { } found) return;
+            _space[donation].History.KeepOnly(modelFolders);
+            _space.TrimHistory(found);
+        }
     }
 
     internal void SetMetadataBacklog(Guid donation, long bytes)
@@ -371,6 +393,23 @@ public sealed class DonationLedger
         }
     }
 
+    private SpaceReservation? TryReserve(Guid donation, long bytes, Func<DonationStatus, bool> fits)
+    {
+        lock (_lock)
+        {
+            if (GetStatus(donation) is not { } status || !fits(status)) return null;
+            if (bytes > status.SpareBytes && status.VolumeHistoryBytes > 0)
+            {
+                using (new SpaceReservation(_space[donation], bytes))
+                    foreach (var each in _donations.Where(d => _space[d.Id].Device == status.Volume))
+                        _space.TrimHistory(each);
+                // Some of the history may have had to stay.
+                if (!fits(_space.ComputeStatus(status.Donation))) return null;
+            }
+            return new SpaceReservation(_space[donation], bytes);
+        }
+    }
+
     private long? Recount(Guid donation, CancellationToken cancellation)
     {
         DonationUsageTracker? usage;
@@ -462,6 +501,7 @@ public sealed class DonationLedger
             return rejection;
         var donation = known.Renew(quota, volume.ReserveBytes, deadlineMs);
         Save(donation);
+        _space.TrimHistory(donation);
         if (deadlineMs is not null)
             _store.SaveOrderedBytes(donation.Id, _space.ComputeStatus(donation).UsedBytes - quota);
         _space[donation.Id].ResetBackoff();

@@ -19,7 +19,8 @@ public enum DonationState
 /// The current status of a donated folder. <c>Fault</c> is null unless something prevents normal use. <c>UsedBytes</c>
 /// is what is stored, and <c>ReservedBytes</c> what fetches have yet to write. While the folder is unavailable,
 /// <c>UsedBytes</c> is the last measurement and <c>VolumeFreeBytes</c> (free for this process) is 0.
-/// <c>AvailableBytes</c> is the space for new slices; 0 unless <see cref="AcceptsSlices"/>.
+/// <c>AvailableBytes</c> is the space for new slices; 0 unless <see cref="AcceptsSlices"/>. All of these count
+/// <see cref="HistoryBytes"/> as free space, so that no decision depends on history.
 /// </summary>
 public sealed record DonationStatus(
     Donation Donation, DonationState State, DonationFault? Fault, long UsedBytes, long ReservedBytes,
@@ -45,6 +46,15 @@ public sealed record DonationStatus(
     /// volume's free-space reserve. May be positive even if the folder accepts no slices.
     /// </summary>
     internal long MetadataAvailableBytes { get; init; }
+
+    /// <summary>The space taken by the folder's history, which is deleted when anything else needs it.</summary>
+    public long HistoryBytes { get; init; }
+
+    /// <summary>The <see cref="HistoryBytes"/> of all donated folders on the volume.</summary>
+    public long VolumeHistoryBytes { get; init; }
+
+    /// <summary>The bytes that further history may use; negative if some must go.</summary>
+    internal long SpareBytes { get; init; }
 
     /// <summary>As <see cref="AvailableBytes"/>, plus the room kept for metadata, which a repair may use.</summary>
     internal long RepairAvailableBytes { get; init; }

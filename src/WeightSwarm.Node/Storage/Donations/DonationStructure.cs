@@ -54,6 +54,9 @@ public static class DonationStructure
 
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 
+    /// <summary>The start of the name of an attached commit's checksum list, in a metadata folder.</summary>
+    internal const string CommitChecksumsPrefix = "SHA256SUMS-";
+
     /// <summary>Returns the folder that contains one subfolder per stored model.</summary>
     public static string GetModelsFolder(string donation) => Path.Combine(donation, "models");
 

@@ -30,6 +30,12 @@ internal sealed class DonationUsageTracker(Guid donation, DonationUsageCounter c
     /// <summary>Bytes of recovery metadata that have not been written for lack of space.</summary>
     internal long MetadataBacklogBytes { get; set; }
 
+    /// <summary>The part of <see cref="UsedBytes"/> that gives way to other data. Needs the ledger's lock.</summary>
+    internal HistoryFileTracker History { get; } = new();
+
+    /// <summary>The size of the <see cref="History"/>; 0 unless it can be deleted now.</summary>
+    internal long EvictableBytes => Counted && _isWritable ? History.Bytes : 0;
+
     internal long UsedBytes
     {
         get { lock (_lock) return Math.Max(0, _used); }

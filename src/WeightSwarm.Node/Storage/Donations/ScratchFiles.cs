@@ -1,16 +1,27 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
 /// Deletes, truncates and moves files that are not stored weights: unpublished downloads, links, markers and job files.
-/// Every method throws <see cref="IOException"/> for a path in a stored model's folder, which only the erasure gate may
-/// remove data from.
+/// Every public method throws <see cref="IOException"/> for a path in a stored model's folder, which only the erasure
+/// gate may remove weights from.
 /// </summary>
 public static class ScratchFiles
 {
     /// <summary>Deletes a file or link, if it exists.</summary>
     public static void Delete(string path) => DiskFiles.DeleteFile(Check(path));
+
+    /// <summary>Deletes an attached commit's file or checksum list from a recovery folder, and nothing else.</summary>
+    internal static void DeleteCommitFile(string path)
+    {
+        var (name, folder) = (Path.GetFileName(path), Path.GetFileName(Path.GetDirectoryName(path)));
+        var isCommitFile = CommitAttachment.IsFileName(name)
+            || name.StartsWith(DonationStructure.CommitChecksumsPrefix, StringComparison.Ordinal);
+        if (!isCommitFile || !DonationStructure.MetadataNames.Contains(folder)) throw CreateError(path);
+        DiskFiles.DeleteFile(path);
+    }
 
     /// <summary>Deletes a folder and its contents, if it exists. Symbolic links are not followed.</summary>
     public static void DeleteFolder(string path)

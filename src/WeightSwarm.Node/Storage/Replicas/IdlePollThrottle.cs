@@ -28,6 +28,7 @@ internal sealed class IdlePollThrottle
                 AvailableBytes = 0,
                 MetadataAvailableBytes = 0,
                 RepairAvailableBytes = 0,
+                SpareBytes = 0,
             }),
     ];
 
@@ -61,6 +62,8 @@ internal sealed class IdlePollThrottle
     private static bool IsSteady(DonationStatus before, DonationStatus now) => now == before with
     {
         UsedBytes = now.UsedBytes,
+        HistoryBytes = now.HistoryBytes,
+        VolumeHistoryBytes = now.VolumeHistoryBytes,
         ReservedBytes = now.ReservedBytes,
         NeedsRecount = now.NeedsRecount,
         Generation = Math.Max(before.Generation, now.Generation),

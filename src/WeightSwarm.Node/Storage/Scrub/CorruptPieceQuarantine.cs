@@ -73,8 +73,8 @@ internal sealed partial class CorruptPieceQuarantine(
         }
         var now = ledger.GetStatus(status.Donation.Id) ?? status;
         return used + bytes <= max
-            && now.UsedBytes + now.ReservedBytes + bytes <= now.Donation.QuotaBytes
-            && now.VolumeFreeBytes - now.Donation.ReserveBytes >= bytes;
+            && now.UsedBytes + now.HistoryBytes + now.ReservedBytes + bytes <= now.Donation.QuotaBytes
+            && now.VolumeFreeBytes - now.VolumeHistoryBytes - now.Donation.ReserveBytes >= bytes;
     }
 
     // All blocks share one buffer.

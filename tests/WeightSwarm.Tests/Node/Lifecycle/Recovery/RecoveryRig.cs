@@ -39,16 +39,20 @@ internal sealed class RecoveryRig : IDisposable
     public CatalogueEntry Entry => Store.Entries.Get(TestDisks.Content.Entry.ModelId)!;
     public DonationStatus Status => Ledger.GetStatus(Donation.Id)!;
 
-    /// <summary>Stores a commit that adds one file, and attaches it to the local entry.</summary>
-    public CommitAttachment AddCommit(int number, int bytes = 100)
+    /// <summary>
+    /// Stores a commit that adds one file, which may be that of another commit, and attaches it to the local entry.
+    /// </summary>
+    public CommitAttachment AddCommit(int number, int bytes = 100, bool isHistory = false, int? fileOf = null)
     {
-        var added = Store.Content.Put(Encoding.ASCII.GetBytes($"{number}".PadRight(bytes)));
-        var manifest = Manifest.FromFiles([.. TestDisks.Content.Manifest.Files, new("template", bytes, added, added)]);
+        var added = Store.Content.Put(Encoding.ASCII.GetBytes($"{fileOf ?? number}".PadRight(bytes)));
+        var path = fileOf is null ? "template" : "tokenizer";
+        var manifest = Manifest.FromFiles([.. TestDisks.Content.Manifest.Files, new(path, bytes, added, added)]);
         var hash = Store.Content.Put(manifest.ToBytes().Span);
         var commit =
             new CommitAttachment(Entry.Model, $"{number:x40}", hash, manifest.Bytes, manifest.Files.Length, number)
             {
                 ProofHash = Store.Content.Put(Encoding.ASCII.GetBytes($"proof {number}")),
+                IsHistory = isHistory,
             };
         Store.Entries.Attach(Entry.ModelId, [commit]);
         return commit;
@@ -58,6 +62,11 @@ internal sealed class RecoveryRig : IDisposable
         .Write(TestDisks.Content with { Entry = Entry }, Donation.Id, Folder, signed);
 
     public List<RequiredFile> ListFiles() => [.. RequiredFile.List(Entry, file => Store.Content.Read(file.Hash).Bytes)];
+
+    /// <summary>Returns the hash of the file that a commit adds.</summary>
+    public Hash256 GetFile(CommitAttachment commit) => Store.Content.Attachments.List(Entry, commit).Last().Hash;
+
+    public bool IsOnDisk(Hash256 hash) => File.Exists(OnDisk(CommitAttachment.GetFileName(hash)));
 
     public string OnDisk(string name) => Path.Combine(Folder, "recovery", name);
 
