@@ -126,6 +126,7 @@ public static class NodeServices
         .AddSingleton<RequiredFileVerifier>()
         .AddSingleton<IRequiredFileVerifier>(s => s.GetRequiredService<RequiredFileVerifier>())
         .AddSingleton<RecoveryMetadataWriter>()
+        .AddSingleton<WithdrawnCommitFiles>()
         .AddSingleton<RecoveryMetadataImporter>()
         .AddSingleton<OrphanedDonationImporter>();
 
@@ -187,6 +188,7 @@ public static class NodeServices
             .AddHosted<HistoryRecorder>(StartupOrder.Monitoring)
             .AddHosted<OfferQueue>(StartupOrder.Jobs)
             .AddHosted<WithdrawnModelDeleter>(StartupOrder.Jobs)
+            .AddHosted<WithdrawnCommitDeleter>(StartupOrder.Jobs)
             .AddHosted<StartupNetworkJoiner>(StartupOrder.Commands)
             .AddHosted<SettingsReloadLoop>(StartupOrder.Settings)
         .AddHosted<LateVolumeLoop>(StartupOrder.Monitoring)

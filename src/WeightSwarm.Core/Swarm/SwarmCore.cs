@@ -331,6 +331,8 @@ public sealed class SwarmCore
     /// <summary>Returns every author's catalogue entry for a model, including those that withdraw it.</summary>
     public IReadOnlyList<AuthoredCatalogueEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
     internal SignedCommits GetCommits(Hash256 model) => _parts.Views.GetCommits(model);
+    /// <inheritdoc cref="SignedCommits.ListDeletable"/>
+    public CommitList ListDeletableCommits(Hash256 model) => GetCommits(model).ListDeletable();
     /// <summary>Returns the signed record that adds a model to the catalogue or withdraws it, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;

@@ -57,6 +57,18 @@ internal sealed record SignedCommits(NodeId Founder, ImmutableArray<SignedCommit
     }
 
     /// <summary>
+    /// Returns the withdrawn commits whose files an owner may have deleted automatically: those that the founder has
+    /// withdrawn, and history. A stolen curator key can therefore destroy no commit that anyone chose to add.
+    /// </summary>
+    public CommitList ListDeletable()
+    {
+        var ofFounder = ListBy(Founder);
+        var added = Statements.Where(one => !one.Commit.IsHistory).ToLookup(one => one.Commit.Key);
+        return CommitList.Create(Decide().All.Where(commit => commit.IsWithdrawn)
+            .Where(commit => ofFounder.Find(commit) is { IsWithdrawn: true } || !added.Contains(commit.Key)));
+    }
+
+    /// <summary>
     /// Returns what the founder signs to keep a curator's commits, and to undo what its key has signed since
     /// <paramref name="sinceMs"/> (Unix milliseconds; 0 if it was not stolen). Dropping those statements would not be
     /// enough, because holders and disks keep every commit that is not withdrawn.

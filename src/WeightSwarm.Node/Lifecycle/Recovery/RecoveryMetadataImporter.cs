@@ -67,7 +67,8 @@ public sealed class RecoveryMetadataImporter(NodeStore store)
         // This node's network may use a different slice size from the one that wrote the files.
         if (!isAdopted && SliceSizeDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
             ModelDiskLayout.SaveSliceSize(model.Folders[0], slicePieces);
-        ImportFiles(model, entry);
+        // The disk may have missed a withdrawal.
+        ImportFiles(model, store.Entries.Get(model.Id) is { } local ? entry.MergeCommits(local) : entry);
         if (store.Entries.Get(model.Id) is not null) return;
         if (!model.IsKnownPublic()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
         if (model.Entries.Any(e => !e.Active))

@@ -75,6 +75,24 @@ internal sealed class RecoveryMetadataUpdateLoop(
         return bad;
     }
 
+    /// <summary>
+    /// Changes a model's metadata while nothing else writes it, and has it checked in the next pass. Returns the result
+    /// of <paramref name="change"/>, or false if the disk fails.
+    /// </summary>
+    public async Task<bool> TryChangeAsync(
+        Guid donation, string saveFolder, Func<bool> change, CancellationToken cancellation)
+    {
+        var isChanged = false;
+        await RunLockedAsync(donation, () =>
+        {
+            isChanged = change();
+            return new();
+        }, cancellation);
+        foreach (var key in _attempts.Keys.Where(key => key.Folder.SaveFolder == saveFolder))
+            _attempts.TryRemove(key, out _);
+        return isChanged;
+    }
+
     public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
     {
         await RunLockedAsync(donation, () => new(), stopping);

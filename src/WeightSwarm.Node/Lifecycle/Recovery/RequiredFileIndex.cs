@@ -45,11 +45,24 @@ internal sealed class RequiredFileIndex(NodeStore store)
             if (ReferenceEquals(entries, _indexed)) return;
             var changed = entries.Values
                 .Where(entry => !ReferenceEquals(entry, _indexed.GetValueOrDefault(entry.ModelId))).ToList();
+            Remove([.. changed.Where(HasLostCommit).Select(entry => entry.ModelId)]);
             foreach (var entry in changed) Add(entry, read: _ => null);
             _indexed = entries;
             foreach (var entry in changed.Where(entry => !entry.Attachments.IsEmpty))
                 _unread[entry.ModelId] = new object();
         }
+    }
+
+    private bool HasLostCommit(CatalogueEntry entry) => _indexed.GetValueOrDefault(entry.ModelId) is { } before
+        && before.Attachments.Any(commit => entry.Commits.Find(commit) is { IsWithdrawn: true });
+
+    // The files of a withdrawn commit may have been deleted on purpose, and must not come back from a disk.
+    private void Remove(HashSet<Hash256> models)
+    {
+        if (models.Count == 0) return;
+        foreach (var (hash, uses) in _uses.Where(pair => pair.Value.Any(use => models.Contains(use.Model))))
+            if (uses.RemoveAll(use => models.Contains(use.Model)) is [_, ..] others) _uses[hash] = others;
+            else _uses.TryRemove(hash, out _);
     }
 
     private void Add(CatalogueEntry? entry, Func<RequiredFile, byte[]?> read)

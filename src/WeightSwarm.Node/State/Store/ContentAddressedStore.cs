@@ -55,9 +55,13 @@ public sealed class ContentAddressedStore
     }
 
     /// <summary>
-    /// Raised when a file is newly stored or found to be lost, on the thread that did so. Handlers must not block.
+    /// Raised when a file is newly stored, deleted or found to be lost, on the thread that did so. Handlers must not
+    /// block.
     /// </summary>
     public event Action<Hash256>? Changed;
+
+    /// <summary>Raised by <see cref="PutAttached"/>, even for a file that is stored. Handlers must not block.</summary>
+    internal event Action<Hash256>? Attaching;
 
     /// <summary>The folder that holds the files.</summary>
     public string Folder => _content;
@@ -87,6 +91,7 @@ public sealed class ContentAddressedStore
     public Hash256 PutAttached(ReadOnlySpan<byte> bytes)
     {
         RequireSpaceForAttached(bytes.Length);
+        Attaching?.Invoke(Hash256.Compute(bytes));
         return Put(bytes);
     }
 
@@ -129,6 +134,18 @@ public sealed class ContentAddressedStore
         _unreadable.TryRemove(hash, out _);
         Changed?.Invoke(hash);
         return hash;
+    }
+
+    /// <summary>Whether a file is stored or quarantined, in any condition.</summary>
+    internal bool HasAnyCopy(Hash256 hash) => ListCopies(hash).Any();
+
+    /// <summary>Deletes a file and its quarantined copies. A power cut may undo that.</summary>
+    /// <exception cref="IOException">The disk is faulty.</exception>
+    internal void Delete(Hash256 hash)
+    {
+        foreach (var path in ListCopies(hash)) File.Delete(path);
+        _unreadable.TryRemove(hash, out _);
+        Changed?.Invoke(hash);
     }
 
     /// <summary>Reads and verifies the content with the given hash.</summary>
@@ -193,6 +210,10 @@ public sealed class ContentAddressedStore
         var name = hash.ToString();
         return Path.Combine("content", name[..2], name);
     }
+
+    private IEnumerable<string> ListCopies(Hash256 hash) =>
+        (Directory.Exists(_quarantine) ? Directory.GetFiles(_quarantine, $"{hash}-*") : [])
+        .Append(GetPath(hash)).Where(File.Exists);
 
     private bool TryRecover(Hash256 hash) =>
         Fallback?.Recover(hash, needsFile: true) is not null && GetStoredSize(hash) is not null;
