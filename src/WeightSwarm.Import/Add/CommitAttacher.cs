@@ -68,11 +68,17 @@ public sealed class CommitAttacher(
             var isCandidate = HasIt(entry) || (fits && MayAttachOrPropose(snapshot, entry, commit.Model));
             if (!isCandidate || (await contents.GetAsync(entry, cancellation)).Content is not { } content) continue;
             if (AttachmentRule.Allows(commit.Files, commit.Revision == id, content.Manifest.Files)
-                && (HasIt(entry) || store.Attachments.CountBytes(entry) < CommitAttachment.MaxTotalBytes))
+                && (HasIt(entry) || CountAddedBytes(entry) < CommitAttachment.MaxTotalBytes))
                 return content;
         }
         return null;
     }
+
+    /// <summary>
+    /// Returns the stored size of an entry's attachments without its history, which must not take a release's room.
+    /// </summary>
+    internal long CountAddedBytes(CatalogueEntry entry) =>
+        store.Attachments.CountBytes(entry with { Attachments = entry.Attachments.RemoveAll(one => one.IsHistory) });
 
     /// <summary>
     /// Returns a commit's aliases, without main if the commit only removes weights from the one that main leads to, and

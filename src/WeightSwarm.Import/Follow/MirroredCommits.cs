@@ -83,7 +83,8 @@ public sealed partial class MirroredCommits(
         CancellationToken cancellation)
     {
         store.PutAttached(torrent.Manifest.ToBytes().Span);
-        if (store.Attachments.CountBytes(listed) >= CommitAttachment.MaxTotalBytes
+        var attachedBytes = commit.IsHistory ? store.Attachments.CountBytes(listed) : attacher.CountAddedBytes(listed);
+        if (attachedBytes >= CommitAttachment.MaxTotalBytes
             && !store.Attachments.IsComplete(listed, commit)) throw Reject("the model has too many attached files");
         await FetchAsync(new(commit.ManifestHash, Manifest.MaxBytes));
         var manifest = store.Attachments.ReadManifest(listed, commit) ?? throw Reject("its manifest is invalid");
