@@ -81,6 +81,9 @@ public sealed class AttachmentFetcher(
     public async Task<byte[]?> ReadAsync(Hash256 model, AttachedContent content, CancellationToken cancellation) =>
         await TryGetAsync(content, await swarm.GetHoldersAsync(model, cancellation), FetchLimits.Rate, cancellation);
 
+    /// <summary>Whether the owner declines a commit's safety labels, though not its model.</summary>
+    internal bool IsDeclined(ModelCommit commit) => swarm.Current?.Declines.DeclinesOnlyCommit(commit) == true;
+
     /// <summary>Whether this node has an attached file.</summary>
     public bool IsStored(ManifestFile file) => store.GetSize(file.Sha256) is not null;
 
@@ -117,6 +120,7 @@ public sealed class AttachmentFetcher(
     {
         if (commit.Attachment is not { } attached || store.Attachments.IsComplete(commit.Entry, attached))
             return Outcome.Complete;
+        if (IsDeclined(commit)) return Outcome.Unavailable;
         var key = (commit.ModelId, attached.ManifestHash);
         var holders = dials ? await swarm.GetHoldersAsync(commit.ModelId, cancellation) : [];
         return await _running.GetOrAdd(key, _ => new(RunAsync)).Value.WaitAsync(cancellation);

@@ -20,8 +20,9 @@ namespace WeightSwarm.Node.Catalogue.Provenance;
 /// nothing from the budget of the other commits, and is never reported.
 /// </summary>
 internal sealed class AttachmentKeeper(
-    AttachmentFetcher fetcher, CommitReporter reporter, NodeStore store, SwarmHandle swarm, WorkPauseGate gate,
-    IVolumeInspector volumes, Clock clock) : PeriodicLoop(clock), IDiagnosticSource
+    AttachmentFetcher fetcher, ModelContentProvider contents, CommitReporter reporter, NodeStore store,
+    SwarmHandle swarm, WorkPauseGate gate, IVolumeInspector volumes, Clock clock)
+    : PeriodicLoop(clock), IDiagnosticSource
 {
     private const long SpareBytesPerModel = 1 << 20, SpareBytes = 64 << 20;
 
@@ -138,7 +139,7 @@ internal sealed class AttachmentKeeper(
                     if (index.IsComplete(entry, commit) && index.HasProof(commit)) continue;
                     if (maxBytes <= 0) return BudgetUsedText;
                     // Nodes that could not be dialled for one commit are not dialled for each of the others.
-                    if (!await fetcher.FetchAsync(entry, commit, sources, maxBytes, stopping)) sources = [];
+                    if (!await FetchCommitAsync(new(entry, commit), sources, maxBytes, stopping)) sources = [];
                     maxBytes -= CountNewBytes(commit);
                 }
             }
@@ -152,6 +153,12 @@ internal sealed class AttachmentKeeper(
         long CountNewBytes(CommitAttachment commit) => index.List(entry, commit)
             .Sum(content => store.Content.GetSize(content.Hash) is { } bytes && counted.Add(content.Hash) ? bytes : 0);
     }
+
+    // No withdrawn commit's files are deleted until the file lists of all the others are known.
+    private async Task<bool> FetchCommitAsync(
+        ModelCommit commit, List<NodeId> sources, long maxBytes, CancellationToken stopping) =>
+        fetcher.IsDeclined(commit) ? (await contents.GetAsync(commit, sources, stopping)).Content is not null
+            : await fetcher.FetchAsync(commit.Entry, commit.Attachment!, sources, maxBytes, stopping);
 
     private long GetRetryMs(bool isHeld, int failures)
     {
@@ -183,6 +190,7 @@ internal sealed class AttachmentKeeper(
             var state = error.Length > 0 ? AlertState.Due : alerts.CheckMissingCommit(group);
             if (state == AlertState.None || store.Content.Attachments.IsComplete(model.Entry, group.Newest)) continue;
             var (name, commit) = (model.Entry.Model, new ModelCommit(model.Entry, group.Newest));
+            if (fetcher.IsDeclined(commit)) continue;
             return new Diagnostic(
                 DiagnosticKinds.CommitMissing, name,
                 $"This node stores {name}, but lacks the small files of its commit {commit.Revision[..12]}",

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Disks;
@@ -24,7 +25,10 @@ internal sealed class RequiredFileVerifier(
 {
     public async Task<IReadOnlyList<BadFile>> VerifyAsync(Hash256 model, CancellationToken cancellation)
     {
-        if (store.Entries.Get(model) is not { } entry) return [];
+        if (store.Entries.Get(model) is not { } stored) return [];
+        var declined = stored.Attachments.Where(commit => attachments.IsDeclined(new(stored, commit))).ToList();
+        var entry = declined.Count == 0 ? stored
+            : stored with { Attachments = stored.Attachments.RemoveRange(declined) };
         var (bad, dials) = (new List<BadFile>(), true);
         foreach (var file in repairer.FindBad(entry, hashesAll: true, cancellation))
         {
@@ -45,8 +49,21 @@ internal sealed class RequiredFileVerifier(
         }
         bad.AddRange(await disks.VerifyAsync(model, cancellation));
         bad.RemoveAll(one => IsRejectedProof(entry, one.File));
-        return bad;
+        if (declined.Count > 0) RemoveUnneeded(bad, entry);
+        return bad.ConvertAll(one => NameCommitInRemedy(entry, one));
     }
+
+    private void RemoveUnneeded(List<BadFile> bad, CatalogueEntry entry)
+    {
+        var needed = RequiredFile.List(entry, file => store.Content.Read(file.Hash).Bytes).ToLookup(file => file.Hash);
+        bad.RemoveAll(one => one.File is { } file && !needed.Contains(file.Hash));
+    }
+
+    // Adding the model again reaches only the commits that its history has.
+    private static BadFile NameCommitInRemedy(CatalogueEntry entry, BadFile bad) =>
+        bad is { Problem: BadFile.NoCopy, File.Commit: { } commit }
+            ? bad with { Problem = $"no intact copy was found. {CommitMessages.SuggestFetch(new(entry, commit))}" }
+            : bad;
 
     private async Task FetchAsync(CatalogueEntry entry, RequiredFile file, bool dials, CancellationToken cancellation)
     {

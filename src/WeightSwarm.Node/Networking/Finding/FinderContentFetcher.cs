@@ -76,7 +76,7 @@ public sealed class FinderContentFetcher(
         // The attached files are the difference between the two manifests.
         await Join(entry, new(entry.ManifestHash, Manifest.MaxBytes), FetchLimits.None).WaitAsync(cancellation);
         await Join(entry, new(commit.ManifestHash, Manifest.MaxBytes), FetchLimits.None).WaitAsync(cancellation);
-        if (declined.MayMatch(entry)) return;
+        if (declined.MayMatch(entry) || swarm.Current?.Declines.DeclinesOnlyCommit(new(entry, commit)) == true) return;
         foreach (var file in store.Attachments.FindFiles(entry, commit) ?? [])
             if (file.Hash == hash)
                 await Join(entry, file, FetchLimits.RateAndPause).WaitAsync(cancellation);

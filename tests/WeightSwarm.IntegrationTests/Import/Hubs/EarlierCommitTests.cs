@@ -153,6 +153,33 @@ public sealed class EarlierCommitTests
     }
 
     [Fact]
+    public async Task DonorThatDeclinesCode_StoresACleanMain_ButNotTheCommitsWithCode()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        var named = Commit(lab, null, (Weights, new('a', 50_000)), ("train.py", "declined 1"));
+        var earlier = Commit(lab, named, ("train.py", null), (Config, AutoMap), (Code, "declined 2"));
+        var clean = Commit(lab, earlier, (Config, null), (Code, null));
+        lab.Hub.Add(Commit(lab, clean, (Card, "card")));
+        (await lab.AddAsync()).Succeeded();
+        await WaitForWalksAsync(lab, 1);
+        (await lab.AddAsync($"{Model}@{named.Commit}")).Succeeded();
+        await lab.Swarm[0].AskAsync("network", "set", "--copies", "2");
+        await lab.Swarm.AddNodesAsync(1);
+        var friend = lab.Swarm[1];
+        await friend.AskAsync("decline", "--hazard", "contains-code");
+        await lab.Swarm.JoinAsync([friend]);
+
+        await lab.Swarm.DonateAsync(1, "50MB");
+        await lab.Swarm.WaitUntilHeldAsync(friend, Model);
+        await lab.Swarm.UntilAsync(
+            async () => (await friend.RunAsync("health", $"{Model}@{clean.Commit}")).ExitCode == 0, "the history");
+
+        await friend.AskAsync("verify");
+        await AssertLacksAsync(friend, "declined");
+        Assert.DoesNotContain("commit-missing", await lab.Swarm.GetProblemsAsync(1));
+    }
+
+    [Fact]
     public async Task AcceptedProposal_GainsNoHistory_UntilTheCuratorChoosesItsHub()
     {
         await using var lab = await LabUnderTest.StartAsync(nodes: 2);
@@ -223,7 +250,9 @@ public sealed class EarlierCommitTests
             Array.ForEach(Directory.GetFiles(folder, $"*{hash}*", SearchOption.AllDirectories), File.Delete);
         await node.RestartAsync();
         await lab.Swarm.WaitUntilHeldAsync(node, Model);
-        Assert.NotEqual(0, (await node.RunAsync("verify")).ExitCode);
+        var damaged = await node.RunAsync("verify");
+        Assert.NotEqual(0, damaged.ExitCode);
+        Assert.Contains($"add {Model}@{first.Commit}", damaged.Output, StringComparison.Ordinal);
 
         (await lab.AddAsync()).Succeeded();
 
