@@ -8,9 +8,6 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>withdraw MODEL</c>: stops the replication of a model without deleting its copies.</summary>
 internal static class WithdrawModelCommand
 {
-    private const string CommitFilesNote =
-        "The files of a commit that the founder withdraws are deleted on nodes with catalogue.delete-withdrawn.";
-
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
@@ -56,8 +53,9 @@ internal static class WithdrawModelCommand
             text.Line("To keep one, add it first: weightswarm add ORG/MODEL@COMMIT");
             return;
         }
-        text.Line($"Withdrew {count}; the weights and the other commits stay. {CommitFilesNote}");
-        text.Line("To list one again: weightswarm network offer ORG/MODEL@COMMIT");
+        text.Line($"Withdrew {count}; the weights and the other commits stay.");
+        text.Line("Nodes stop serving their files, and those with catalogue.delete-withdrawn delete them.");
+        text.Line("To publish one again: weightswarm add ORG/MODEL@COMMIT");
     }
 
     private static void WriteText(TextOutput text, WithdrawReply reply)
@@ -71,9 +69,9 @@ internal static class WithdrawModelCommand
         if (reply.OnlyCommit)
         {
             text.Line($"Only the commit {name} is withdrawn; the weights and the other commits stay.");
-            text.Line(CommitFilesNote);
             text.Line($"{reply.Name} now leads to {(reply.Current.Length > 0 ? reply.Current : "no single commit")}.");
             text.Line($"To undo this: weightswarm network offer {ShellQuoting.Quote(name)}");
+            text.Line("Nodes with catalogue.delete-withdrawn may delete its files. After that, add the commit again.");
             return;
         }
         var hasSeveral = reply.Commits.Count > 0;

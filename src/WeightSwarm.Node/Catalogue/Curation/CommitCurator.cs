@@ -51,7 +51,7 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
             CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
 
-    /// <summary>Withdraws one attached commit. The model's other commits stay, and no file is deleted.</summary>
+    /// <summary>Withdraws one attached commit. The model's other commits stay.</summary>
     /// <exception cref="CommandException">This node is not the founder, and another key lists the commit.</exception>
     public async Task WithdrawCommitAsync(ModelCommit commit, CancellationToken cancellation)
     {

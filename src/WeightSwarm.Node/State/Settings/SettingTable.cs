@@ -275,10 +275,10 @@ public static class SettingTable
         IsLive = true,
     };
 
-    /// <summary>Whether a model that the founder withdraws is deleted from the donated folders.</summary>
+    /// <summary>Whether this node deletes the models that the founder withdraws, and withdrawn commits.</summary>
     public static Setting DeleteWithdrawn { get; } = new(
         "catalogue.delete-withdrawn", SettingValueType.Boolean, "false",
-        "Delete a model from donated folders when the founder withdraws it, even if it is the last copy")
+        "Delete a model that the founder withdraws, and the files of a withdrawn commit, even if they are the last copy")
     {
         Variable = "WEIGHTSWARM_DELETE_WITHDRAWN",
         IsLive = true,
