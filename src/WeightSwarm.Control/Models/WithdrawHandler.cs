@@ -14,7 +14,8 @@ public sealed class WithdrawHandler(
     ModelLookup lookup, CatalogueService catalogue, CommitCurator curator, HistoryAudit audit) : IControlHandler
 {
     /// <inheritdoc/>
-    public IEnumerable<Rpc> Rpcs => [new("Withdraw", WithdrawAsync), new("WithdrawUnreviewed", WithdrawUnreviewedAsync)];
+    public IEnumerable<Rpc> Rpcs =>
+        [new("Withdraw", WithdrawAsync), new("WithdrawUnreviewed", WithdrawUnreviewedAsync)];
 
     /// <summary>Withdraws a model or a commit. No file is deleted.</summary>
     public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)

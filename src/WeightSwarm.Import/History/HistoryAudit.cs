@@ -48,19 +48,12 @@ public sealed class HistoryAudit(
         var commits = ListOpen(snapshot?.Reach?.View).ConvertAll(one => one.Commit);
         if (commits.Count == 0) yield break;
         var names = commits.ConvertAll(commit => commit.ShortName);
-        var withdraw = new RemedyAction(RemedyActionKind.Withdraw, "withdraw --unreviewed", "Review and withdraw")
-        {
-            Subjects = [.. commits.Take(MaxPerButton).Select(commit => commit.ExactName)],
-        };
         yield return new Diagnostic(
             DiagnosticKinds.CommitsUnreviewed, "",
             $"Version 0.6 published {Plural.Format(names.Count, "earlier commit")} that nobody reviewed, with files " +
             "that the authors may have deleted on purpose, or from a server that you did not choose: " +
             SentenceFormatter.JoinFirst(names),
-            withdraw.Suggest(
-                command => $"To take them out of the catalogue, run {command}. " +
-                    "`weightswarm withdraw --unreviewed --dry-run` lists them with the reasons",
-                "The models and their other commits stay"))
+            RiskyRemedy.WithdrawUnreviewed([.. commits.Take(MaxPerButton).Select(commit => commit.ExactName)]))
         {
             Items = names,
         };

@@ -44,8 +44,7 @@ internal static class WithdrawModelCommand
             text.Line("This node has no unreviewed commits in the catalogue.");
             return;
         }
-        foreach (var commit in reply.Commits)
-            text.Line($"{commit.Name}@{DisplayFormatter.Abbreviate(commit.Revision)}: {commit.Reason}");
+        foreach (var commit in reply.Commits) text.Line($"{commit.Name}@{commit.Revision}: {commit.Reason}");
         var count = Plural.Format(reply.Commits.Count, "commit");
         if (reply.DryRun)
         {

@@ -121,6 +121,20 @@ public static class RiskyRemedy
             command => $"If it is no longer wanted, the founder or whoever added it can run {command}. {Cost}", Cost);
     }
 
+    /// <summary>Suggests removing all unreviewed commits. The button acts on the given ones, as ID@COMMIT.</summary>
+    public static RemedyList WithdrawUnreviewed(IReadOnlyList<string> commits)
+    {
+        const string Cost = "The models keep their other commits, and these can no longer be restored";
+        var action = new RemedyAction(RemedyActionKind.Withdraw, "withdraw --unreviewed", "Withdraw the commits")
+        {
+            Subjects = commits,
+        };
+        return action.Suggest(
+            command => $"To remove them from the catalogue, run {command}. {Cost}. " +
+                "`weightswarm withdraw --unreviewed --dry-run` lists them with the reasons",
+            Cost);
+    }
+
     /// <summary>Suggests counting each node as a location. Only the founder gets a command to paste.</summary>
     public static RemedyList CountEachNode(bool isFounder)
     {

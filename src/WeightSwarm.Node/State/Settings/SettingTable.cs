@@ -278,7 +278,7 @@ public static class SettingTable
     /// <summary>Whether this node deletes the models that the founder withdraws, and withdrawn commits.</summary>
     public static Setting DeleteWithdrawn { get; } = new(
         "catalogue.delete-withdrawn", SettingValueType.Boolean, "false",
-        "Delete a model that the founder withdraws, and the files of a withdrawn commit, even if they are the last copy")
+        "Delete models that the founder withdraws, and the files of withdrawn commits, even if they are the last copy")
     {
         Variable = "WEIGHTSWARM_DELETE_WITHDRAWN",
         IsLive = true,
