@@ -6,6 +6,7 @@ using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.HuggingFace;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -22,7 +23,8 @@ namespace WeightSwarm.Import.History;
 /// </summary>
 public sealed class HistoryAudit(
     CatalogueService catalogue, StoredCommitReader stored, FollowStore rules, DownloadJobStore jobs, NodeStore store,
-    LiveSettings settings, DaemonOptions options, SwarmHandle swarm) : IDiagnosticSource
+    LiveSettings settings, DaemonOptions options, NetworkMembershipService network, SwarmHandle swarm)
+    : IDiagnosticSource
 {
     // A form has a limited number of fields. The button appears again for the rest.
     private const int MaxPerButton = 500;
@@ -64,9 +66,9 @@ public sealed class HistoryAudit(
     {
         if (_found is not null) return;
         using var searching = await _searching.EnterAsync(cancellation);
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        if (_found is not null || snapshot is { View: null }) return;
-        Save(snapshot?.View is { } view ? await SearchAsync(view, cancellation) : []);
+        if (_found is not null) return;
+        if (await swarm.GetViewAsync(cancellation) is { } view) Save(await SearchAsync(view, cancellation));
+        else if (network.Network is null) Save([]);
     }
 
     /// <summary>Clears the commits that were reported only because they came from this hub.</summary>
