@@ -57,8 +57,12 @@ internal sealed partial class WithdrawnCommitDeleter(
         List<CommitDeletionOrder> ListOrders(SwarmCore core) =>
         [
             .. ListEntries(core).Where(entry => entry.ListWithdrawnCommits().Any() && !pinned.Contains(entry.ModelId))
-                .Select(entry => new CommitDeletionOrder(entry, core.ListDeletableCommits(entry.ModelId))),
+                .Select(entry => new CommitDeletionOrder(entry, ListDeletable(core, entry))),
         ];
+
+        static CommitList ListDeletable(SwarmCore core, CatalogueEntry entry) =>
+            core.FindWithdrawal(entry.ModelId) is { ByFounder: true }
+                ? entry.Commits : core.ListDeletableCommits(entry.ModelId);
     }
 
     // A founder whose network has no other node has nobody to catch up with.
@@ -66,7 +70,11 @@ internal sealed partial class WithdrawnCommitDeleter(
         core.IsCaughtUp || (core.Charter?.FounderNode == core.Self && core.View?.Nodes.Count <= 1);
 
     private static IEnumerable<CatalogueEntry> ListEntries(SwarmCore core) =>
-        (core.View?.Models ?? []).Select(model => model.Entry).Concat(core.ListWithdrawn());
+        (core.View?.Models ?? []).Select(model => model.Entry).Concat(core.ListWithdrawals().Select(ToEntry));
+
+    // The founder's withdrawal of a model covers its commits. While it is stored here, its local entry keeps them.
+    private static CatalogueEntry ToEntry(ModelWithdrawal withdrawal) => withdrawal.ByFounder
+        ? withdrawal.Entry.Attach(withdrawal.Entry.Attachments.Select(commit => commit.Withdraw())) : withdrawal.Entry;
 
     private CommitDeletionOrder KeepFoundBefore(CommitDeletionOrder order)
     {

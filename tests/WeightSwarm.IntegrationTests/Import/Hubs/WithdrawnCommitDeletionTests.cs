@@ -50,6 +50,12 @@ public sealed class WithdrawnCommitDeletionTests
         await swarm.UntilAsync(() => Task.FromResult(HasFile(disk)), "the commit to return");
         await friend.AssertRestoresAsync(name, wrong.Folder);
 
+        await founder.AskAsync("pin", Model);
+        await founder.AskAsync("withdraw", Model);
+        await swarm.UntilAsync(() => Task.FromResult(!HasFile(friend.State)), "the file to go with its model");
+        Assert.False(HasFile(disk));
+        await founder.AssertRestoresAsync(name, wrong.Folder);
+
         bool HasFile(string folder) =>
             Directory.EnumerateFiles(folder, $"*{hash}*", SearchOption.AllDirectories)
                 .Any(path => !path.EndsWith(".tmp", StringComparison.Ordinal));
