@@ -54,6 +54,7 @@ internal static class WithdrawModelCommand
         }
         text.Line($"Withdrew {count}; the weights and the other commits stay.");
         text.Line("Nodes stop serving their files, and those with catalogue.delete-withdrawn delete them.");
+        text.Line("A published site keeps the files until its next update.");
         text.Line("To publish one again: weightswarm add ORG/MODEL@COMMIT");
     }
 
