@@ -25,7 +25,7 @@ internal sealed partial class WithdrawnCommitDeleter(
     private Dictionary<LocalModelKey, Cleaning> _cleaned = [];
     private long _pass;
 
-    /// <summary>What a folder was cleaned for. Its disk may sleep until that changes.</summary>
+    /// <summary>The inputs of a folder's last cleaning. Its disk may sleep until they change.</summary>
     private sealed record Cleaning(CatalogueEntry? Stored, int Commits, long ScrubPass);
 
     protected override long IntervalMs => swarm.PollTimings.WithdrawalPollMs;

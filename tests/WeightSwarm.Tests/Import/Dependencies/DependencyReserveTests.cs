@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Import.Dependencies;
 
-/// <summary>What a rule reserves for its lab's releases is not for the models that those need.</summary>
+/// <summary>A dependency cannot use the budget and space that a rule reserves for new releases.</summary>
 public sealed class DependencyReserveTests
 {
     private const string Adapter = "lab/adapter", Base = "other/base";
