@@ -18,11 +18,28 @@ public sealed class GrpcMethodRegistration(ServerServiceDefinition[] services)
         foreach (var service in services) service.BindService(new Binder(context));
     }
 
+    private static Marshaller<object> RemoveType<T>(Marshaller<T> marshaller) where T : class => new(
+        (message, context) => marshaller.ContextualSerializer((T)message, context), marshaller.ContextualDeserializer);
+
+    private static async Task<object> GetResultAsync(Task task, Func<Task, object> getResult)
+    {
+        await task;
+        return getResult(task);
+    }
+
     private sealed class Binder(ServiceMethodProviderContext<GrpcMethodRegistration> context) : ServiceBinderBase
     {
+        // Most methods are unary. With their own message types, native code would build gRPC's generic classes again
+        // for each of them at every start.
         public override void AddMethod<TRequest, TResponse>(
-            Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-            context.AddUnaryMethod(method, [], (_, request, call) => handler!(request, call));
+            Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
+        {
+            var untyped = new Method<object, object>(
+                method.Type, method.ServiceName, method.Name,
+                RemoveType(method.RequestMarshaller), RemoveType(method.ResponseMarshaller));
+            context.AddUnaryMethod(untyped, [], (_, request, call) =>
+                GetResultAsync(handler!((TRequest)request, call), task => ((Task<TResponse>)task).Result));
+        }
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
