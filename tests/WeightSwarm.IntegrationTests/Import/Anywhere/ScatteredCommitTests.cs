@@ -15,7 +15,7 @@ public sealed class ScatteredCommitTests(ITestOutputHelper output)
     private const int Cache = 1, Clone = 2, Gateway = 3, Home = 4, Forger = 5, Stranger = 6, MovedClone = 7;
     private const int WeightBytes = 8_000_000, BytesBeforeOutage = WeightBytes * 3 / 4;
 
-    private static readonly TimeSpan _outage = TimeSpan.FromMinutes(5), _timeout = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(4);
 
     [NamespaceFact]
     public async Task Commit_ComesFromACacheALateCloneAndAHome_DespiteAnOutageAndAForger()
@@ -38,18 +38,16 @@ public sealed class ScatteredCommitTests(ITestOutputHelper output)
         await MeterAsync(nodes);
 
         var restore = nodes.RunAsync(
-            Stranger, _outage + (2 * _timeout), "restore", $"{Model}@{commit.Commit}", target, "--anywhere");
+            Stranger, 3 * _timeout, "restore", $"{Model}@{commit.Commit}", target, "--anywhere");
         await Eventually.True(
             async () => restore.IsCompleted || await CountBytesAsync(nodes, "dropped") > 0, _timeout,
             () => "the clone's download has not reached the outage");
         await clone.KillAsync();
-        await foreach (var second in Eventually.Every(TimeSpan.FromSeconds(1), CancellationToken.None))
-        {
-            if (restore.IsCompleted) Assert.Fail($"the restore ended {second} s into the outage: {await restore}");
-            if (second >= _outage.TotalSeconds) break;
-        }
-        // Everything that does not need the absent holder is in place already.
-        Assert.Equal(GetWeights(4), commit.Paths.Where(path => !File.Exists(Path.Combine(target, path))));
+        // CommitDownloaderTests has outages of many minutes, in virtual time.
+        await Eventually.True(
+            () => restore.IsCompleted || ListMissing().SequenceEqual(GetWeights(4)), _timeout,
+            () => $"these files are missing, but only one needs the absent holder: {string.Join(", ", ListMissing())}");
+        if (restore.IsCompleted) Assert.Fail($"the restore ended during the outage: {await restore}");
         await nodes.MoveAsync(clone, MovedClone);
 
         AssertRestored(await restore, commit, target);
@@ -58,6 +56,8 @@ public sealed class ScatteredCommitTests(ITestOutputHelper output)
         var sent = await CountBytesAsync(nodes, "honest");
         output.WriteLine($"the honest holders sent {sent} bytes, with headers, for a commit of {bytes}");
         Assert.InRange(sent, bytes, bytes * 11 / 10);
+
+        IEnumerable<string> ListMissing() => commit.Paths.Where(path => !File.Exists(Path.Combine(target, path)));
     }
 
     // Quantisations, because a node refuses to share an incomplete set of shards.
