@@ -241,7 +241,6 @@ public sealed class NetworkRemedyTests
     }
 
     [RemedyTheory("paused"), EachSurface]
-    [Trait("takes", "long")]
     public async Task MonthlyCap_Raise(Surface surface)
     {
         await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);

@@ -12,7 +12,6 @@ public sealed class MonthlyCapTests
     private const long Cap = 4_000_000, ModelBytes = 12 * ModelFolder.MiB;
 
     [Fact]
-    [Trait("takes", "long")]
     public async Task Seeder_StopsNearTheCap_EvenAfterKill_UntilItIsRaised()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
@@ -33,7 +32,6 @@ public sealed class MonthlyCapTests
     }
 
     [Fact]
-    [Trait("takes", "long")]
     public async Task Restore_RunsAtTheCap_AndIsCounted()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
@@ -71,7 +69,6 @@ public sealed class MonthlyCapTests
     }
 
     [Fact]
-    [Trait("takes", "long")]
     public async Task Restore_OfOwnCopy_DoesNotUseUpTheCap()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);

@@ -87,7 +87,6 @@ public sealed class RelayTests
     }
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public async Task Owner_SeesRelayedTraffic_AndTheMonthlyCapStopsIt()
     {
         const int mebibytes = 4;

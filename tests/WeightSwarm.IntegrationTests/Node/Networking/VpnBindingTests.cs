@@ -38,17 +38,14 @@ public sealed class VpnBindingTests
     }
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public Task InterfaceDeleted_ResumesWithAnotherAddress() =>
         InterruptAsync("vpn", "ip link del vpn", sites => ConnectVpnAsync(sites, "10.8.0.3", "0.0.0.0/1"));
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public Task InterfaceDownButKeepingItsAddress_SendsNothing() =>
         InterruptAsync("10.8.0.2", "ip link set vpn down", ResumeVpnAsync);
 
     [NamespaceFact]
-    [Trait("takes", "long")]
     public async Task TransferInterruptedByOutage_Continues()
     {
         await using var sites = new NatSites();
