@@ -51,6 +51,7 @@ need_debian_packages() {
   local package missing=()
   is_installed dpkg-query || fail "this needs Debian or a derivative, for the packages $*"
   for package; do
+    [[ " ${missing[*]} " != *" $package "* ]] || continue
     [ "$(dpkg-query --show --showformat="\${db:Status-Status}" "$package" 2>/dev/null)" = installed ] ||
       missing+=("$package")
   done

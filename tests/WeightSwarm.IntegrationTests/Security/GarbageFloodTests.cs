@@ -12,7 +12,7 @@ namespace WeightSwarm.IntegrationTests.Security;
 /// Hostile peers of every kind flood one daemon while two honest nodes keep gossiping through it. The CPU time is only
 /// printed here; <c>tests/bench flood</c> measures it.
 /// </summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class GarbageFloodTests(ITestOutputHelper output)
 {
     private const int Seed = 20_270_401;

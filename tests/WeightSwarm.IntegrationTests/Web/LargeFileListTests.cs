@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>A list of thousands of files keeps the browser busy, so no other test runs beside it.</summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class LargeFileListTests(BrowserFixture fixture) : IClassFixture<BrowserFixture>
 {
     private const string Model = "org/model";

@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>A published site below a sub-path of a static web server, in a real browser.</summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper output)
     : IClassFixture<BrowserFixture>, IDisposable
 {

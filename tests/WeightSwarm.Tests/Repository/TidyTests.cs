@@ -21,6 +21,8 @@ public class TidyTests
     private static IEnumerable<string> OurTexts =>
         Texts.Where(path => !_notOurs.Contains(Path.GetFileName(path)) && Path.GetExtension(path) != ".golden");
 
+    private static IEnumerable<string> Sources => RepositoryFiles.Below("src", ".cs").Concat(TestSources);
+
     private static IEnumerable<string> TestSources => RepositoryFiles.Below("tests", ".cs");
 
     [Fact]
@@ -44,6 +46,32 @@ public class TidyTests
     public void Tests_DoNotLockTheFilesThatTheyDamage() => RepositoryFiles.AssertNone(
         "use SharedFile.OpenWrite, because an exclusive lock races with background readers",
         RepositoryFiles.Matches(TestSources, new Regex(@"\bFile\.OpenWrite\(")));
+
+    [Theory]
+    [InlineData("System.Text; Grpc.Core; WeightSwarm.Core; WeightSwarm.Core.Gossip; static A.B; A = B", true)]
+    [InlineData("Grpc.Core; System.Text", false)]
+    [InlineData("WeightSwarm.Node; WeightSwarm.Core", false)]
+    [InlineData("static A.B; WeightSwarm.Core", false)]
+    [InlineData("A = B; static A.B", false)]
+    public void UsingOrder_IsThatOfDotnetFormat(string directives, bool isSorted) =>
+        Assert.Equal(isSorted, UsingOrder.IsSorted(directives.Split("; ").Select(name => $"using {name};")));
+
+    [Fact]
+    public void UsingDirectives_AreSorted() => RepositoryFiles.AssertNone(
+        "sort the using directives, with System first, static ones after the others and aliases last: " +
+        "run `dotnet format WeightSwarm.sln`",
+        Sources.Where(path => !UsingOrder.IsSorted(RepositoryFiles.Lines(path))));
+
+    // The build cannot enforce IDE0003. FirstCommit is an extension property, which needs the receiver.
+    [Fact]
+    public void Members_AreNotQualifiedWithThis() => RepositoryFiles.AssertNone(
+        "remove the needless `this`, or name the extension member in this test",
+        RepositoryFiles.Matches(Sources, new Regex(@"^(?!\s*//).*\bthis\.(?!FirstCommit\b)[A-Za-z_]")));
+
+    [Fact]
+    public void SerialTests_HaveTheirTrait() => RepositoryFiles.AssertNone(
+        "tests/run selects the serial tests by their trait, so add Trait(\"runs\", SerialTests.Name)",
+        RepositoryFiles.Matches(TestSources, new Regex(@"Collection\(SerialTests\.Name\)(?!, Trait\(""runs"")")));
 
     [Fact]
     public void Scripts_AreExecutable() => RepositoryFiles.AssertNone(

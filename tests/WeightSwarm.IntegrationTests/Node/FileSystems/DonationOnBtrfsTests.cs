@@ -7,7 +7,7 @@ using WeightSwarm.Platform.Linux;
 namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 
 /// <summary>Device numbers of mounts are machine-wide, so these tests run alone.</summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class DonationOnBtrfsTests : IDisposable
 {
     private const long Mega = 1_000_000;

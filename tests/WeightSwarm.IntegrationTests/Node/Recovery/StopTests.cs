@@ -10,7 +10,7 @@ public sealed class StopTests
     [Fact]
     public Task Sigterm_StopsBusyDaemonCleanly() => AssertStopsAsync(TimeSpan.FromSeconds(25));
 
-    [Collection(SerialTests.Name)]
+    [Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
     public sealed class Timed
     {
         [Fact]

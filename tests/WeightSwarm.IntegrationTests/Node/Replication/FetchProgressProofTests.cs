@@ -5,7 +5,7 @@ namespace WeightSwarm.IntegrationTests.Node.Replication;
 /// <summary>
 /// A daemon fetches a last copy slowly, and the node that would take over challenges it for proof of progress.
 /// </summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class FetchProgressProofTests
 {
     private const string Model = "org/model";

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Node.Replication;
 
 /// <summary>The work of read-only commands, counted as the bytes that the daemon and the command allocate.</summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class LargeCatalogueTests(ITestOutputHelper output) : IDisposable
 {
     private const int Small = 200, Large = 2_000;

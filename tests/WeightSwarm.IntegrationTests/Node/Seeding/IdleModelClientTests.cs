@@ -16,7 +16,7 @@ namespace WeightSwarm.IntegrationTests.Node.Seeding;
 /// a torrent that was loaded for another. To test another version of a client, put it first in <c>PATH</c>.
 /// </summary>
 [Trait("takes", "long")]
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
 {
     private const int Holder = 0, DhtMachine = 1, FirstClient = 2;

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 
 /// <summary>Lets version 0.5 drop a commit. It is a managed build, which is too slow on a busy machine.</summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class DroppedCommitTests
 {
     private const string Model = LabUnderTest.Model;

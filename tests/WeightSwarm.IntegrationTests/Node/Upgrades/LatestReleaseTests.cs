@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 /// <summary>
 /// The mixed-version test that CI runs. Its released daemon is a managed build, which is too slow on a busy machine.
 /// </summary>
-[Collection(SerialTests.Name)]
+[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
 public sealed class LatestReleaseTests
 {
     private const string Model = "org/model", Version05 = "f7dce066";
