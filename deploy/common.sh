@@ -8,9 +8,10 @@ published=$root/out/weightswarm
 # Downloads and builds that do not depend on this checkout.
 build_cache=${XDG_CACHE_HOME:-~/.cache}/weightswarm-build
 
-# These builds skip the analysers even in CI, which runs them once, in tests/run --all.
+# deploy/try, deploy/build and tests/run share this output, so that each project is compiled once. Users run the Release
+# configuration, and simulations need half the CPU time of a debug build.
 quick_build=$root/out/try
-quick_options=(--artifacts-path "$quick_build" -p:RunAnalyzers=false)
+quick_options=(--artifacts-path "$quick_build" --configuration Release)
 
 # Messages go to stderr: stdout is for data.
 say() { printf '%s\n' "$*" >&2; }

@@ -4,6 +4,8 @@
 
 # shellcheck source=deploy/lib/debian-root.sh
 . "$root/deploy/lib/debian-root.sh"
+# shellcheck source=tests/lib/packages.sh
+. "$root/tests/lib/packages.sh"
 
 # start_machine PUBLISHED: boots one that is made of this machine's /usr and a new everything else. In the guest the
 # program lies in /opt/weightswarm; /disks/second is a disk that waits to be mounted; and the state folder has a small
@@ -16,11 +18,6 @@ start_machine() {
     mount -t tmpfs -o size=300M,mode=755 second second && mount -t tmpfs -o size=60M,mode=755 state state' \
     --bind="$machine/second:/disks/second" --bind="$machine/state:/var/lib/weightswarm" \
     --bind-ro="$1:/opt/weightswarm"
-}
-
-# provide_deb [--no-build]: prints the path of the package that tests/run has built, or builds one.
-provide_deb() {
-  if [ -n "${PACKAGE_UNDER_TEST:-}" ]; then echo "$PACKAGE_UNDER_TEST"; else "$root/deploy/build" "$@" deb; fi
 }
 
 # download_debian RELEASE NAME OPTION...: prints the folder of a minimal Debian, made with more options of mmdebstrap.

@@ -5,9 +5,8 @@
 publish() {
   rm -rf "$published"
   with_progress "Compiling WeightSwarm to native code for $architecture; the first time takes a few minutes" \
-    compile publish "$root/src/WeightSwarm" --configuration Release --output "$published" --verbosity quiet --nologo \
-    -p:Native=true "$@" >&2
-  rm -f "$published"/*.{pdb,dbg}
+    compile publish "$root/src/WeightSwarm" --output "$published" --verbosity quiet --nologo -p:Native=true "$@" >&2
+  rm -f "$published"/*.pdb
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"
 }
 

@@ -1,9 +1,24 @@
-# The stages of tests/run --long, which a release must pass. Sourced by tests/run, which has built the package.
+# The stages of tests/run --long, which a release must pass. Source it after test-builds.sh.
 # shellcheck shell=bash disable=SC2154
 
 # Stages without a function here are the script tests/packaging/STAGE.
 release_stages=(simulations daemons versions clients loaders comparison chaos defaults service packages debian readme
   container nas archive arm64 toolchain kernels source)
+
+# The workflow only reports these, because they depend on the runner's speed or on other projects' newest releases.
+# shellcheck disable=SC2034
+advisory_stages=(comparison toolchain)
+
+# The stages that run a test project, which the others need not wait for.
+declare -A stage_projects=(
+  [simulations]=WeightSwarm.Core.Tests [toolchain]=WeightSwarm.Tests [daemons]=WeightSwarm.IntegrationTests
+  [versions]=WeightSwarm.IntegrationTests [clients]=WeightSwarm.IntegrationTests
+  [comparison]=WeightSwarm.IntegrationTests
+)
+
+# Pinned, so that another project's release cannot block ours.
+client_packages=(python=3.12 huggingface_hub=1.32 'llama.cpp=9222=cpu*' 'ollama=0.24=cpu*')
+loader_packages=(python=3.13 huggingface_hub=1.32 transformers=5.9 peft=0.18 pytorch-cpu=2.14)
 
 stage_simulations() { start_simulations 'takes=long'; }
 
@@ -11,12 +26,12 @@ stage_daemons() {
   local other filter=takes=long
   for other in MixedVersionTests RealClients SimulatorComparison; do filter+="&FullyQualifiedName!~.$other."; done
   # One remedy concerns models that version 0.2 added.
-  build_releases native 7ae0314e
+  measure Releases build_releases native 7ae0314e
   run Daemons "$integration" "$filter"
 }
 
 stage_versions() {
-  build_releases native d34b1fd 7ae0314e 1a2fcbaf 7fb6795e f7dce066
+  measure Releases build_releases native d34b1fd 7ae0314e 1a2fcbaf 7fb6795e f7dce066
   run Versions "$integration" 'FullyQualifiedName~.MixedVersionTests.'
 }
 
@@ -24,7 +39,7 @@ stage_versions() {
 stage_clients() {
   if [ -z "${CLIENTS_UNDER_TEST:-}" ] && command -v micromamba >/dev/null; then
     export CLIENTS_UNDER_TEST=$root/out/clients
-    install_from_conda "$CLIENTS_UNDER_TEST" python=3.12 huggingface_hub 'llama.cpp=*=cpu*' 'ollama=*=cpu*' ||
+    install_from_conda "$CLIENTS_UNDER_TEST" "${client_packages[@]}" ||
       { record_failure "micromamba could not install hf, llama.cpp and Ollama"; return; }
   fi
   run Clients "$integration" 'FullyQualifiedName~.RealClients.'
@@ -33,7 +48,7 @@ stage_clients() {
 # PyTorch has its own prefix, so that its libraries do not constrain the versions of the other clients.
 stage_loaders() {
   local prefix=${LOADERS_UNDER_TEST:-$root/out/loaders}
-  [ -n "${LOADERS_UNDER_TEST:-}" ] || install_from_conda "$prefix" transformers peft pytorch-cpu ||
+  [ -n "${LOADERS_UNDER_TEST:-}" ] || install_from_conda "$prefix" "${loader_packages[@]}" ||
     { record_failure "micromamba could not install transformers and peft"; return; }
   run_script loaders --program "$PROGRAM_UNDER_TEST" --python "$prefix/bin/python"
 }
@@ -49,13 +64,15 @@ stage_arm64() { run_script packaging/arm64 --only-arm64; }
 
 # run_release_check [STAGE...]: runs those stages, or all. A failed stage does not stop the others.
 run_release_check() {
-  local stage
+  local stage projects
   [ $# -gt 0 ] || set -- "${release_stages[@]}"
   for stage; do
     printf '%s\n' "${release_stages[@]}" | grep --fixed-strings --line-regexp -- "$stage" >/dev/null ||
       fail "there is no stage '$stage': choose from ${release_stages[*]}"
   done
-  prepare_packaged "$unit" "$integration"
+  mapfile -t projects < <(for stage; do echo "${stage_projects[$stage]:-}"; done | sort --unique | grep .)
+  install_tools
+  prepare_packaged "${projects[@]}"
   for stage in "${release_stages[@]}"; do
     [[ " $* " == *" $stage "* ]] || continue
     if declare -F "stage_$stage" >/dev/null; then "stage_$stage"; else run_script "packaging/$stage" --no-build; fi

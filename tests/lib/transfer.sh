@@ -2,6 +2,9 @@
 # Source it after deploy/common.sh. A node is a function that runs a shell command where `weightswarm` is that node's.
 # shellcheck shell=bash disable=SC2154
 
+# shellcheck source=tests/lib/packages.sh
+. "$root/tests/lib/packages.sh"
+
 started=$SECONDS peer_process='' namespaces=()
 step() { say "$((SECONDS - started)) s: $*"; }
 
@@ -16,15 +19,26 @@ prepare_test() {
   scratch=$(mktemp --directory /var/tmp/weightswarm-transfer.XXXXXX)
 }
 
+# provide_sysroot ARCHITECTURE: prints the folder with the glibc that the archive is built for.
+provide_sysroot() (
+  # shellcheck source=/dev/null
+  . "$root/deploy/lib/toolchain.sh"
+  need_micromamba "a test with glibc $oldest_glibc"
+  select_target "$1"
+  select_toolchain
+  echo "$sysroot"
+)
+
 # use_oldest_glibc ROOT ARCHITECTURE: replaces the glibc of a Debian 11 with the one that the archive is built for,
 # which is that of RHEL 8.
 use_oldest_glibc() {
+  local sysroot
+  sysroot=$(provide_sysroot "$2")
   # Its loader searches only /lib64 and /usr/lib64.
   mkdir -p "$1/lib64"
   cp --archive --remove-destination "$1"/{lib,usr/lib}/*-linux-gnu/lib*.so* "$1/lib64/"
   rm --recursive "$1"/lib/*-linux-gnu "$1"/lib64/*-2.31.so
-  cp --dereference --remove-destination \
-    "$build_cache/toolchain-$2"/*-conda-linux-gnu/sysroot/lib64/{ld-*,lib*}.so.[0-9] "$1/lib64/"
+  cp --dereference --remove-destination "$sysroot"/lib64/{ld-*,lib*}.so.[0-9] "$1/lib64/"
   cp --remove-destination "$1"/lib64/ld-linux* "$1/lib/"
 }
 
