@@ -1,16 +1,13 @@
 name: CI
 on:
   push:
-    branches: ["**"]
+    branches: [main]
   pull_request:
+  workflow_call:
 permissions:
   contents: read
 jobs:
   test:
-    strategy:
-      fail-fast: false
-      matrix:
-        job: [style, quick, packaged]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -18,26 +15,22 @@ jobs:
       # The tests create namespaces and mount disks.
       options: --privileged --init --volume /dev:/dev
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
-          # The mixed-version test builds a release from the history.
+          # The mixed-version tests build releases from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
-        with:
-          dotnet-version: 10.0.x
-      - uses: mamba-org/setup-micromamba@v2
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - if: matrix.job == 'packaged'
-        uses: actions/cache@v4
+      - uses: ./.github/actions/prepare
+      - uses: actions/cache@v5
         with:
           # The toolchain, the engine and the released programs.
           path: ~/.cache/weightswarm-build
           key: build-${{ hashFiles('deploy/engine/**', 'deploy/lib/**', 'tests/run') }}
-      - run: bash .ci/run ${{ matrix.job }}
-      - if: always()
-        uses: actions/upload-artifact@v4
+      - run: bash .ci/run
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
         with:
-          name: test-results-${{ matrix.job }}
+          name: test-results
           path: out/test-results
           if-no-files-found: ignore
+          overwrite: true

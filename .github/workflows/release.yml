@@ -1,45 +1,97 @@
+# A tag drafts a release. A manual run rehearses one: it does everything else, and shows the release notes.
 name: Release
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 permissions:
   contents: read
 jobs:
   build:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 90
     container:
       image: buildpack-deps:bookworm
-      # podman builds the images, and the tests create namespaces and mount disks.
+      # podman builds the images.
       options: --privileged --init --volume /dev:/dev
+    outputs:
+      stages: ${{ steps.list.outputs.stages }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
+          # A version's file names depend on its tag.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
-        with:
-          dotnet-version: 10.0.x
-      - uses: mamba-org/setup-micromamba@v2
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
-      - run: ./deploy/build release
-      - run: bash .ci/run
-      - run: ./tests/run --long
-      - uses: actions/upload-artifact@v4
+      - uses: ./.github/actions/prepare
+      - run: .ci/release build "$TAG"
+        env:
+          TAG: ${{ github.ref_type == 'tag' && github.ref_name || '' }}
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: out/release
-  draft:
+          if-no-files-found: error
+          overwrite: true
+      - id: list
+        run: |
+          stages=$(.ci/release stages)
+          echo "stages=$stages" >>"$GITHUB_OUTPUT"
+  ci:
+    uses: ./.github/workflows/ci.yml
+  check:
+    name: check (${{ matrix.stage }})
     needs: build
+    strategy:
+      fail-fast: false
+      matrix: ${{ fromJSON(needs.build.outputs.stages) }}
+    continue-on-error: ${{ matrix.advisory }}
     runs-on: ubuntu-24.04
-    permissions:
-      contents: write
+    timeout-minutes: 120
+    container:
+      image: buildpack-deps:bookworm
+      # The tests create namespaces and mount disks.
+      options: --privileged --init --volume /dev:/dev
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+        with:
+          # The mixed-version tests build releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      - uses: actions/download-artifact@v8
         with:
           name: release
-      - run: gh release create "$GITHUB_REF_NAME" --draft --notes "See docs/CHANGELOG.md." ./*
+          path: out/release
+      - run: .ci/release check "$STAGE"
+        # A step's timeout is a failure, which an advisory stage may have. A job's timeout cancels the job.
+        timeout-minutes: 100
         env:
-          GH_REPO: ${{ github.repository }}
+          STAGE: ${{ matrix.stage }}
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: test-results-${{ matrix.stage }}
+          path: out/test-results
+          if-no-files-found: ignore
+          overwrite: true
+  draft:
+    needs: [ci, check]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    env:
+      REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v8
+        with:
+          name: release
+          path: out/release
+      - run: .ci/release notes "$REPOSITORY" >>"$GITHUB_STEP_SUMMARY"
+      - if: github.event_name == 'push'
+        run: .ci/release draft "$REPOSITORY"
+        env:
           GH_TOKEN: ${{ github.token }}
