@@ -69,7 +69,7 @@ install_program() {
   write_docs "$1/usr/share/doc/weightswarm"
   # In the repository's layout, so that the manual's links work.
   (cd "$root" && cp --recursive --parents --no-preserve=mode README.md docs deploy/{compose.yaml,alerts.yml} \
-    protos/json.md "$1/usr/share/doc/weightswarm/")
+    protos/json.md tests/README.md "$1/usr/share/doc/weightswarm/")
 }
 
 make_deb() {
