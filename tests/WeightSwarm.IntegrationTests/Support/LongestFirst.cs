@@ -1,20 +1,17 @@
-using WeightSwarm.IntegrationTests.Cli;
 using WeightSwarm.IntegrationTests.Cli.Golden;
+using WeightSwarm.IntegrationTests.Cli.Remedies;
+using WeightSwarm.IntegrationTests.Control.Names;
+using WeightSwarm.IntegrationTests.Export.Gateway;
 using WeightSwarm.IntegrationTests.Import.Anywhere;
-using WeightSwarm.IntegrationTests.Import.Folders;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Node.Bandwidth;
-using WeightSwarm.IntegrationTests.Node.Catalogue;
-using WeightSwarm.IntegrationTests.Node.Clocks;
 using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Node.FileSystems;
 using WeightSwarm.IntegrationTests.Node.Membership;
 using WeightSwarm.IntegrationTests.Node.Networking;
-using WeightSwarm.IntegrationTests.Node.Notifications;
 using WeightSwarm.IntegrationTests.Node.Origins;
 using WeightSwarm.IntegrationTests.Node.Recovery;
 using WeightSwarm.IntegrationTests.Node.Replication;
-using WeightSwarm.IntegrationTests.Node.Seeding;
 using WeightSwarm.IntegrationTests.Node.Storage;
 using WeightSwarm.IntegrationTests.SimulatorComparison;
 using WeightSwarm.IntegrationTests.Web;
@@ -27,23 +24,22 @@ namespace WeightSwarm.IntegrationTests.Support;
 
 /// <summary>
 /// Starts the slowest test classes first, because a class runs serially and would otherwise be left running alone at
-/// the end. Classes that mostly wait are interleaved with CPU-heavy ones.
+/// the end. The durations are in out/test-results/Integration.trx.
 /// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] _slowClasses =
     [
-        typeof(ScatteredCommitTests), typeof(LyingHolderTests),
-        typeof(IdleNetworkTests), typeof(SliceReleaseTests), typeof(SelfRepairTests), typeof(OriginRequestFaultTests),
-        typeof(FriendsBehindNatTests), typeof(TimedHashTests), typeof(ScenarioTests),
-        typeof(TrackerlessDownloadTests), typeof(ThirtyYearsTests), typeof(WrongClockTests),
-        typeof(FaultyDiskTests), typeof(DeduplicationTests), typeof(HubMisbehaviourTests),
-        typeof(DoctorTests), typeof(NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
-        typeof(HangingVolumeTests), typeof(BandwidthLimiterTests), typeof(PagesTests),
-        typeof(OriginTests), typeof(CurationTests), typeof(UnavailableVolumeTests), typeof(CrashTests),
-        typeof(BadLinkTests), typeof(FullVolumeTests), typeof(OriginMonitorTests),
-        typeof(InPlaceChangeTests), typeof(GoldenTests),
-        typeof(AddExistingModelTests), typeof(CloneTests), typeof(AddFromHubTests), typeof(SliceTests),
+        typeof(DeduplicationTests), typeof(SliceReleaseTests), typeof(ScatteredCommitTests), typeof(RelayTests),
+        typeof(GoldenTests), typeof(FollowRemedyTests), typeof(CommandNameTests), typeof(OriginTests),
+        typeof(NodeBackupTests), typeof(IdleNetworkTests), typeof(DhtLimitTests), typeof(LastCopyTests),
+        typeof(LyingHolderTests), typeof(DiskReplacementTests), typeof(GatewayTests), typeof(SourceChoiceTests),
+        typeof(VpnBindingTests), typeof(OriginRequestFaultTests), typeof(AdoptedProofTests), typeof(PagesTests),
+        typeof(AddTorrentTests), typeof(HeadlessNodeTests), typeof(FollowRuleTests), typeof(VanishedModelTests),
+        typeof(FollowOutcomeTests), typeof(FaultyDiskTests), typeof(CommitRemedyTests), typeof(BandwidthLimiterTests),
+        typeof(StrangerTests), typeof(MirrorTests), typeof(CrashTests), typeof(ScenarioTests),
+        typeof(FollowIntakeTests), typeof(ControlPanelTests), typeof(HubMisbehaviourTests),
+        typeof(FriendsBehindNatTests), typeof(VisitorTests),
     ];
 
     /// <inheritdoc/>
