@@ -80,6 +80,23 @@ public sealed class LastCommitTests
         Assert.Equal(CommitFixture.Hash(2), last.Attachment!.ManifestHash);
     }
 
+    [Fact]
+    public void GuardsCommit_OtherHolderIsDraining_IsTrue()
+    {
+        var view = FiveHolders().Node(2, draining: true).SeenBy(1).WithCommits("12 12 1 1 1");
+
+        Assert.True(view.GuardsCommit(view.Models[0], 0));
+    }
+
+    [Fact]
+    public void GuardsCommit_OtherHolderKeepsOnlyAnotherSlice_IsTrue()
+    {
+        var view = new SwarmFixture().With(Model(0, 2)).Nodes(1, 2).Holds(1, 0, 1).Holds(2, 1).SeenBy(1)
+            .WithCommits("12 12");
+
+        Assert.Equal((true, false), (view.GuardsCommit(view.Models[0], 0), view.GuardsCommit(view.Models[0], 1)));
+    }
+
     private static SwarmFixture FiveHolders() => new SwarmFixture().WithCopies(2).With(Model(0, 1)).Nodes(1, 5)
         .Holds(1, 0).Holds(2, 0).Holds(3, 0).Holds(4, 0).Holds(5, 0);
 

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.Tests.Core.Gossip;
 using WeightSwarm.Tests.Core.Protocol.Records;
@@ -80,6 +82,32 @@ public sealed class ReleaseAbsenceTests : ReleaseTestBase
         var outputs = Advance(Timings.ReleaseStepMs + Timings.PlanMs + Timings.ReleaseWaitMs + 500);
 
         Assert.Equal(4, Answer(outputs, StorageChallengeOutcome.Proven).OfType<CoreOutput.TrashSliceRequest>().Count());
+    }
+
+    [Fact]
+    public void Drain_Waits_WhileMostMonitorsAreOnlineButUnreachable()
+    {
+        Start(2, 3);
+        Bench.Frame(Peers[2], CoreRig.Push(
+            [.. Enumerable.Range(4, 5).Select(peer => Bench.NodeRecord(peer, 1, CoreRig.GetPeerAddress(peer)))]));
+        Demand();
+
+        Advance(Timings.PlanMs);
+
+        Assert.Equal(
+            Enumerable.Repeat("this node can reach fewer than half of the nodes that monitor it", 4),
+            Bench.Core.Releases.Select(release => release.StatusText));
+    }
+
+    [Fact]
+    public void Trim_WaitThatStartedInTheFuture_StartsNow()
+    {
+        var since = ImmutableSortedDictionary<int, long>.Empty.Add(0, 9_000);
+        var timers = new SurplusTimers(new CoreOutbox(), [KeyValuePair.Create(Model, since)]);
+
+        timers.Update([(Model, 0)], unixMs: 5_000);
+
+        Assert.Equal(5_000, timers.GetSinceMs(Model, 0));
     }
 
     /// <summary>Disconnects peers, has the others report them down, and lets twelve seconds pass.</summary>

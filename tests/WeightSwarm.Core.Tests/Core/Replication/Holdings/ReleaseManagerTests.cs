@@ -225,20 +225,23 @@ public sealed class ReleaseManagerTests : ReleaseTestBase
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Shrink_SparesAPinnedModel_UnlessADeadlineWouldDeleteAnOnlyCopy(bool hasDeadline)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Shrink_SparesAPinnedModel_UnlessAnOnlyCopyIsAtStake(bool hasDeadline, bool acceptsOneCopy)
     {
         var unique = PublishOtherModel().ModelId;
         Bench.Handle(new CoreInput.HeldSlicesReported(unique, SliceSet.All(4), InPlace: false));
         Bench.Handle(new CoreInput.PinsChanged([Model]));
         Start(2, 3);
 
-        Bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([new FreeUpSpaceRequest(
+        var demand = new FreeUpSpaceRequest(
             "/donation", ReleaseReason.Shrink, Entry.Bytes, hasDeadline ? Bench.Now.UnixMs + 60_000 : null,
-            new[] { Model, unique }.ToImmutableSortedDictionary(model => model, _ => SliceSet.All(4)))]));
+            new[] { Model, unique }.ToImmutableSortedDictionary(model => model, _ => SliceSet.All(4)));
+        Bench.Handle(new CoreInput.FreeUpSpaceRequestsChanged([demand with { AcceptsOneCopy = acceptsOneCopy }]));
         Advance(2 * Timings.PlanMs);
 
-        Assert.Equal(Enumerable.Repeat(hasDeadline ? Model : unique, 4), Bench.Core.Releases.Select(r => r.Model));
+        var expected = hasDeadline || acceptsOneCopy ? Model : unique;
+        Assert.Equal(Enumerable.Repeat(expected, 4), Bench.Core.Releases.Select(r => r.Model));
     }
 }

@@ -152,6 +152,32 @@ public sealed class ReleaseProcedureTests
     }
 
     [Fact]
+    public void Announced_OtherReleasesAreCollecting_ChallengesNobody() =>
+        Assert.Equal(ReleaseAction.None, Decide(Announced(Facts(3)), Facts(3) with { MayChallenge = false }).Action);
+
+    [Fact]
+    public void Announced_ManyHolders_ChallengesOnlyTheMaximum() =>
+        Assert.Equal(ReleaseProcedure.MaxChallenged, Collecting(Facts(70)).Challenged.Count);
+
+    [Fact]
+    public void Announced_IntentThatWasKnownAtTheAnnouncement_StaysExcluded()
+    {
+        var release = Announced(Facts(4, Ticket(2, -1)));
+        Assert.Equal([3, 4, 5], Decide(release, Facts(4)).Attempt.Challenged.Select(GetNodeNumber));
+    }
+
+    [Fact]
+    public void Announced_OnlyHolderOfACommitIsSlowAndBusy_WaitsForIt()
+    {
+        var slow = SwarmFixture.Id(5);
+        var facts = Facts(4) with { SlowHolders = [slow], BusyHolders = [slow] };
+        var commit = new CommitGroup([CommitFixture.Commit(1, 0)], IsMain: true, Confirmed: [slow], Unknown: []);
+
+        Assert.Equal(ReleaseAction.Challenge, Decide(Announced(facts), facts).Action);
+        Assert.Equal(ReleaseAction.None, Decide(Announced(facts), facts with { Commits = [commit] }).Action);
+    }
+
+    [Fact]
     public void Announced_HalfOfTheNeighboursRemain_Continues() => Assert.Equal(ReleaseAction.None,
         _rule.Advance(Announced(Facts(3)), Facts(3) with { Neighbours = 3 }, _start.Plus(1000)).Action);
 
@@ -204,6 +230,31 @@ public sealed class ReleaseProcedureTests
         var release = WithProofs(Collecting(facts), 2, 3);
         Assert.Equal(ReleaseAction.None, Decide(release, facts, _timings.ProofValidityMs - 1).Action);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts, _timings.ProofValidityMs).Action);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Collecting_TimedOut_BacksOffUnlessAFullProofIsRunning(bool isRunning)
+    {
+        var facts = Facts(3) with { IsFullProofRunning = isRunning };
+        var release = Decide(Collecting(facts), facts, _timings.ProofValidityMs).Attempt;
+        Assert.Equal(isRunning, release.DueMs < _start.MonotonicMs + _timings.ReleaseBackoffMs);
+    }
+
+    [Fact]
+    public void Collecting_NoLongerWanted_WithdrawsTheIntent() =>
+        Assert.Equal(ReleaseAction.Withdraw, Decide(Collecting(Facts(3)), Facts(3) with { Wanted = false }).Action);
+
+    [Fact]
+    public void Collecting_HolderStopsCountingAfterItsProof_Withdraws()
+    {
+        var facts = Facts(3);
+        var release = WithProofs(Collecting(facts), 2, 3, 4);
+        facts = facts with { Holders = facts.Holders.SetItem(0, facts.Holders[0] with { Counts = false }) };
+
+        Assert.Equal(2, ReleaseProcedure.CountSeen(facts));
+        Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts).Action);
     }
 
     [Fact]
@@ -282,6 +333,8 @@ public sealed class ReleaseProcedureTests
         Assert.Same(
             announced, ReleaseProcedure.RecordProof(
                 announced, SwarmFixture.Id(2), StorageChallengeOutcome.Proven, 0));
+        var withdrawn = Decide(release, Facts(3), _timings.ProofValidityMs).Attempt;
+        Assert.Same(withdrawn, WithProofs(withdrawn, 2));
     }
 
     [Fact]
@@ -289,7 +342,7 @@ public sealed class ReleaseProcedureTests
     {
         var withdrawn = Decide(WithProofs(Collecting(Facts(3)), 2, 3), Facts(3), _timings.ProofValidityMs).Attempt;
         var due = _start.Plus(withdrawn.DueMs - _start.MonotonicMs);
-        Assert.Equal(ReleaseAction.None, _rule.Advance(withdrawn, Facts(3), due.Plus(-1)).Action);
+        Assert.Equal(new ReleaseStep(withdrawn, ReleaseAction.None), _rule.Advance(withdrawn, Facts(3), due.Plus(-1)));
         var (again, action) = _rule.Advance(withdrawn, Facts(3), due);
         Assert.Equal((ReleaseAction.Announce, due.UnixMs), (action, again.Ticket.IssuedMs));
         Assert.Empty(again.Proofs);

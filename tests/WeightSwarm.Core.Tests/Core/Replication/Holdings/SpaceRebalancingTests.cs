@@ -103,4 +103,18 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
 
         Assert.Empty(AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>());
     }
+
+    [Fact]
+    public void Rebalancing_IsSwitchedOffAfterTheFirstRelease_ReleasesNoMore()
+    {
+        var added = StartFullNetwork();
+        var outputs = AdvanceAnswering(request => request.Model == added.ModelId || request.Slice == 0);
+        Assert.Single(outputs.OfType<CoreOutput.TrashSliceRequest>());
+
+        Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(
+            TestRecords.Founder, seq: 3, Bench.Core.Charter!.Policy with { RebalancesWhenFull = false })));
+        Advance(Timings.PlanMs);
+
+        Assert.Empty(AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>());
+    }
 }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -31,5 +32,36 @@ public sealed class OtherHolderLookupTests
     {
         Assert.Equal(1, CountLastCopies(CreateSwarm().Holds(2, 0, 1).Holds(3, 0).SeenBy(1), others: 1));
         Assert.Equal(0, CountLastCopies(CreateSwarm().Holds(2, 0, 1).Holds(3, 0, 1).SeenBy(1), others: 1));
+    }
+
+    [Fact]
+    public void LastCopy_IsNotRelievedByABlockedNode() => Assert.Equal(1, CountLastCopies(
+        CreateSwarm().Holds(2, 0, 1).SeenBy(1).WithNode(2, node => node with { Standing = MemberStanding.Blocked })));
+
+    [Fact]
+    public void LastOnlineCopy_IsNotRelievedByTrash_OrByWeightsWithoutTheCommit()
+    {
+        var held = new Dictionary<Hash256, SliceSet> { [SwarmFixture.Model(0, 3).ModelId] = SliceSet.All(2) };
+        var replicated = CreateSwarm().Holds(2, 0, 1).SeenBy(1);
+
+        Assert.Equal(0, replicated.WithCommits("12 12").CountLastOnlineCopies(held));
+        Assert.Equal(1, replicated.WithCommits("12 1").CountLastOnlineCopies(held));
+        Assert.Equal(1, CreateSwarm().Trashes(2, 0, 1).SeenBy(1).CountLastOnlineCopies(held));
+    }
+
+    [Fact]
+    public void Availability_IsStaying_OnlyIfTheNodeHasTheSliceAndKeepsIt()
+    {
+        Assert.Equal(ReplicaAvailability.Staying, Rate(CreateSwarm().Holds(2, 0)));
+        Assert.Equal(ReplicaAvailability.Readable, Rate(CreateSwarm().Node(2, draining: true).Holds(2, 0)));
+        Assert.Equal(ReplicaAvailability.Readable, Rate(CreateSwarm().Holding(2, [0], releasing: [0])));
+        Assert.Equal(ReplicaAvailability.Fetchable, Rate(CreateSwarm().Trashes(2, 0)));
+        Assert.Equal(ReplicaAvailability.None, Rate(CreateSwarm().Holds(2, 1)));
+
+        static ReplicaAvailability Rate(SwarmFixture swarm)
+        {
+            var view = swarm.SeenBy(1);
+            return view.GetAvailability(view.Models[0].Entry.ModelId, view.Models[0].Holders[1], slice: 0);
+        }
     }
 }
