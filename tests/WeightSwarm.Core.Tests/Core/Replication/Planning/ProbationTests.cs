@@ -69,6 +69,27 @@ public sealed class ProbationTests
     }
 
     [Fact]
+    public void Count_ClaimsByEstablishedNodes_DoNotRaiseTheLimit()
+    {
+        var swarm = FiveCopySwarm();
+        for (var i = 0; i < 4; i++) swarm.Node(1 + i).Claims(1 + i, 0, score: 1);
+        for (var i = 0; i < 4; i++) swarm.OnProbation(1000 + i).Claims(1000 + i, 0, score: 2);
+        Assert.Equal(5, CountCopies(swarm).Claims);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Count_EstablishedCopyIsBrieflyAway_DoesNotRaiseTheLimit(bool isVolume)
+    {
+        var swarm = FiveCopySwarm().Nodes(1, 3, free: 0).Holds(1, 0).Holds(2, 0);
+        if (isVolume) swarm.HoldsAway(3, awayMs: 1, 0);
+        else swarm.Node(3, absentMs: 12_000).Holds(3, 0);
+        for (var i = 0; i < 9; i++) swarm.OnProbation(1000 + i).Holds(1000 + i, 0);
+        Assert.Equal(5, CountCopies(swarm).Durable);
+    }
+
+    [Fact]
     public void Explain_CopyOverTheProbationLimit_StatesTheLimit()
     {
         var swarm = FiveCopySwarm();

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using static WeightSwarm.Tests.Core.Replication.Planning.CommitFixture;
@@ -77,12 +78,68 @@ public sealed class CommitHealthTests
     [InlineData("1 1", true)]
     [InlineData("old old", true)]
     [InlineData("12 1", false)]
-    public void NodeWithoutWeights_ReportsOnlyWhatNoHolderConfirms(string reports, bool isNeeded)
-    {
-        var view = TwoHolders().SeenBy(3).WithCommits(reports);
+    public void NodeWithoutWeights_ReportsOnlyWhatNoHolderConfirms(string reports, bool isNeeded) =>
+        Assert.Equal(isNeeded, HasNeededSpare(TwoHolders().SeenBy(3).WithCommits(reports)));
 
-        Assert.Equal(isNeeded, view.HasNeededSpare(view.Models[0], new HashSet<Hash256> { Hash(2) }, SwarmFixture.Now));
+    [Theory]
+    [InlineData("1 1 12 12", true)]
+    [InlineData("1 1 12 12 12", false)]
+    public void NodeWithoutWeights_ReportsOnlyIfFewerThanThreeOthersDo(string reports, bool isNeeded) =>
+        Assert.Equal(isNeeded, HasNeededSpare(TwoHolders().Nodes(4, 6).SeenBy(6).WithCommits(reports)));
+
+    [Fact]
+    public void NodeWithoutWeights_ReportsWhatOnlyALongOfflineHolderConfirms() =>
+        Assert.True(HasNeededSpare(TwoHolders().Node(1, 73 * HourMs).SeenBy(3).WithCommits("12 1")));
+
+    [Fact]
+    public void ConfirmingHolder_ThatIsLeavingOrLacksItsVolume_DoesNotMakeACommitSafe()
+    {
+        Assert.Equal(ModelLossRisk.Safe, GetRisk(TwoHolders().Holds(3, 0)));
+        Assert.Equal(ModelLossRisk.Critical, GetRisk(TwoHolders().Holding(3, [0], releasing: [0])));
+        Assert.Equal(ModelLossRisk.Critical, GetRisk(TwoHolders().HoldsAway(3, awayMs: 1, 0)));
+
+        static ModelLossRisk GetRisk(SwarmFixture swarm) => Rate(swarm.SeenBy(1).WithCommits("12 1 12")).Risk;
     }
+
+    [Fact]
+    public void ConfirmingHolder_WithoutAnySlice_IsNoCopy()
+    {
+        var view = TwoHolders().HoldsAway(3, awayMs: 1, slices: []).SeenBy(1).WithCommits("12 1 12");
+
+        Assert.Equal(1, Assert.Single(Rate(view).Commits).Counted);
+    }
+
+    [Fact]
+    public void SafeCommit_DoesNotHideWeightsAtRisk()
+    {
+        var view = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 2)).Nodes(1, 3)
+            .Holds(1, 0, 1).Holds(2, 0).Holds(3, 0).SeenBy(1).WithCommits("12 12 1");
+        var main = view.Models[0].Entry.ListCommits().Last();
+        var named = Assert.Single(
+            ModelHealthReport.Enumerate(PeerReachability.FromView(view, SwarmFixture.Now), [main]));
+
+        Assert.Equal(ModelLossRisk.Safe, Assert.Single(named.Commits).Risk);
+        Assert.Equal((ModelLossRisk.Critical, ModelLossRisk.Critical), (Rate(view).Risk, named.Risk));
+    }
+
+    [Theory]
+    [InlineData("1 1 12", 1_000)]
+    [InlineData("1 1 1", -100 * HourMs)]
+    public void RecentOrFutureDate_DoesNotHideALostCommit(string reports, long ageMs) => Assert.Equal(
+        ModelLossRisk.Lost, Rate(TwoHolders().Node(3, 73 * HourMs).SeenBy(1).WithCommits(reports, ageMs)).Risk);
+
+    [Theory]
+    [InlineData(false, ModelLossRisk.Critical)]
+    [InlineData(true, ModelLossRisk.Lost)]
+    public void SilentOlderNode_MayHaveTheCommit_UnlessItPredatesAttachments(bool predates, ModelLossRisk risk)
+    {
+        var view = TwoHolders().SeenBy(1).WithCommits("1 1 old");
+
+        Assert.Equal(risk, Rate(view.WithNode(3, node => node with { IsBeforeVersion05 = predates })).Risk);
+    }
+
+    private static bool HasNeededSpare(SwarmView view) =>
+        view.HasNeededSpare(view.Models[0], new HashSet<Hash256> { Hash(2) }, SwarmFixture.Now);
 
     private static SwarmFixture TwoHolders() => new SwarmFixture().WithCopies(2, timings: TimingProfile.Real)
         .With(SwarmFixture.Model(0, 1)).Nodes(1, 3).Holds(1, 0).Holds(2, 0);

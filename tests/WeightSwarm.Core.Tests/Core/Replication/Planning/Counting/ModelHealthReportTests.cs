@@ -24,7 +24,9 @@ public sealed class ModelHealthReportTests
         var swarm = new SwarmFixture().WithCopies(target).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 9);
         for (var node = 1; node <= copies; node++) swarm.Holds(node, 0);
 
-        Assert.Equal(risk, ModelHealthReport.FromView(swarm.SeenBy(1), SwarmFixture.Now).Models[0].Risk);
+        var view = swarm.SeenBy(1);
+        var tally = new SliceReplicaCounter(view, SwarmFixture.Now).TallySlice(view.Models[0], 0);
+        Assert.Equal((risk, risk), (ModelHealthReport.GetRisk(tally), Rate(swarm).Risk));
     }
 
     [Theory]
@@ -88,4 +90,48 @@ public sealed class ModelHealthReportTests
 
         Assert.Equal(1, ModelHealthReport.FromView(view, SwarmFixture.Now).Models[0].Whole);
     }
+
+    [Fact]
+    public void WholeCopies_NeverExceedTheCountedOnes()
+    {
+        var health = Rate(TwoSlices().WithCopies(2, FailureDomainRule.Subnet)
+            .Node(1, site: "home", op: "acme").Node(2, site: "home").Node(3, op: "acme")
+            .Holds(1, 0).Holds(2, 0, 1).Holds(3, 0, 1));
+        Assert.Equal((1, 1), (health.Counted, health.Whole));
+    }
+
+    [Fact]
+    public void FromView_TargetIsMetOnlyWithALeavingCopy_IsNotSafe()
+    {
+        var health = Rate(
+            TwoSlices().WithCopies(3).Node(3, draining: true).Holds(1, 0, 1).Holds(2, 0, 1).Holds(3, 0, 1));
+        Assert.Equal((ModelLossRisk.Thin, 2, 2), (health.Risk, health.SlicesBelowTarget, health.Expected));
+    }
+
+    [Fact]
+    public void FromView_SafeLastSlice_DoesNotHideAnEarlierOne()
+    {
+        Assert.Equal(ModelLossRisk.Lost, Rate(TwoSlices().Holds(1, 1).Holds(2, 1)).Risk);
+        Assert.Equal(
+            ModelLossRisk.Critical,
+            Rate(TwoSlices().Node(2, absentMs: 12_000).Holds(1, 0, 1).Holds(2, 0).Holds(3, 1)).Risk);
+    }
+
+    [Fact]
+    public void Compute_SecondCopyOfAnEarlierSliceHasNoPath_IsUnreachable()
+    {
+        var view = TwoSlices().BehindNat(usesRelays: false, 1, 2).Holds(1, 0, 1).Holds(2, 0).Holds(3, 1).SeenBy(1);
+        var reach = new PeerReachability(view, new NodeConnectivity(view, [], [SwarmFixture.Id(3)]), SwarmFixture.Now);
+        Assert.Equal(ModelLossRisk.Unreachable, ModelHealthReport.Compute(reach).Models[0].Risk);
+    }
+
+    [Fact]
+    public void FromView_ModelWithoutSlices_IsLost() =>
+        Assert.Equal(ModelLossRisk.Lost, Rate(new SwarmFixture().With(SwarmFixture.Model(0, slices: 0)).Node(1)).Risk);
+
+    private static SwarmFixture TwoSlices() =>
+        new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 3);
+
+    private static ModelHealth Rate(SwarmFixture swarm) =>
+        ModelHealthReport.FromView(swarm.SeenBy(1), SwarmFixture.Now).Models[0];
 }

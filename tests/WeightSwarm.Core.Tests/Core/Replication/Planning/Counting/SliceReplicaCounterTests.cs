@@ -275,4 +275,12 @@ public sealed class SliceReplicaCounterTests
         for (var node = 1; node <= copies; node++) swarm.Node(node).Holds(node, 0);
         Assert.Equal((0, RepairUrgency.None), (Explain(swarm).Need, Explain(swarm).Urgency));
     }
+
+    [Fact]
+    public void Count_SeveralModelsWithOneCounter_CountsEachModelsHolders()
+    {
+        var view = OneModel().With(SwarmFixture.Model(1, 1)).Node(1).Holds(1, 0).SeenBy(1);
+        var counter = new SliceReplicaCounter(view, SwarmFixture.Now);
+        Assert.Equal([1, 0], view.Models.Select(model => counter.Count(model, 0).Durable));
+    }
 }
