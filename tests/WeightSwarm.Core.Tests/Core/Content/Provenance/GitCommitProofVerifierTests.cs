@@ -122,6 +122,19 @@ public sealed class GitCommitProofVerifierTests
     }
 
     [Fact]
+    public void Verify_EmptyFileWhereTheCommitHasContent_IsRejected()
+    {
+        var repository = new TestRepository().AddFile("config.json", "{}");
+        var (proof, revision) = (repository.BuildProof(), repository.Revision);
+        AssertRejected(
+            repository.SetModelFile("config.json", Hash256.Compute([]), 0), proof, revision,
+            "'config.json' differs from the file in the commit");
+    }
+
+    [Fact]
+    public void GetCommitId_RevisionThatIsNoHash_IsNull() => Assert.Null(GitCommitProofVerifier.GetCommitId("v1+0a1b"));
+
+    [Fact]
     public void Proof_RoundTrips_AndCorruptionNeverThrows()
     {
         var repository = new TestRepository().AddFile("a/config.json", "{}").AddLfsFile("model.bin", 8 * Gigabyte);

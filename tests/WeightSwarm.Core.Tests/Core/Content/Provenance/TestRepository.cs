@@ -61,7 +61,7 @@ internal sealed class TestRepository
                 Path = file.Path,
                 Bytes = (ulong)file.Bytes,
                 Sha256 = ByteString.CopyFrom(file.Sha256.ToArray()),
-                PiecesRoot = ByteString.CopyFrom(file.PiecesRoot.ToArray()),
+                PiecesRoot = file.Bytes == 0 ? ByteString.Empty : ByteString.CopyFrom(file.PiecesRoot.ToArray()),
             }));
         return WeightSwarm.Core.Content.Models.Manifest.Parse(message.ToByteArray()).Manifest!;
     }

@@ -106,6 +106,20 @@ public sealed class PossessionChallengeAnswerTests
         Assert.Equal(StorageChallengeOutcome.Failed, Check(answer, Challenge()).Outcome);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Hash256.Size)]
+    public void Check_CorrectUnclesWithTrailingBytes_FailsByTheirNumber(int trailing)
+    {
+        var answer = Answer(Challenge());
+        answer.Proofs[0].Uncles = ByteString.CopyFrom([.. answer.Proofs[0].Uncles, .. new byte[trailing]]);
+        Assert.Contains("hashes in its proof", Check(answer, Challenge()).Fault, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Check_LargestTicket_DoesNotOverflow() =>
+        Assert.Equal(1L << 53, Check(Answer(Challenge(), ticketMs: -1), Challenge()).TicketMs);
+
     [Fact]
     public void Read_ChallengeWithinLimits_RoundTrips() =>
         Assert.Equal(Challenge(), PossessionChallenge.Read(Challenge().ToMessage()));

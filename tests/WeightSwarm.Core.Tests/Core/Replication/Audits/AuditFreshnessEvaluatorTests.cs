@@ -222,6 +222,10 @@ public sealed class AuditFreshnessEvaluatorTests
         Assert.Equal(1, CountVerified(view));
     }
 
+    [Fact]
+    public void CountMinVerified_ModelWithoutSlices_IsZero() =>
+        Assert.Equal(0, CountVerified(new SwarmFixture().With(SwarmFixture.Model(0, slices: 0)).Node(1).SeenBy(1)));
+
     private int CountVerified(SwarmView view) =>
         new AuditFreshnessEvaluator(view, _tracker.Get, _ => null, SwarmFixture.Now)
             .CountMinVerified(view.Find(_model.ModelId)!);

@@ -272,4 +272,18 @@ public sealed class AuditRunnerTests
         _bench.Handle(new CoreInput.AuditEnded(request.Copy, request.Nonce, StorageChallengeOutcome.Failed, "x"));
         Assert.Single(_bench.Core.Audits.Failed);
     }
+
+    [Fact]
+    public void RoutineAudit_OtherAuditorReportsNoPass_IsNotSkipped()
+    {
+        PushHolding(0);
+        Advance(2 * _timings.PlanMs, _ => StorageChallengeOutcome.Proven);
+        var (auditor, nowMs) = (new SimKey(7, 3), _bench.Now.UnixMs);
+        var report = AuditReportCodec.Write(new Dictionary<ReplicaKey, ReplicaAuditHistory>(), nowMs, _timings);
+        _bench.Frame(_bench.OpenLink(3), CoreRig.Push(
+            _bench.NodeRecord(3, 1, CoreRig.GetPeerAddress(3)),
+            TestRecords.CreateSigned(auditor, RecordKind.AuditReport, [], report, 2 * _timings.AuditMs, 1, nowMs)));
+
+        Assert.NotEmpty(GetRequests(Advance(2 * _timings.AuditMs - 100, _ => StorageChallengeOutcome.Proven)));
+    }
 }

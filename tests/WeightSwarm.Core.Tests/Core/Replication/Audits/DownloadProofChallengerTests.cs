@@ -195,6 +195,44 @@ public sealed class DownloadProofChallengerTests
     }
 
     [Fact]
+    public void Update_AfterAMissingAnswer_StillSendsOneChallengeAtATime()
+    {
+        for (var slice = 0; slice < 4; slice++) Claim(slice, 0);
+        Advance(_ttl / 2);
+        for (var slice = 0; slice < 4; slice++) Claim(slice, 5, 1);
+        MarkSuspect(0, 1, 2, 3);
+
+        EndChallenge(Assert.Single(DrainRequests()), StorageChallengeOutcome.Offline);
+
+        Assert.Single(DrainRequests());
+    }
+
+    [Fact]
+    public void Update_RepeatedChallenge_HasANewNonce()
+    {
+        var first = StartChallenge(0);
+        EndChallenge(first, StorageChallengeOutcome.Offline);
+        Advance(Minute);
+
+        Assert.NotEqual(first.Nonce, Assert.Single(DrainRequests()).Nonce);
+    }
+
+    [Fact]
+    public void Update_ManyClaimantsAreDue_ChallengesSixteen()
+    {
+        var keys = Enumerable.Range(10, 20).Select(number => new SimKey(7, number)).ToList();
+        foreach (var key in keys) _views.OnAccepted(CreateSigned(key, RecordKind.Node, [], new V1.Node()), _now);
+        foreach (var key in keys) PublishClaim(0, new V1.Claim(), key);
+        Advance(_ttl / 2);
+        foreach (var key in keys)
+            PublishClaim(0, new V1.Claim { ProgressPercent = 5, Parts = ByteString.CopyFrom(1) }, key);
+
+        _state.SetClaimsToCheck([.. keys.Select(key => new PeerDownloadToVerify(new(key.Id, _model, 0), _ttl))], _now);
+
+        Assert.Equal(16, DrainRequests().Count);
+    }
+
+    [Fact]
     public void NextDueMs_IsTheTimeOfTheNextChallenge()
     {
         Claim(0, 0);
@@ -277,9 +315,9 @@ public sealed class DownloadProofChallengerTests
         Parts = ByteString.CopyFrom(parts),
     });
 
-    private void PublishClaim(int slice, V1.Claim body) => _views.OnAccepted(
+    private void PublishClaim(int slice, V1.Claim body, SimKey? key = null) => _views.OnAccepted(
         CreateSigned(
-            Alice, RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq),
+            key ?? Alice, RecordKind.Claim, RecordBodyCodec.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq),
         _now);
 
     private void Hold(SimKey key, int slices) => _views.OnAccepted(
