@@ -26,6 +26,19 @@ public sealed class TokenBucketTests
         Assert.True(bucket.TryTake(new TokenBucketRate(3, 1_000), 3, long.MaxValue / 2));
     }
 
+    [Fact]
+    public void TryTake_CountThatOverflows_Fails() =>
+        Assert.False(new TokenBucket().TryTake(new TokenBucketRate(3, 1_000), long.MaxValue, 0));
+
+    [Fact]
+    public void Refund_MoreThanWasTaken_DoesNotRaiseTheBurst()
+    {
+        var bucket = new TokenBucket();
+        var rate = new TokenBucketRate(3, 1_000);
+        bucket.Refund(5);
+        Assert.Equal([true, false], Enumerable.Range(0, 2).Select(_ => bucket.TryTake(rate, 3, 0)));
+    }
+
     /// <summary>
     /// Checks the definition: the tokens taken in any interval are at most the burst plus the refill.
     /// </summary>
