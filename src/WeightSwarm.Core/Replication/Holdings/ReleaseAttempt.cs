@@ -53,7 +53,10 @@ internal sealed record ReleaseAttempt
     /// <summary>Results of asking other nodes to prove they store the model slice; no entry if not asked.</summary>
     public ImmutableSortedDictionary<NodeId, StorageChallengeOutcome> Proofs { get; init; } =
         ImmutableSortedDictionary<NodeId, StorageChallengeOutcome>.Empty;
-    /// <summary>Nodes that were asked to prove that they store the model slice and have not answered.</summary>
+    /// <summary>
+    /// Nodes that were asked to prove that they store the model slice and have not answered. Empty in every phase but
+    /// <see cref="ReleasePhase.Collecting"/>.
+    /// </summary>
     public ImmutableSortedSet<NodeId> Challenged { get; init; } = [];
     /// <summary>Describes what the deletion is waiting for, or why it was last cancelled.</summary>
     public string StatusText { get; init; } = "";

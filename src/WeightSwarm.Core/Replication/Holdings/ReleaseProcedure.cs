@@ -74,7 +74,7 @@ internal sealed class ReleaseProcedure(NodeId self, TimingProfile timings, Split
     public static ReleaseAttempt RecordProof(
         ReleaseAttempt attempt, NodeId holder, StorageChallengeOutcome outcome, long ticketMs)
     {
-        if (attempt.Phase != ReleasePhase.Collecting || !attempt.Challenged.Contains(holder)) return attempt;
+        if (!attempt.Challenged.Contains(holder)) return attempt;
         var isEarlier = ticketMs > 0 && new ReleaseTicket(ticketMs, holder).CompareTo(attempt.Ticket) < 0;
         return attempt with
         {
