@@ -26,8 +26,8 @@ public struct TokenBucket
         return true;
     }
 
-    /// <summary>Gives back tokens that were taken.</summary>
-    public void Refund(long tokens) => _spentMicro = Math.Max(0, _spentMicro - tokens * Micro);
+    /// <summary>Gives back tokens that were taken. Any beyond the burst are lost at the next refill.</summary>
+    public void Refund(long tokens) => _spentMicro -= tokens * Micro;
 
     /// <summary>Whether the given number of tokens is available.</summary>
     public bool Has(TokenBucketRate rate, long tokens, long nowMs)
