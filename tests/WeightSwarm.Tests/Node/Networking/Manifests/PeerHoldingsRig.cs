@@ -1,8 +1,10 @@
 using System.Net;
 using Google.Protobuf;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Reconciliation;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Simulation.World;
@@ -28,6 +30,19 @@ internal static class PeerHoldingsRig
     public static IPEndPoint GetTorrentAddress(int peer) => new(CoreRig.GetPeerAddress(peer).Address, 7001);
 
     public static SwarmCore CreateCore(CatalogueEntry entry, params PeerCopy[] copies) => CreateRig(entry, copies).Core;
+
+    /// <summary>Builds a core that has reconciled its records with a peer, which has confirmed its clock.</summary>
+    public static SwarmCore CreateCaughtUpCore(CatalogueEntry entry)
+    {
+        var rig = CreateRig(entry);
+        var session = rig.OpenEstablished(2);
+        rig.ReportClock(session, rig.Now.UnixMs);
+        var opening = new RecordSetReconciler(new RecordReconciliationIndex()).Start(1, new byte[16]);
+        rig.Frame(session, new V1.Frame { Reconcile = opening });
+        rig.Ticks(2 * TimingProfile.Drill.ProbeMs);
+        Assert.True(rig.Core.IsCaughtUp);
+        return rig.Core;
+    }
 
     public static CoreRig CreateRig(CatalogueEntry entry, params PeerCopy[] copies)
     {

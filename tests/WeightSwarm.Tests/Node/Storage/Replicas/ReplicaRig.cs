@@ -49,6 +49,7 @@ internal sealed class ReplicaRig : IAsyncDisposable
     private readonly SimulatedTorrentEngine _engine, _seeder;
     private readonly ConcurrentQueue<string> _steps = new();
     private readonly ConcurrentDictionary<Hash256, CatalogueEntry> _others = new();
+    private readonly ConcurrentDictionary<string, string> _variables = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly ServiceProvider _services;
     private readonly LocalReplicaEventLoop _loop;
@@ -60,9 +61,10 @@ internal sealed class ReplicaRig : IAsyncDisposable
         (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
         var options =
             new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback, TorrentPort = 0 };
+        var sources = DaemonConfigSources.Empty with { Environment = _variables.GetValueOrDefault };
         _services = new ServiceCollection().AddLogging()
             .AddSingleton<IHostApplicationLifetime>(new RecordingLifetime(_steps))
-            .AddPlatform(options).AddNode(options, NodeSettings.Read(DaemonConfigSources.Empty))
+            .AddPlatform(options).AddNode(options, NodeSettings.Read(sources))
             .AddImport(options).AddExport()
             // These tests compare the folders' contents, so no recovery metadata is written there.
             .RemoveAll<IModelFolderObserver>()
@@ -129,6 +131,17 @@ internal sealed class ReplicaRig : IAsyncDisposable
     public Action<string> OnEngineCall { get; set; } = _ => { };
 
     public T Get<T>() where T : notnull => _services.GetRequiredService<T>();
+
+    /// <summary>Switches a setting on or off, as an edit of the configuration and a reload do.</summary>
+    public void Configure(Setting setting, bool isOn)
+    {
+        _variables[setting.Variable] = isOn ? "true" : "false";
+        Assert.True(Get<LiveSettings>().Reload());
+    }
+
+    /// <summary>Moves the database to memory, as a full system disk does.</summary>
+    public void FillStateDisk() =>
+        Store.Writability.Suspend(new StateDiskFault(StateDiskFaultKind.Full, "the disk is full", "free space"));
 
     /// <summary>Returns the path of one of the model's files in the donation.</summary>
     public string GetFilePath(string path) => Path.Combine(Key.Folder, Content.Metainfo.Name, path);

@@ -116,6 +116,24 @@ public sealed class SliceEraserTests : IDisposable
     }
 
     [Fact]
+    public void Erase_NoSlices_DeletesNoFile_ThoughNoneIsKept()
+    {
+        WriteAll();
+        SliceEraser.Erase(Content, Files, Root, SliceSet.Empty, SliceSet.Empty);
+        for (var slice = 0; slice < _model.Entry.Slices; slice++) AssertIntact(slice);
+    }
+
+    [Fact]
+    public void Erase_SliceThatIsNeitherErasedNorKept_StaysInAKeptFile()
+    {
+        WriteAll();
+        var file = _model.Metainfo.Files[6];
+        var slices = _model.Entry.GetSlices(file.FirstPiece, file.Pieces).ToList();
+        SliceEraser.Erase(Content, Files, Root, SliceSet.Create([slices[0]]), SliceSet.Create([slices[0]]));
+        Assert.True(File.ReadAllBytes(GetPath(6)).AsSpan().SequenceEqual(_model.GetContent(6)));
+    }
+
+    [Fact]
     public void EraseAll_DeletesOwnFiles_AndKeepsForeignOnes()
     {
         WriteAll();
