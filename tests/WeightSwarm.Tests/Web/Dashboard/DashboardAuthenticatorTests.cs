@@ -111,6 +111,40 @@ public sealed class DashboardAuthenticatorTests : IDisposable
             UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.At("web.key")));
     }
 
+    [Fact]
+    public void Secret_ThatOtherUsersCouldRead_IsReplaced()
+    {
+        var request = CreateRequest(SignIn(GetKey(_authenticator.CreateLink())));
+
+        File.SetUnixFileMode(_state.WebKeyPath, UnixFileMode.UserRead | UnixFileMode.OtherRead);
+
+        Assert.False(_authenticator.IsOwner(request));
+    }
+
+    [Fact]
+    public void Secret_ThatWasTruncated_IsReplaced()
+    {
+        _authenticator.CreateLink();
+        File.WriteAllBytes(_state.WebKeyPath, []);
+
+        CreateAuthenticator().CreateLink();
+
+        Assert.Equal(32, File.ReadAllBytes(_state.WebKeyPath).Length);
+    }
+
+    [Theory]
+    [InlineData("/~0123456789abcdef0123456789abcdef0/do")]
+    [InlineData("/x0123456789abcdef0123456789abcdef/do")]
+    [InlineData("/~0123456789abcdef0123456789abcde\"/do")]
+    public void Path_WithAMalformedScope_IsNotSplit(string path)
+    {
+        var request = new DefaultHttpContext { Request = { Path = path } }.Request;
+
+        DashboardAuthenticator.SplitScope(request);
+
+        Assert.False(request.PathBase.HasValue);
+    }
+
     private DashboardAuthenticator CreateAuthenticator() =>
         new(_state, new HttpServerPorts { Loopback = 6892 }, new Clock(_time));
 

@@ -185,6 +185,28 @@ public sealed class DashboardCredentialsTests : IDisposable
         }
     }
 
+    [Fact]
+    public void Session_ThatStartedInTheFuture_EndsAtARestart()
+    {
+        _credentials.SetPassword(Password);
+        var session = SignIn();
+        _time.UnixMs -= Hour;
+        Restart();
+        Assert.False(IsAccepted(session));
+    }
+
+    [Theory]
+    [InlineData("md5", 1, 32, 64, '0')]
+    [InlineData("pbkdf2-sha256", 0, 32, 64, '0')]
+    [InlineData("pbkdf2-sha256", 10_000_001, 32, 64, '0')]
+    [InlineData("pbkdf2-sha256", 1, 0, 64, '0')]
+    [InlineData("pbkdf2-sha256", 1, 32, 0, '0')]
+    [InlineData("pbkdf2-sha256", 1, 32, 64, 'x')]
+    public void PasswordHash_WithOneInvalidField_IsRejected(
+        string algorithm, int iterations, int saltDigits, int hashDigits, char digit) =>
+        Assert.Null(PasswordHash.Parse(
+            $"{algorithm} {iterations} {new string(digit, saltDigits)} {new string(digit, hashDigits)}"));
+
     private void Restart()
     {
         _credentials = Load();

@@ -48,6 +48,23 @@ public sealed class SignInThrottleTests
         Assert.Equal(0, _throttle.TryAttempt(_owner));
     }
 
+    [Fact]
+    public void Attempts_OfAnotherClient_DoNotEndAWait()
+    {
+        for (var attempt = 0; attempt < 5; attempt++) _throttle.TryAttempt(_other);
+        _throttle.TryAttempt(_owner);
+        Assert.NotEqual(0, _throttle.TryAttempt(_other));
+    }
+
+    [Fact]
+    public void SharedLimit_ExemptsOnlyTheClientsThatSignedInLast()
+    {
+        for (var client = 0; client <= 32; client++) _throttle.OnSignedIn(new IPAddress(client));
+        for (var stranger = 100; stranger < 120; stranger++) _throttle.TryAttempt(new IPAddress(stranger));
+        Assert.NotEqual(0, _throttle.TryAttempt(new IPAddress(0)));
+        Assert.Equal(0, _throttle.TryAttempt(new IPAddress(1)));
+    }
+
     [Theory]
     [InlineData("an hour")]
     [InlineData("a sign-in")]
