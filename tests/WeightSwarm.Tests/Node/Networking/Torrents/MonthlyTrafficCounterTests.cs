@@ -109,6 +109,42 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
     }
 
     [Fact]
+    public void Crash_RightAfterTheCapIsReached_DoesNotEndThePause()
+    {
+        var counter = Start();
+        counter.SetCliCap(100_000);
+        counter.Add(99_999);
+        counter.Save();
+        counter.Add(1);
+        counter.SaveIfDue();
+        Assert.True(Start().GetUsage().IsCapReached);
+    }
+
+    [Fact]
+    public void Crash_WithoutACap_LosesAtMostTenSecondsOfATransfer()
+    {
+        var counter = Start();
+        counter.Add(1_000_000);
+        _time.Advance(10_000);
+        counter.SaveIfDue();
+        Assert.Equal(1_000_000, Start().GetUsage().Bytes);
+    }
+
+    [Fact]
+    public void WrongClock_ThatIsAheadForDays_LosesNothing()
+    {
+        var counter = Start();
+        counter.Add(100);
+        foreach (var wrong in new[] { "2027-06-10", "2027-06-15" })
+        {
+            SetClock(wrong);
+            counter.Add(10);
+        }
+        SetClock("2027-03-20");
+        Assert.Equal(120, counter.GetUsage().Bytes);
+    }
+
+    [Fact]
     public void Cap_IsSignalledOnce_AndItsRemedyExceedsTheTotal()
     {
         var (counter, signals) = (Start(), 0);

@@ -24,6 +24,16 @@ public sealed class TunnelQuotaTests
         Assert.Null(quota.TryTake(greedy));
     }
 
+    [Theory]
+    [InlineData(4, 100)]
+    [InlineData(100, 4)]
+    public void SpareSlots_EndAtHalfOfTheLowerLimit(int total, int perNode)
+    {
+        var (quota, node) = (new TunnelQuota(total, perNode), NodeId.FromPublicKey("node"u8));
+
+        Assert.Equal(2, Enumerable.Range(0, 8).Count(_ => quota.HasSpareSlot(node) && quota.TryTake(node) != null));
+    }
+
     [Fact]
     public void ParallelTunnels_LeaveRoomForOtherNodes()
     {

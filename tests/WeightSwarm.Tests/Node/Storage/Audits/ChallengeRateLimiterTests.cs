@@ -97,6 +97,27 @@ public sealed class ChallengeRateLimiterTests
     }
 
     [Fact]
+    public void TryTakeTimed_RefusedByTheTotalBudget_CostsThePeerNothing()
+    {
+        var budget = new ChallengeRateLimiter(_time);
+        for (var n = 0; n < ChallengeRateLimiter.TotalTimedBurst; n++) budget.TryTakeTimed(CreatePeerId(n));
+        for (var i = 0; i < ChallengeRateLimiter.TimedBurst; i++) Assert.False(budget.TryTakeTimed(CreatePeerId(200)));
+        _time.Advance(TimeSpan.FromMinutes(5));
+        Assert.True(budget.TryTakeTimed(CreatePeerId(200)));
+    }
+
+    [Fact]
+    public void TryTake_WithAFullTable_ForgetsThePeersOnlyForANewOne()
+    {
+        var (budget, greedy) = (new ChallengeRateLimiter(_time), CreatePeerId(1));
+        for (var i = 0; i < ChallengeRateLimiter.Burst; i++) budget.TryTake(greedy);
+        for (var n = 1; n < 4096; n++) budget.TryTake(new NodeId(Hash256.Compute(BitConverter.GetBytes(n))));
+        for (var i = 0; i < 2; i++) Assert.False(budget.TryTake(greedy));
+        budget.TryTake(CreatePeerId(2));
+        Assert.True(budget.TryTake(greedy));
+    }
+
+    [Fact]
     public void Handover_IsFreeForAFewReadsOfTheSlice_AmongAllPeers()
     {
         var (budget, challenge) = (new ChallengeRateLimiter(_time), new PossessionChallenge(default, default, 0, 8));

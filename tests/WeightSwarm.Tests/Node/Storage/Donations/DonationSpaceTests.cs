@@ -139,6 +139,44 @@ public sealed class DonationSpaceTests : IDisposable
     }
 
     [Fact]
+    public void Repair_InAFolderThatIsBackingOffOrAway_GetsNoSpace()
+    {
+        var donation = Donate(10 * Giga, _disk.At("a"));
+        _ledger.OnWriteFailed(donation.Id, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
+        Assert.Null(_ledger.TryReserve(donation.Id, 1, isRepair: true));
+
+        Directory.Move(_disk.At("a"), _disk.At("drawer"));
+        Assert.Null(_ledger.TryReserve(donation.Id, 0, isRepair: true));
+    }
+
+    [Fact]
+    public void MetadataAndHistory_OnAReadOnlyVolume_GetNoSpace()
+    {
+        var donation = Donate(10 * Giga, _disk.At("a"));
+        _volumes.Change(1, v => v with { NotWritableReason = "it is read-only" });
+        Assert.Null(_ledger.TryReserveMetadata(donation.Id, 1));
+        Assert.Null(_ledger.TryReserveHistory(donation.Id, 1));
+    }
+
+    [Fact]
+    public void Metadata_MayTakeHalfOfTheVolumesReserve_AndHistoryNone()
+    {
+        var donation = Donate(10 * Giga, _disk.At("a"));
+        _volumes.Change(1, v => v with { FreeBytes = 2 * Giga });
+        Assert.Null(_ledger.TryReserveHistory(donation.Id, 1));
+        Assert.Null(_ledger.TryReserveMetadata(donation.Id, Giga + 1));
+        using var half = _ledger.TryReserveMetadata(donation.Id, Giga);
+        Assert.NotNull(half);
+    }
+
+    [Fact]
+    public void Metadata_BeyondTheQuota_GetsNoSpace()
+    {
+        var donation = Donate(10 * Giga, _disk.At("a"));
+        Assert.Null(_ledger.TryReserveMetadata(donation.Id, 10 * Giga + 1));
+    }
+
+    [Fact]
     public void Reservation_DisposedAfterPartialWrite_CountsOnlyWrittenBytes()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
