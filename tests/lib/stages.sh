@@ -1,8 +1,9 @@
 # Times the stages of tests/run and .ci/run, and runs jobs beside them. Source it after deploy/common.sh.
 # shellcheck shell=bash
 
-# Each job has its own C# compiler server, which then has that job's priority and counts towards its CPU time.
-compiler_id=weightswarm
+# Each checkout and each job has its own C# compiler server, which has its priority and counts towards its CPU time.
+# shellcheck disable=SC2154
+compiler_id=weightswarm-$(cksum <<<"$root" | cut -d ' ' -f 1)
 declare -A job_ids=()
 
 # Creates $folder for temporary files. A script that another one called adds its stages to the caller's table.
