@@ -82,6 +82,9 @@ install_from_conda() {
   [ "$(cat "$folder/installed" 2>/dev/null)" != "$*" ] || return 0
   say "Downloading packages from conda-forge into $folder"
   rm -rf "$folder"
-  micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "$@" >&2 || return
+  mkdir -p "$build_cache"
+  # Stages of CI that run side by side share micromamba's package cache.
+  flock "$build_cache/conda.lock" \
+    micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "$@" >&2 || return
   echo "$*" >"$folder/installed"
 }
