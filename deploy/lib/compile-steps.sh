@@ -2,10 +2,12 @@
 # shellcheck shell=bash disable=SC2154
 
 # publish OPTION...: builds the program into $published. As native code it starts quickly, and needs no .NET.
+# The compilers use all cores themselves. In a worker of MSBuild, their CPU time would be missing from CI's table.
 publish() {
   rm -rf "$published"
   with_progress "Compiling WeightSwarm to native code for $architecture; the first time takes a few minutes" \
-    compile publish "$root/src/WeightSwarm" --output "$published" --verbosity quiet --nologo -p:Native=true "$@" >&2
+    compile publish "$root/src/WeightSwarm" --output "$published" --verbosity quiet --nologo -p:Native=true \
+    -maxcpucount:1 "$@" >&2
   rm -f "$published"/*.pdb
   [ -x "$published/weightswarm" ] || fail "the build left no program at $published/weightswarm"
 }

@@ -121,11 +121,12 @@ run() {
   rerun_failures "$1" "$2"
 }
 
-# finish_part NAME: waits for the job of that name, which calls run_part, and reports its results.
+# finish_part NAME PROJECT: waits for the job of that name, which calls run_part, and reports its results.
 finish_part() {
   printf '\n== %s\n' "$1"
   finish_job "$1"
   report_part "$1"
+  rerun_failures "$1" "$2"
 }
 
 # run_as_test NAME COMMAND...: counts a command that runs tests/NAME as one test.

@@ -4,8 +4,8 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 
-/// <summary>Lets version 0.5 drop a commit. It is a managed build, which is too slow on a busy machine.</summary>
-[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
+/// <summary>Lets version 0.5 drop a commit.</summary>
+[Trait("runs", ReleasedProgram.Stage)]
 public sealed class DroppedCommitTests
 {
     private const string Model = LabUnderTest.Model;

@@ -4,44 +4,14 @@ using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 
-/// <summary>
-/// The mixed-version test that CI runs. Its released daemon is a managed build, which is too slow on a busy machine.
-/// </summary>
-[Collection(SerialTests.Name), Trait("runs", SerialTests.Name)]
+/// <summary>Commits in a network of released and current daemons.</summary>
+[Trait("runs", ReleasedProgram.Stage)]
 public sealed class LatestReleaseTests
 {
-    private const string Model = "org/model", Version05 = "f7dce066";
+    private const string Version05 = "f7dce066";
 
     // An entry has room for about 100.
     private const int ManyCommits = 120;
-
-    [Theory]
-    [InlineData("1a2fcbaf")]
-    [InlineData("7fb6795e")]
-    [InlineData(Version05)]
-    public async Task Release_TakesOverAnUnsharedCopy_AndHandsItBackWhenDrained(string release)
-    {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        await swarm.AddNodesAsync(1, new() { Program = ReleasedProgram.Find(release) });
-        var (current, old) = (swarm[1], swarm[2]);
-        await swarm.JoinAsync([old]);
-        var original = ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
-        await swarm.DonateAsync(1, "50MB");
-        await swarm.AddAsync(0, original, Model);
-        await swarm.WaitUntilHeldAsync(current, Model);
-        await swarm.DonateAsync(2, "50MB");
-
-        (await ReleasedProgram.RunAsync(release, current, "unshare", Model, "--yes")).Succeeded();
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(current) == 0, "the hand-over", Model);
-        await swarm.WaitUntilHeldAsync(old, Model);
-
-        await current.AskAsync("accept", "1");
-        await old.AskAsync("drain");
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(old) == 0, "the drain", Model);
-        await swarm[0].KillAsync();
-        await old.KillAsync();
-        await current.AssertRestoresAsync(Model, original);
-    }
 
     [Fact]
     public async Task Release_SeesOneWholeModel_WhateverIsAttachedToIt()

@@ -7,6 +7,12 @@ namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 /// <summary>Released programs, built from this repository's history.</summary>
 internal static class ReleasedProgram
 {
+    /// <summary>
+    /// The <c>runs</c> trait of CI's tests with these programs. CI makes managed builds of them, which are too slow
+    /// beside the other daemon tests.
+    /// </summary>
+    public const string Stage = "releases";
+
     /// <summary>The path of a release's executable.</summary>
     /// <exception cref="MissingPrerequisiteException">It has not been built.</exception>
     public static string Find(string commit)
