@@ -4,6 +4,7 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Output.Json;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli;
 
@@ -37,7 +38,7 @@ internal sealed class CliSession(
     public static bool IsRoot => Environment.IsPrivilegedProcess;
 
     /// <summary>The user who ran the command through sudo; null if it does not run under sudo.</summary>
-    /// <exception cref="CliException">SUDO_UID is not a number.</exception>
+    /// <exception cref="CommandException">SUDO_UID is not a number.</exception>
     public InvokingSudoUser? SudoUser => field ??= InvokingSudoUser.Find(terminal.Environment, IsRoot);
 
     /// <summary>
@@ -69,12 +70,12 @@ internal sealed class CliSession(
     public void BeginChange(string check) =>
         AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
 
-    /// <exception cref="CliException">The daemon is unreachable.</exception>
+    /// <exception cref="CommandException">The daemon is unreachable.</exception>
     public Task<DaemonConnection> ConnectAsync() => DaemonConnection.OpenAsync(
         DaemonFolder, () => ServiceAdvice.Start(Machine), terminal.Clock, cancellation);
 
     /// <summary>Connects to the daemon for a single call.</summary>
-    /// <exception cref="CliException">The daemon is unreachable.</exception>
+    /// <exception cref="CommandException">The daemon is unreachable.</exception>
     public async Task<TReply> CallAsync<TReply>(Func<DaemonConnection, AsyncUnaryCall<TReply>> call)
     {
         using var daemon = await ConnectAsync();

@@ -56,7 +56,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             return (int)ExitCode.Ok;
         }
         if (ParseErrorFormatter.Describe(parsed) is { } problem)
-            return (int)Report(CliException.Usage(problem), parsed.Tokens.Any(t => t.Value == "--json"), terminal);
+            return (int)Report(CommandException.Usage(problem), parsed.Tokens.Any(t => t.Value == "--json"), terminal);
         var configuration = new InvocationConfiguration
         {
             Output = terminal.Out,
@@ -110,7 +110,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             {
                 return (int)await run(parsed, session);
             }
-            catch (CliException e)
+            catch (CommandException e)
             {
                 return (int)Report(e, json, output);
             }
@@ -118,15 +118,11 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             {
                 var next = session.AfterInterrupt is { Length: > 0 } after ? $": {after}" : "";
                 return (int)Report(
-                    new CliException(ExitCode.Interrupted, ErrorCode.Interrupted, $"interrupted{next}"), json, output);
-            }
-            catch (CommandException e)
-            {
-                return (int)Report(new CliException((ExitCode)e.Exit, e.Code, e.Message), json, output);
+                    new CommandException(ErrorCode.Interrupted, $"interrupted{next}"), json, output);
             }
             catch (DllNotFoundException e)
             {
-                return (int)Report(new CliException(ExitCode.Failure, ErrorCode.Setup, e.Message), json, output);
+                return (int)Report(new CommandException(ErrorCode.Setup, e.Message), json, output);
             }
             catch (RpcException e)
             {
@@ -134,7 +130,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or NodeStoreException)
             {
-                return (int)Report(new CliException(ExitCode.Failure, ErrorCode.Io, e.Message), json, output);
+                return (int)Report(new CommandException(ErrorCode.Io, e.Message), json, output);
             }
         });
         return command;
@@ -179,7 +175,7 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
     private static bool IsInterruption(Exception e, CancellationToken cancellation) =>
         cancellation.IsCancellationRequested && e is (OperationCanceledException or RpcException);
 
-    private static ExitCode Report(CliException error, bool json, Terminal output)
+    private static ExitCode Report(CommandException error, bool json, Terminal output)
     {
         if (json)
             JsonOutput.Write(

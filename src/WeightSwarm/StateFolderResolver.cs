@@ -17,7 +17,7 @@ internal static class StateFolderResolver
     /// Returns the state folder of the daemon to connect to. If the user has no state folder, falls back to the system
     /// service's, provided it exists.
     /// </summary>
-    /// <exception cref="CliException">See <see cref="Resolve"/>.</exception>
+    /// <exception cref="CommandException">See <see cref="Resolve"/>.</exception>
     public static string ResolveForClient(
         string? option, Func<string, string?> environment, bool isRoot, Func<string, bool> folderExists)
     {
@@ -27,7 +27,7 @@ internal static class StateFolderResolver
     }
 
     /// <summary>Returns the absolute path of the state folder.</summary>
-    /// <exception cref="CliException">No folder was specified and there is no home folder.</exception>
+    /// <exception cref="CommandException">No folder was specified and there is no home folder.</exception>
     public static string Resolve(string? option, Func<string, string?> environment, bool isRoot)
     {
         if (!string.IsNullOrEmpty(option)) return Path.GetFullPath(option);
@@ -38,7 +38,7 @@ internal static class StateFolderResolver
         }
         catch (DaemonSetupException e)
         {
-            throw new CliException(ExitCode.Usage, ErrorCode.NoStateFolder, e.Message);
+            throw new CommandException(ErrorCode.NoStateFolder, e.Message);
         }
     }
 }

@@ -66,8 +66,7 @@ public sealed class AddHandler(
             {
                 if (!request.FromAnywhere.ReadsMissing)
                     throw new CommandException(
-                        CommandExitCode.Incomplete, ErrorCode.Incomplete,
-                        $"the available files were added; {shortfall.Note}");
+                        ErrorCode.Incomplete, $"the available files were added; {shortfall.Note}");
                 result.Missing.AddRange(shortfall.Paths);
                 result.CanLoad = shortfall.CanLoad;
                 result.Notes.Add(shortfall.Note);
@@ -152,7 +151,7 @@ public sealed class AddHandler(
     private async Task<CheckAddReply> CheckAsync(CheckAddRequest request, CancellationToken cancellation)
     {
         if (request.Add is null || request.Model is null)
-            throw CommandException.Usage(ErrorCode.Usage, "CheckAdd needs both 'add' and 'model'");
+            throw new CommandException(ErrorCode.Usage, "CheckAdd needs both 'add' and 'model'");
         var isNew = await adder.CheckScannedAsync(ToPathRequest(request.Add), request.Model, cancellation);
         return new CheckAddReply { IsNew = isNew };
     }
@@ -232,9 +231,9 @@ public sealed class AddHandler(
     private static AddModelRequest Map(AddRequest request, UnixUser caller)
     {
         if (!Path.IsPathRooted(request.Path))
-            throw CommandException.Usage(ErrorCode.BadPath, $"{request.Path} is not an absolute path");
+            throw new CommandException(ErrorCode.BadPath, $"{request.Path} is not an absolute path");
         if (ServiceSandbox.Detect().ExplainNotReadable(request.Path) is { } reason)
-            throw CommandException.NotReadable(reason);
+            throw new CommandException(ErrorCode.Unreadable, reason);
         return ToPathRequest(request) with { Caller = caller };
     }
 

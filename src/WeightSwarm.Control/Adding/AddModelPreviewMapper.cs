@@ -80,7 +80,7 @@ public static class AddModelPreviewMapper
 
     private static PreviewProblem? MapProblem(CommandException? error) =>
         error is null
-            ? null : new() { Code = error.Code.ToName(), Message = error.Message, ExitCode = (uint)error.Exit };
+            ? null : new() { Code = error.Code.ToName(), Message = error.Message, ExitCode = (uint)error.ExitCode };
 
     private static void Fill(PreviewInfo info, AddModelPlan plan)
     {

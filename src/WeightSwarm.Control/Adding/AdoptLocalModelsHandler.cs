@@ -60,7 +60,7 @@ internal sealed class AdoptLocalModelsHandler(
     {
         var model = ToFoundModel(request.Model);
         if (ExplainUnreadable(ServiceSandbox.Detect(), request.Model) is { } reason)
-            throw CommandException.NotReadable(reason);
+            throw new CommandException(ErrorCode.Unreadable, reason);
         await replies.RunAsync(
             responseStream,
             async progress =>
@@ -85,10 +85,10 @@ internal sealed class AdoptLocalModelsHandler(
     {
         foreach (var path in model.Files.Select(file => file.Place).Append(model.Path))
             if (!Path.IsPathRooted(path))
-                throw CommandException.Usage(ErrorCode.BadPath, $"'{path}' is not an absolute path");
+                throw new CommandException(ErrorCode.BadPath, $"'{path}' is not an absolute path");
         foreach (var file in model.Files)
             if (ModelPath.Validate(file.Path) is { } fault)
-                throw CommandException.Usage(ErrorCode.BadPath, $"the file '{file.Path}' of {model.Path} {fault}");
+                throw new CommandException(ErrorCode.BadPath, $"the file '{file.Path}' of {model.Path} {fault}");
         return new DiscoveredModel
         {
             Store = new ToolCacheFolder("", model.Store),

@@ -74,7 +74,7 @@ public sealed record ClientRestore(
         catch (IOException e) when (Disk.Classify(e) == DiskError.Full)
         {
             throw new CommandException(
-                CommandExitCode.NoSpace, ErrorCode.NoSpace,
+                ErrorCode.NoSpace,
                 $"the volume of {Request.Folder} is full; free some space and run the same command to resume");
         }
     }

@@ -150,7 +150,7 @@ public sealed class PublishedSitesHandler : IDisposable
     }
 
     private static bool IsForgery(CommandException error) =>
-        error is { Exit: CommandExitCode.VerificationFailed } and not NoCatalogueException;
+        error is { ExitCode: ExitCode.VerificationFailed } and not NoCatalogueException;
 
     /// <summary>Finds the one model that a name means on each site that has it, and the files to restore.</summary>
     private async Task<(List<(PublishedSite Site, ModelCommit Commit)>, ResolvedName)> ChooseAsync(
@@ -221,7 +221,7 @@ public sealed class PublishedSitesHandler : IDisposable
             && !SubstituteCommitId.StandsFor(commit, entry.Id)
             && !$"{entry.ModelId}".StartsWith(commit, StringComparison.OrdinalIgnoreCase)) is { } other)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                ErrorCode.VerificationFailed,
                 $"the site offers revision {other.Revision} for the commit {commit}, without proof that their files " +
                 $"are the same; to accept it, restore {ShellQuoting.Quote($"{other.Model}@{other.Revision}")}");
     }
@@ -234,7 +234,7 @@ public sealed class PublishedSitesHandler : IDisposable
         ImmutableArray<byte>[] own = [content.Metainfo.InfoHashV1, content.Metainfo.GetVersion1InfoHash()];
         if (!own.Any(one => Convert.ToHexString(one.AsSpan()).Equals(hash, StringComparison.OrdinalIgnoreCase)))
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                ErrorCode.VerificationFailed,
                 $"{site.Address.Root} lists the torrent {hash} as {content.Entry.Model}, which has another " +
                 "info-hash; restore that model by name, or the link without --from");
     }
@@ -271,7 +271,7 @@ public sealed class PublishedSitesHandler : IDisposable
     }
 
     private CommandException CreateNotFoundError(ErrorCode code, string name) => new(
-        CommandExitCode.NotFound, code,
+        code,
         $"'{name}' is not listed at {string.Join(" or ", _sites.Select(site => site.Address.Root))}; " +
         NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name, [.. _sites.SelectMany(s => s.Entries)])) +
         $"`weightswarm ls --from {string.Join(' ', _sites.Select(site => ShellQuoting.Quote(site.PinnedLink)))}` " +

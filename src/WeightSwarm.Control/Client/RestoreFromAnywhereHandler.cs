@@ -44,7 +44,7 @@ public static class RestoreFromAnywhereHandler
             collected.Proof, query.Commit, collected.Files, folder, cancellation);
         if (proof.Problem.Length > 0)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                ErrorCode.VerificationFailed,
                 $"the files in {folder} no longer match {query}: {PlainText.Sanitise(proof.Problem)}");
         earlier.Discard(collected.Copies.Select(copy => copy.Commit.ModelId), collected.Coverage.Missing);
         var created = target.Finish(collected.Coverage);

@@ -32,7 +32,7 @@ public static class RestoreFromMagnetHandler
     private static async Task<RestoreResult> RestoreAsync(ClientRestore restore, StandaloneOptions options)
     {
         var (request, globs, cancellation) = (restore.Request, restore.Globs, restore.Cancellation);
-        var link = MagnetLink.Parse(request.Model) ?? throw CommandException.Usage(
+        var link = MagnetLink.Parse(request.Model) ?? throw new CommandException(
             ErrorCode.BadMagnet,
             $"'{request.Model}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         using var rights = UnixUserImpersonation.Become(restore.User);
@@ -45,7 +45,7 @@ public static class RestoreFromMagnetHandler
         await downloader.AddSeedersAsync(options.Peers.Concat(link.PeerTexts), _ => true, cancellation);
         var metainfo = await downloader.FetchMetadataAsync(link, cancellation);
         var torrent = Version1Layout.Parse(metainfo) ?? throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.BadTorrent,
+            ExitCode.Refused, ErrorCode.BadTorrent,
             $"the torrent {link.Hashes[0]} was not made by WeightSwarm; download it with a BitTorrent client, or " +
             "preserve it with `weightswarm add`");
 

@@ -28,7 +28,7 @@ public sealed class StreamingRestoreClient
             ? ModelContentProvider.Check(entry, offer.Manifest.ToByteArray(), offer.Metainfo.ToByteArray())
             : (null, "the daemon sent an invalid catalogue entry");
         (_call, _offer) = (call, offer);
-        _content = content ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem);
+        _content = content ?? throw new CommandException(ErrorCode.NoMetainfo, problem);
     }
 
     /// <summary>Whether the node's monthly traffic cap is reached.</summary>

@@ -74,7 +74,7 @@ public sealed class ModelHealthHandler(
         return [.. entries.Select(entry => entry.ModelId).Order()];
 
         CommandException CreateError(string subject, string state) => new(
-            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+            ErrorCode.NoSuchModel,
             $"{subject} is not in the catalogue ({state}), so its copies are neither tracked nor repaired; " +
             $"`weightswarm show {ShellQuoting.Quote(name.Text)}` shows what this node has of it");
     }

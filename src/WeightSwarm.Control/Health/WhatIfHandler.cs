@@ -16,7 +16,7 @@ internal sealed class WhatIfHandler(SwarmHandle swarm, Clock clock) : IControlHa
 
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
     {
-        var question = WhatIfScenario.Parse(request.Question) ?? throw CommandException.Usage(
+        var question = WhatIfScenario.Parse(request.Question) ?? throw new CommandException(
             ErrorCode.BadWhatIf, $"'{request.Question}' is not a supported scenario: use {WhatIfScenario.Forms}");
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         _ = ModelLookup.RequireModels(snapshot);

@@ -53,8 +53,7 @@ public sealed class ModelFileLookup(
         var model = ModelReference.Parse(name).SplitTag().Reference.Name;
         if (name != id && !ModelReferenceResolver.Find(model, ModelLookup.ListAll(snapshot, store)).IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-                $"'{name}' is only proposed; to review it, use its ID instead: {id}");
+                ErrorCode.NoSuchModel, $"'{name}' is only proposed; to review it, use its ID instead: {id}");
         // Only `show` displays a change, so only it replaces an earlier review.
         if (!reviews.HasChanged(proposal.Entry)) reviews.SetReviewed(proposal.Entry, isReviewed: true);
         return (new(name) { Commit = commit, Files = [.. patterns.Select(one => new FileGlob(one))] }, proposal);

@@ -188,7 +188,7 @@ public sealed class ModelLookup(
     }
 
     private static CommandException CreateNotFoundError(string text, List<CatalogueEntry> entries, string hint) => new(
-        CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+        ErrorCode.NoSuchModel,
         $"no model '{text}' in the catalogue; {NameSuggestions.FormatQuestion(ModelNameHints.Suggest(text, entries))}" +
         $"`weightswarm ls` lists the models{hint}");
 
@@ -197,7 +197,7 @@ public sealed class ModelLookup(
     {
         if (snapshot is null) throw SwarmHandle.NoNetwork();
         return snapshot.View?.Models ?? throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.NoCharter,
+            ErrorCode.NoCharter,
             "this node has not received the network rules yet, so it knows no models: see `weightswarm status`, and " +
             "try again once it has connected to another node");
     }

@@ -46,7 +46,7 @@ internal sealed class RemovalTarget
     {
         // History came with its head unasked, and so goes with it.
         if (!HasRevision || _othersAreHistory) return _model;
-        throw CommandException.Usage(
+        throw new CommandException(
             ErrorCode.Ambiguous,
             $"nothing was changed: '{_name.Text}' is only one commit of a model, and this would act on " +
             $"{RiskyRemedy.FormatCommits(Commits)}. {RiskyRemedy.ActOnAllCommits(command, $"{_model.ModelId}")}");

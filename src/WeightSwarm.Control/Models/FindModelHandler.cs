@@ -28,7 +28,7 @@ internal sealed class FindModelHandler(
     public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
     {
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
-            throw CommandException.Usage(ErrorCode.BadFind, "give either text to search for or the SHA-256 of a file");
+            throw new CommandException(ErrorCode.BadFind, "give either text to search for or the SHA-256 of a file");
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var index = GetIndex(ModelLookup.RequireModels(snapshot));
         var named = index.Find(request.Text, out var by);
@@ -72,7 +72,7 @@ internal sealed class FindModelHandler(
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
         var more = unread == 0 ? "" : $"the file lists of {Plural.Format(unread, "model")} are currently unavailable; ";
         return new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NotFound,
+            ErrorCode.NotFound,
             $"no node in this network has {what}, as far as this node knows; {more}"
                 + NameSuggestions.FormatQuestion(ModelNameHints.Suggest(request.Text, entries))
                 + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`"

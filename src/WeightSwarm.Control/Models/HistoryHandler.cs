@@ -40,7 +40,7 @@ public sealed class HistoryHandler(
     public async Task<HistoryReply> ListAsync(HistoryRequest request, CancellationToken cancellation)
     {
         if (request.Kind.Length > 0 && !HistoryFormatter.Kinds.Contains(request.Kind))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadKind,
                 $"'{request.Kind}' is not a kind of event: use {string.Join(", ", HistoryFormatter.Kinds)}");
         await recorder.RefreshAsync(cancellation);
@@ -75,7 +75,7 @@ public sealed class HistoryHandler(
         found = events.FindAll(item => item.Model.Length > 0
             && (name.Contains('@', AnyCase) ? $"{item.Model}@{item.Revision}" : item.Model).Contains(name, AnyCase));
         return found.Count > 0 ? found : throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+            ErrorCode.NoSuchModel,
             $"no model '{name}' in the catalogue or the history; `weightswarm ls` lists the models");
     }
 }

@@ -50,7 +50,7 @@ public sealed class ModelCommandHandler(
         reply.Facts = ModelMetadataReplyMapper.Map(commit, content?.CommitManifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
-                ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
+                ? throw new CommandException(ErrorCode.NoMetainfo, problem)
                 : reply;
         reply.Files.AddRange(content.CommitManifest.Files.Select(ModelReplyMapper.Map));
         var torrent = content.ForFirstCommit();

@@ -61,7 +61,7 @@ public sealed class ProposalHandler(
         var entry = found[0].Entry;
         if (reviews.HasChanged(entry) || (seenDigest is not null && seenDigest != ProposalReviews.GetDigest(entry)))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.ProposalChanged,
+                ErrorCode.ProposalChanged,
                 $"the proposal for {entry.Model} is not the one that you last saw: review it with " +
                 $"`weightswarm proposals show {ShellQuoting.Quote(request.Model)}`");
         found = [.. found.Select(proposal => proposal.Select(request.Model))];
@@ -80,11 +80,11 @@ public sealed class ProposalHandler(
     public async Task RefuseAsync(RefuseProposalRequest request, CancellationToken cancellation)
     {
         if (request.Reason.Length is 0 or > 256)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadReason, $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
         var found = await reviews.FindAsync(request.Model, cancellation);
         if (found.Any(proposal => proposal.Select(request.Model).Commits.Count() < proposal.Commits.Count()))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Ambiguous,
                 $"'{request.Model}' is one of several proposed commits: accept those that you want, and refuse the " +
                 $"rest with `weightswarm proposals refuse {found[0].Entry.ModelId} " +

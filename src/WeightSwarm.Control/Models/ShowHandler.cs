@@ -53,7 +53,7 @@ public sealed class ShowHandler(
         var (content, problem) = await service.LoadAsync([proposal], cancellation);
         if (content is null)
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
+                ErrorCode.NoMetainfo,
                 $"cannot show the proposal for {proposal.Entry.Model}: {problem}; is its proposer online?");
         var entry = content.Entry;
         // A proposal's ID stands for all of it, so the commit that the name would lead to is shown.

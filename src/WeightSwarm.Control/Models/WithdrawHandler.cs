@@ -61,7 +61,7 @@ public sealed class WithdrawHandler(
             {
                 if (!request.DryRun) await curator.WithdrawCommitAsync(commit, cancellation);
             }
-            catch (CommandException e) when (e.Exit == CommandExitCode.Refused)
+            catch (CommandException e) when (e.ExitCode == ExitCode.Refused)
             {
                 refusal ??= e;
             }

@@ -29,11 +29,11 @@ internal sealed class CuratorCommandHandler(
     public async Task<CuratorsReply> AddCuratorAsync(AddCuratorRequest request, CancellationToken cancellation)
     {
         if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadScope,
                 $"--scope must be printable text of at most 256 characters (it has {request.Scope.Length})");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadLimit, "--budget must be at most 1 EiB, and --for at most 100 years");
         var takeover = await curators.AddAsync(
             request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,

@@ -20,8 +20,8 @@ public sealed class JoinNetworkHandler(
     public async Task<NetworkReply> CreateNetworkAsync(CreateNetworkRequest request, CancellationToken cancellation)
     {
         if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
-            throw CommandException.Usage(ErrorCode.BadName,
-                $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
+            throw new CommandException(
+                ErrorCode.BadName, $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
         var predecessor = store.Membership.Get()?.Network;
         await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
         if (request.FromCurrent) follows.MoveTo(store.Membership.Get()?.Network, predecessor);
@@ -43,12 +43,12 @@ public sealed class JoinNetworkHandler(
     private static ReplicationPolicy Apply(CreateNetworkRequest request, ReplicationPolicy defaults)
     {
         var timings = request.Pace.Length == 0 ? defaults.Timings : TimingProfile.FindByName(request.Pace)
-            ?? throw CommandException.Usage(
+            ?? throw new CommandException(
                 ErrorCode.BadPace,
                 $"--pace must be real (normal timers) or drill (short test timers), not '{request.Pace}'");
         var slice = request.SliceBytes == 0 ? defaults.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)
-            throw CommandException.Usage(ErrorCode.BadSlice, $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
+            throw new CommandException(ErrorCode.BadSlice, $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
         return NetworkCommandHandler.Apply(request.Copies, request.Domains, defaults) with
         {
             Timings = timings,

@@ -58,7 +58,7 @@ public sealed class MemberHandler(
         var curators = rules.Preview(swarm.RequireCharter()).Curators;
         if (!request.Undo && curators.FirstOrDefault(c => nodes.Contains(c.Key)) is { } curator)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.IsCurator,
+                ErrorCode.IsCurator,
                 $"{swarm.Current!.Describe(curator.Key)} is a curator, and could still change the catalogue: " +
                 $"first run `weightswarm network curator remove {curator.Key.ShortId}`");
         using var key = keys.LoadFounder();
@@ -147,7 +147,7 @@ public sealed class MemberHandler(
         var nodes = request.Nodes.Select(text => NodeId.TryParse(text, out var id)
             ? id : NodeIdPrefixResolver.Find(text, known, swarm.Current!.Nodes, "node", "network members"))
             .Distinct().ToList();
-        return !isBlock || request.Undo || !nodes.Contains(network.Self) ? nodes : throw CommandException.Usage(
+        return !isBlock || request.Undo || !nodes.Contains(network.Self) ? nodes : throw new CommandException(
             ErrorCode.OwnNode, $"{network.Self.ShortId} is this node; `weightswarm network members` lists the others");
     }
 

@@ -112,13 +112,12 @@ public sealed class NetworkCommandHandler(
             "" => policy.Domains,
             "subnet" => FailureDomainRule.Subnet,
             "node" => FailureDomainRule.Node,
-            _ => throw CommandException.Usage(
-                ErrorCode.BadDomains, $"--domains must be subnet or node, not '{domains}'"),
+            _ => throw new CommandException(ErrorCode.BadDomains, $"--domains must be subnet or node, not '{domains}'"),
         },
     };
 
     private static int CheckCopies(uint copies) => copies <= 64
-        ? (int)copies : throw CommandException.Usage(ErrorCode.BadCopies, $"--copies {copies} is over the limit of 64");
+        ? (int)copies : throw new CommandException(ErrorCode.BadCopies, $"--copies {copies} is over the limit of 64");
 
     private static string DescribeSurplusDeletion(long settleMs) =>
         $"Nodes wait at least {DurationFormatter.Format(settleMs)} before deleting surplus copies, and may keep " +

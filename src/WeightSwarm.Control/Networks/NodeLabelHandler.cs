@@ -27,7 +27,7 @@ public sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDes
             request.HasAsn ? request.Asn : current.Asn,
             request.HasCountry ? ReadCountry(request.Country) : current.Country);
         var name = request.Name.Trim();
-        if (NodeName.Validate(name) is { } problem) throw CommandException.Usage(ErrorCode.BadLabel, problem);
+        if (NodeName.Validate(name) is { } problem) throw new CommandException(ErrorCode.BadLabel, problem);
         if (request.HasName) store.Values.Name.Save(name.Length == 0 ? null : name);
         description.SetLabels(labels);
         return await ShowLabelsAsync(cancellation);
@@ -65,7 +65,7 @@ public sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDes
     {
         var country = text.Trim().ToUpperInvariant();
         return country.Length == 0 || RecordBodyCodec.IsCountry(country) ? country
-            : throw CommandException.Usage(
+            : throw new CommandException(
                 ErrorCode.BadLabel, "--country takes a two-letter ISO 3166-1 code, such as DE");
     }
 
@@ -73,11 +73,10 @@ public sealed class NodeLabelHandler(SwarmHandle swarm, NodeStore store, NodeDes
     {
         var label = text.Trim();
         if (label.Length > MaxLabelLength)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadLabel, $"--{name} has {label.Length} characters; at most {MaxLabelLength} are accepted");
         if (label.Any(c => char.IsControl(c) || char.GetUnicodeCategory(c) is UnicodeCategory.Format))
-            throw CommandException.Usage(
-                ErrorCode.BadLabel, $"--{name} contains unprintable characters; remove them");
+            throw new CommandException(ErrorCode.BadLabel, $"--{name} contains unprintable characters; remove them");
         return label;
     }
 }

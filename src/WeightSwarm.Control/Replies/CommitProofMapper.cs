@@ -31,24 +31,21 @@ public sealed class CommitProofMapper(
         var found = await proofs.VerifyAsync(content, holders, getPath, isHashed: false, cancellation);
         if (!found.Compared.Mismatches.IsEmpty)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
-                new CommitProofPolicy().DescribeRefusal(commit, found.Problem));
+                ErrorCode.ProofRefused, new CommitProofPolicy().DescribeRefusal(commit, found.Problem));
         if (found.Compared.LfsPointer is not null)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
+                ErrorCode.ProofRefused,
                 $"{commit.Model} lacks a file of its Git commit: {found.Problem}; add the model again with that file");
         if (found.IsRejected)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.ProofRefused,
+                ErrorCode.ProofRefused,
                 $"{commit.Model} could not be proven to match its Git commit: {found.Problem}. Only its origin " +
                 "is in doubt: the model has not changed since it was catalogued");
         if (found.Problem.Length > 0)
-            throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.ProofNotHere,
-                $"{commit.Model}: {found.Problem}; try again later");
+            throw new CommandException(ErrorCode.ProofNotHere, $"{commit.Model}: {found.Problem}; try again later");
         if (found.Proof is not { } proof)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoProof,
+                ErrorCode.NoProof,
                 $"{commit.Model}@{commit.Revision} was added without proof that it matches a Git commit: its files " +
                 "match the catalogue, but there is no record of where they came from");
         var info = Map(found);

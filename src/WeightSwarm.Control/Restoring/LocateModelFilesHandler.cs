@@ -115,7 +115,7 @@ internal sealed class LocateModelFilesHandler(
         CancellationToken cancellation)
     {
         var content = table.GetContent(commit.ModelId) ?? throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.NotHere,
+            ErrorCode.NotHere,
             $"this node has no part of {commit.Model}: `weightswarm restore {ShellQuoting.Quote(commit.Model)} DIR` " +
             "downloads it to a folder that programs can load it from");
         if (commit.IsAttached) content = await fileLookup.FetchAttachedAsync(commit, cancellation);

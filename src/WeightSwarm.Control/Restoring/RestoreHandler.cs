@@ -129,7 +129,7 @@ internal sealed class RestoreHandler(
             }
             var bits = requests.Current.Pieces.ToByteArray();
             if (bits.Length != (entry.Pieces + 7) / 8)
-                throw CommandException.Usage(
+                throw new CommandException(
                     ErrorCode.BadPieces,
                     $"{entry.Model} has {entry.Pieces} pieces, but the request's piece bitmap has {bits.Length} bytes");
             var wanted = new BitArray(bits);
@@ -161,11 +161,11 @@ internal sealed class RestoreHandler(
     private static void CheckRestore(RestoreRequest request)
     {
         if (request.Drill && (request.Verify || request.Files.Count > 0))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadDrill,
                 "--drill restores a complete model, so it cannot be combined with --verify or --files");
         if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
-            throw CommandException.Usage(ErrorCode.BadPath, $"{request.Folder} is not an absolute path");
+            throw new CommandException(ErrorCode.BadPath, $"{request.Folder} is not an absolute path");
         if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
         CheckGlobs(request.Files);
     }
@@ -173,7 +173,7 @@ internal sealed class RestoreHandler(
     private static void CheckGlobs(RepeatedField<string> globs)
     {
         if (globs.Count > MaxGlobs)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.TooManyGlobs, $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
         foreach (var pattern in globs) _ = ParseGlob(pattern);
     }
@@ -182,9 +182,9 @@ internal sealed class RestoreHandler(
     {
         var sandbox = ServiceSandbox.Detect();
         if (!isReadOnly && sandbox.ExplainNotWritable(folder) is { } notWritable)
-            throw CommandException.NotWritable(notWritable);
+            throw new CommandException(ErrorCode.NotWritable, notWritable);
         if (isReadOnly && sandbox.ExplainNotReadable(folder) is { } notReadable)
-            throw CommandException.NotReadable(notReadable);
+            throw new CommandException(ErrorCode.Unreadable, notReadable);
     }
 
     private async Task<RestoreResult> DrillAsync(
@@ -217,7 +217,7 @@ internal sealed class RestoreHandler(
 
     internal static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
         ? new FileGlob(pattern)
-        : throw CommandException.Usage(
+        : throw new CommandException(
             ErrorCode.BadGlob,
             $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 }

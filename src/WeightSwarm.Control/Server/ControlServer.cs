@@ -64,7 +64,7 @@ internal sealed class ControlServer(
         response.Headers["grpc-status"] = $"{(int)Grpc.Core.StatusCode.PermissionDenied}";
         response.Headers["grpc-message"] =
             $"this user may not control the daemon: run the command as root or as user {FileOwner.CurrentUserId}";
-        response.Headers["weightswarm-exit"] = $"{(int)CommandExitCode.Refused}";
+        response.Headers["weightswarm-exit"] = $"{(int)ExitCode.Refused}";
         response.Headers["weightswarm-code"] = ErrorCode.NotPermitted.ToName();
         return Task.CompletedTask;
     }

@@ -108,30 +108,30 @@ public sealed class ControlService(
     {
         CommandException expected => expected,
         StateUnwritableException { Fault.Kind: StateDiskFaultKind.Full } =>
-            new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, e.Message),
+            new CommandException(ErrorCode.NoSpace, e.Message),
         IOException when Disk.Classify(e) == DiskError.Full =>
-            new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, $"{e.Message}; free some space"),
+            new CommandException(ErrorCode.NoSpace, $"{e.Message}; free some space"),
         IOException or UnauthorizedAccessException or TorrentEngineException or NodeStoreException =>
-            new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message),
+            new CommandException(ErrorCode.Failure, e.Message),
         _ => null,
     };
 
     private static RpcException ToRpc(CommandException e) => new(
-        new Status(ToStatusCode(e.Exit), e.Message),
+        new Status(ToStatusCode(e.ExitCode), e.Message),
         new Metadata
         {
-            { "weightswarm-exit", ((int)e.Exit).ToString(CultureInfo.InvariantCulture) },
+            { "weightswarm-exit", ((int)e.ExitCode).ToString(CultureInfo.InvariantCulture) },
             { "weightswarm-code", e.Code.ToName() },
         });
 
-    private static StatusCode ToStatusCode(CommandExitCode exit) => exit switch
+    private static StatusCode ToStatusCode(ExitCode exit) => exit switch
     {
-        CommandExitCode.Usage => StatusCode.InvalidArgument,
-        CommandExitCode.NotFound => StatusCode.NotFound,
-        CommandExitCode.Refused => StatusCode.FailedPrecondition,
-        CommandExitCode.VerificationFailed => StatusCode.DataLoss,
-        CommandExitCode.Incomplete => StatusCode.DeadlineExceeded,
-        CommandExitCode.NoSpace => StatusCode.ResourceExhausted,
+        ExitCode.Usage => StatusCode.InvalidArgument,
+        ExitCode.NotFound => StatusCode.NotFound,
+        ExitCode.Refused => StatusCode.FailedPrecondition,
+        ExitCode.VerificationFailed => StatusCode.DataLoss,
+        ExitCode.Incomplete => StatusCode.DeadlineExceeded,
+        ExitCode.NoSpace => StatusCode.ResourceExhausted,
         _ => StatusCode.Unknown,
     };
 }

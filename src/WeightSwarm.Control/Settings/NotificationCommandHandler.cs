@@ -32,22 +32,22 @@ public sealed class NotificationCommandHandler(
     /// <summary>Adds a recipient. <paramref name="user"/> is the caller's Unix user id; null if unknown.</summary>
     public ReceiversReply Add(AddReceiverRequest request, uint? user)
     {
-        var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw CommandException.Usage(
+        var receiver = NotificationRecipient.Parse(request.Address, request.ForLife) ?? throw new CommandException(
             ErrorCode.BadReceiver,
             $"cannot send notifications to '{UrlPasswordRedactor.Mask(request.Address)}': give a mail address, a " +
             "webhook that starts with https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != NotificationChannel.Webhook)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadReceiver, "heartbeats can only be sent to webhooks: give a URL that starts with https://");
         if (receiver.Kind == NotificationChannel.Command && user is not 0 && user != FileOwner.CurrentUserId)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotPermitted,
+                ErrorCode.NotPermitted,
                 $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
-        if (sender.GetFault(receiver) is { } fault) throw CommandException.Usage(ErrorCode.BadReceiver, fault);
+        if (sender.GetFault(receiver) is { } fault) throw new CommandException(ErrorCode.BadReceiver, fault);
         var existing = store.Notifications.ListRecipients().ToLookup(r => r.MaskedAddress == receiver.MaskedAddress);
         if (existing[false].Count() >= MaxReceivers)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.TooManyReceivers,
+                ErrorCode.TooManyReceivers,
                 $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
         store.Notifications.Add(receiver);
         // A new password replaces the old one, since the two would be listed alike.
@@ -61,7 +61,7 @@ public sealed class NotificationCommandHandler(
         var receiver = Find(request.Address);
         if (receivers.GetConfigured().Any(r => r.Address == receiver.Address))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.IsConfigured,
+                ErrorCode.IsConfigured,
                 $"{receiver.MaskedAddress} comes from the configuration: remove it with `{Setting.ConfigCommand} " +
                 $"unset {(receiver.IsHeartbeat ? SettingTable.NotifyAlive : SettingTable.NotifyTo).Name} ADDRESS`; " +
                 "`weightswarm config` shows where it is defined");
@@ -102,7 +102,7 @@ public sealed class NotificationCommandHandler(
         if (found.Count == 0)
             found = [.. all.Where(r => r.MaskedAddress.Contains(text, StringComparison.OrdinalIgnoreCase))];
         return found.Count == 1 ? found[0] : throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchReceiver,
+            ErrorCode.NoSuchReceiver,
             $"{(found.Count == 0 ? "no" : "more than one")} recipient matches " +
             $"'{UrlPasswordRedactor.Mask(text)}': `weightswarm notify` lists the addresses");
     }

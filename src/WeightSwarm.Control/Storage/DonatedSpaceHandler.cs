@@ -31,12 +31,12 @@ public sealed class DonatedSpaceHandler(
         var sandbox = ServiceSandbox.Detect();
         var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : ComputeShareBytes(request);
         if (bytes > 0 && sandbox.ExplainNotPersistent(request.Path) is { } notPersistent)
-            throw CommandException.NotWritable(notPersistent);
+            throw new CommandException(ErrorCode.NotWritable, notPersistent);
         if (bytes > 0 && ServiceSandbox.IsService && ledger.Find(request.Path) is null
             && sandbox.ExplainWritableUntilRestart(request.Path) is { } notGranted)
-            throw CommandException.NotWritable(notGranted);
+            throw new CommandException(ErrorCode.NotWritable, notGranted);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadTakeOver,
                 "--take-over reuses another node's donated folder and keeps all its models, so it " +
                 "requires a size above 0 and cannot be used with --deadline, which is for donating less");
@@ -67,7 +67,7 @@ public sealed class DonatedSpaceHandler(
         var isKnown = result.Outcome is DonateOutcome.Unavailable or DonateOutcome.Overlaps
             or DonateOutcome.SmallerThanContents || (result.Outcome == DonateOutcome.NotFound && !request.TakeOver);
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
-            throw CommandException.NotWritable(notWritable);
+            throw new CommandException(ErrorCode.NotWritable, notWritable);
         throw ToError(result);
     }
 
@@ -77,7 +77,7 @@ public sealed class DonatedSpaceHandler(
     internal long ComputeShareBytes(DonateRequest request)
     {
         if (request.Share > FullShare)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadShare,
                 $"cannot donate {request.Share / 100}.{request.Share % 100:00} % of the free space: use at most 100 %");
         var free = ledger.GetMaxQuota(request.Path);
@@ -93,10 +93,10 @@ public sealed class DonatedSpaceHandler(
         // A folder that the sandbox hides seems to have no space.
         if (Path.IsPathRooted(request.Path) && ledger.Find(request.Path) is null
             && ServiceSandbox.Detect().ExplainNotWritable(request.Path) is { } notWritable)
-            throw CommandException.NotWritable(notWritable);
+            throw new CommandException(ErrorCode.NotWritable, notWritable);
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new CommandException(
-            CommandExitCode.NoSpace, ErrorCode.NoRoom,
+            ErrorCode.NoRoom,
             $"nothing can be donated in {folder}: all free space on its volume is " +
             "reserved or already donated. Free some space there, or choose another disk");
     }
@@ -105,7 +105,7 @@ public sealed class DonatedSpaceHandler(
     internal static long? ComputeDeadline(NodeStore store, ulong seconds)
     {
         if (seconds > MaxDeadlineS)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadDeadline, $"a deadline of {seconds} seconds exceeds the limit of ten years");
         return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }
@@ -113,16 +113,16 @@ public sealed class DonatedSpaceHandler(
     private static CommandException ToError(DonateResult result) => result.Outcome switch
     {
         DonateOutcome.NotFound =>
-            new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchDonation, result.Message),
-        DonateOutcome.BadPath => new CommandException(CommandExitCode.Usage, ErrorCode.BadPath, result.Message),
+            new CommandException(ErrorCode.NoSuchDonation, result.Message),
+        DonateOutcome.BadPath => new CommandException(ErrorCode.BadPath, result.Message),
         DonateOutcome.TooLargeForVolume =>
-            new CommandException(CommandExitCode.NoSpace, ErrorCode.TooLarge, result.Message),
+            new CommandException(ErrorCode.TooLarge, result.Message),
         DonateOutcome.SmallerThanContents =>
-            new CommandException(CommandExitCode.Refused, ErrorCode.TooSmall, result.Message),
+            new CommandException(ErrorCode.TooSmall, result.Message),
         DonateOutcome.NotOnVolume =>
-            new CommandException(CommandExitCode.Refused, ErrorCode.NotOnVolume, result.Message),
+            new CommandException(ErrorCode.NotOnVolume, result.Message),
         DonateOutcome.NotWritable or DonateOutcome.Unavailable =>
-            new CommandException(CommandExitCode.Failure, ErrorCode.NotWritable, result.Message),
-        _ => new CommandException(CommandExitCode.Refused, ErrorCode.Refused, result.Message),
+            new CommandException(ErrorCode.NotWritable, result.Message),
+        _ => new CommandException(ErrorCode.Refused, result.Message),
     };
 }

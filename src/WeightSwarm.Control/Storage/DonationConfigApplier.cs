@@ -149,7 +149,7 @@ internal sealed partial class DonationConfigApplier(
         var path = GetPath(section);
         if (GetBytes(section) is { } known && store.Values.ConfiguredQuota(path).Get() is not null) return known;
         if (ledger.Find(path) is { } donated && ledger.GetStatus(donated.Id) is { State: DonationState.Away } away)
-            throw CommandException.NotWritable(away.Reason);
+            throw new CommandException(ErrorCode.NotWritable, away.Reason);
         var bytes = donations.ComputeShareBytes(new DonateRequest { Share = share, Path = path });
         store.Values.ConfiguredShare(path).Save(new MeasuredShare(share, bytes));
         return bytes;
@@ -188,7 +188,7 @@ internal sealed partial class DonationConfigApplier(
             if (ledger.Find(path)?.QuotaBytes != bytes)
             {
                 if (path.Length > 0 && !DiskFiles.FolderExists(path) && !MayCreate(path))
-                    throw CommandException.Usage(
+                    throw new CommandException(
                         ErrorCode.NoFolder, $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
             }
@@ -218,7 +218,7 @@ internal sealed partial class DonationConfigApplier(
         var folder = GetFolder(path);
         var marker = SurvivingDonation.FindAt([folder, Path.Combine(folder, ServiceSandbox.Subfolder)])
             .FirstOrDefault()?.Marker;
-        if (marker is null && _restored.AwaitsDisk(path)) throw CommandException.Usage(ErrorCode.NoFolder, AwaitedDisk);
+        if (marker is null && _restored.AwaitsDisk(path)) throw new CommandException(ErrorCode.NoFolder, AwaitedDisk);
         // Another node's folder, or one that has only moved, is handled as by `donate`.
         if (marker is null || marker.Node != $"{key.Id}" || ledger.GetStatus(marker.Donation) is not null) return;
 

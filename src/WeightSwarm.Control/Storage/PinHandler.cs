@@ -116,7 +116,7 @@ public sealed class PinHandler(
         var available = Math.Max(0, freeBytes - promised);
         var subject = entries.Count == 1 ? $"{first.Model}: it needs" : $"these {entries.Count} models: they need";
         return missing <= available ? entries : throw new CommandException(
-            CommandExitCode.NoSpace, ErrorCode.NoRoom,
+            ErrorCode.NoRoom,
             $"cannot pin {subject} {ByteSize.Format(missing)} more, and donated folders have " +
             $"{ByteSize.Format(available)} free. Donate more with " +
             $"`{FormatDonateCommand(missing + promised - freeBytes)}`");
@@ -140,5 +140,5 @@ public sealed class PinHandler(
     }
 
     private static CommandException CreateError(ErrorCode code, CatalogueEntry entry, string reason) =>
-        new(CommandExitCode.Refused, code, $"cannot pin {entry.Model}: {reason}");
+        new(code, $"cannot pin {entry.Model}: {reason}");
 }

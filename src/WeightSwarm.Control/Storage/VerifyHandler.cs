@@ -44,7 +44,7 @@ public sealed class VerifyHandler(
             .Where(folder => request.Model.Length == 0 || ids.Contains(folder.Key.Model)).ToList();
         if (request.Model.Length > 0 && models.Count + unreadable.Count + badFiles.Count == 0)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NotHeld,
+                ErrorCode.NotHeld,
                 $"this node has no part of {request.Model} to verify; `weightswarm show " +
                 $"{ShellQuoting.Quote(request.Model)}` lists its copies");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };

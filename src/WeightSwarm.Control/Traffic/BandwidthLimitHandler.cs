@@ -30,7 +30,7 @@ public sealed class BandwidthLimitHandler(
     {
         var hasRate = request.HasUp || request.HasDown;
         if (!hasRate && !request.HasMonthly)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NoRate, "no rate given: use --up RATE, --down RATE, or both, or --monthly SIZE");
         if (request.HasMonthly) ValidateMonthly(request, hasRate);
         var rule = new RateLimitRule(
@@ -41,7 +41,7 @@ public sealed class BandwidthLimitHandler(
         await superseded.RemoveAsync(cancellation);
         var schedule = hasRate ? bandwidth.CliRules.With(rule) : bandwidth.CliRules;
         if (schedule.Rules.Length > MaxRules)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.TooManyRules,
                 $"there are already {MaxRules} rules: list them with `weightswarm limits`, and remove one with " +
                 "`weightswarm limits clear --when TIMES`");
@@ -60,7 +60,7 @@ public sealed class BandwidthLimitHandler(
             kept = rules.RemoveAll(r => r.When == when);
             if (kept.Length == rules.Length)
                 throw new CommandException(
-                    CommandExitCode.NotFound, ErrorCode.NoSuchRule,
+                    ErrorCode.NoSuchRule,
                     bandwidth.Configured.Rules.Any(r => r.When == when)
                         ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
                             "for these times; `weightswarm config show` shows where it is defined"
@@ -129,18 +129,18 @@ public sealed class BandwidthLimitHandler(
     }
 
     private static WeeklyTimeWindow ParseWindow(string text) => WeeklyTimeWindow.Parse(text)
-        ?? throw CommandException.Usage(
+        ?? throw new CommandException(
             ErrorCode.BadWhen,
             $"'{text}' is not a valid time window; examples: 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
 
     private static void ValidateMonthly(SetLimitsRequest request, bool hasRate)
     {
         if (request.Monthly > long.MaxValue)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadSize,
                 $"--monthly {request.Monthly} bytes is out of range: use a size such as 1TB, or unlimited");
         if (request.When.Count > 0 && !hasRate)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadWhen,
                 $"--when '{request.When[0]}' applies only to --up and --down: use --monthly without it");
     }
@@ -148,7 +148,7 @@ public sealed class BandwidthLimitHandler(
     private static int ValidateRate(ulong rate, string direction)
     {
         if (rate == 0 || rate is >= MinRate and <= int.MaxValue) return (int)rate;
-        throw CommandException.Usage(
+        throw new CommandException(
             ErrorCode.BadRate,
             $"--{direction} {rate} bytes per second is out of range: use {ByteSize.Format((long)MinRate)} to " +
             $"{ByteSize.Format(int.MaxValue)}, or unlimited");

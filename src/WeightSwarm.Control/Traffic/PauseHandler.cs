@@ -22,7 +22,7 @@ public sealed class PauseHandler(
     public Task<PauseReply> PauseAsync(PauseRequest request, CancellationToken cancellation)
     {
         if (request.Seconds > MaxSeconds)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadDuration,
                 "a timed pause can last at most 366 days; without a duration it lasts until `weightswarm resume`");
         long? until = request.Seconds == 0 ? null : clock.Now.UnixMs + (long)request.Seconds * 1000;

@@ -46,7 +46,7 @@ public sealed class OfflineDiskRestorer(
         var (content, problem) = model.Load();
         if (content is not null) return (new(model, content, report, choice.Warn), found);
         throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
+            ErrorCode.NoMetainfo,
             $"{name} is in {model.Folders[0]}, but cannot be verified: {problem}. If another disk has parts of " +
             "this model, add that disk to --from; or run `weightswarm donate SIZE PATH --take-over` " +
             "on a node whose network lists the model");
@@ -60,7 +60,7 @@ public sealed class OfflineDiskRestorer(
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
         return unnamed.Find(m => name.Length >= ModelReferenceResolver.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+            ErrorCode.NoSuchModel,
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} whose names are not on the disks") +
             $"; {NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name, entries))}" +
@@ -72,7 +72,7 @@ public sealed class OfflineDiskRestorer(
     {
         var resolved = SymlinkPathResolver.Resolve(target);
         if (model.Folders.FirstOrDefault(folder => Paths.IsWithin(resolved, folder)) is { } source)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadPath,
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");
     }

@@ -32,7 +32,7 @@ public sealed class ShelfCopyWriter(string shelf, ModelContent content, byte[]? 
     public async Task<RestoreOutcome> WriteAsync(Func<Task<RestoreOutcome>> restore)
     {
         if (File.Exists(DonationMarkerFile.GetPath(shelf)))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadPath,
                 $"{shelf} is a donated folder, whose node may delete models there; choose another folder");
         var isNew = !Directory.Exists(_folder);

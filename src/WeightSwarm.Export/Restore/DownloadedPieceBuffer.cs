@@ -50,7 +50,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
         var capacity = Math.Min(MaxBytes, free / FreeSpaceDivisor) / length;
         if (capacity == 0)
             throw new CommandException(
-                CommandExitCode.NoSpace, ErrorCode.NoSpace,
+                ErrorCode.NoSpace,
                 $"the daemon needs {ByteSize.Format(FreeSpaceDivisor * length)} free in {state.FolderPath} to " +
                 $"download {content.Entry.Model}, but has {ByteSize.Format(free)}; free some space there and run the " +
                 "same command again");
@@ -67,7 +67,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
         if (needed <= free / FreeSpaceDivisor || SparseFiles.CanPunchIn(_folder)) return;
         Dispose();
         throw new CommandException(
-            CommandExitCode.NoSpace, ErrorCode.NoSpace,
+            ErrorCode.NoSpace,
             $"the file system of {state.FolderPath} cannot punch holes in files, so the daemon needs " +
             $"{ByteSize.Format(FreeSpaceDivisor * needed)} free there to buffer {content.Entry.Model}; restore " +
             "fewer files at a time with --files, or into a folder of the daemon's user, where the daemon writes them " +
@@ -137,7 +137,7 @@ internal sealed class DownloadedPieceBuffer : IDisposable
         var (path, offset) = _files.Locate(piece);
         if (!_files.TryRead(metainfo, piece, bytes))
             throw new CommandException(
-                CommandExitCode.Failure, ErrorCode.Disk,
+                ErrorCode.Disk,
                 $"{_content.Entry.Model}: {path} failed verification after writing; check its volume and run " +
                 "the same command again");
         await _sender.SendAsync(piece, bytes, cancellation);

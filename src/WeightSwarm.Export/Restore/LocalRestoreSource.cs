@@ -40,7 +40,7 @@ public sealed class LocalRestoreSource(NodeStore store, DonationLedger ledger, I
             .Select(ledger.GetStatus)
             .FirstOrDefault(status => status?.State == DonationState.Away);
         return new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.Incomplete,
+            ErrorCode.Incomplete,
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, " +
             $"damaged or unreadable: {names}. " + (away is not null
                 ? $"The donated folder {away.Donation.Path} is unavailable: reconnect its disk and try again"

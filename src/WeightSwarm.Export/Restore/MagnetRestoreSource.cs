@@ -60,7 +60,7 @@ public sealed class MagnetRestoreSource(
         var files = torrent.Files.Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(file.Path)))
             .Select(file => new ManifestFile(file.Path, file.Bytes, default, default)).ToImmutableArray();
         return !files.IsEmpty ? files : throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchFile,
+            ErrorCode.NoSuchFile,
             $"no file matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}; the torrent has " +
             SentenceFormatter.JoinFirst([.. torrent.Files.Select(file => file.Path)], 10));
     }

@@ -56,8 +56,7 @@ public sealed class ModelRestoreSource(
 
     /// <summary>Creates the error for something that a commit attached to an entry needs.</summary>
     public static CommandException CreateUnavailableError(CatalogueEntry entry, string what) => new(
-        CommandExitCode.Incomplete, ErrorCode.Incomplete,
-        $"{what} of this commit is unavailable; {entry.ShortName} has the same weights");
+        ErrorCode.Incomplete, $"{what} of this commit is unavailable; {entry.ShortName} has the same weights");
 
     /// <inheritdoc/>
     public Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
@@ -66,7 +65,7 @@ public sealed class ModelRestoreSource(
 
     /// <inheritdoc/>
     public CommandException CreateMismatchError(FileVerificationResult bad, RestoreStagingFolder staging) => new(
-        CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+        ErrorCode.VerificationFailed,
         $"{Name}: {bad.Detail}, although every piece matches its hash in the .torrent; no files were restored, and " +
         $"the downloaded data is in {staging.Folder}");
 

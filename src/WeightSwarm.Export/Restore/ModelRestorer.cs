@@ -118,14 +118,14 @@ public sealed class ModelRestorer(
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.Stopping,
+                ErrorCode.Stopping,
                 $"the daemon is stopping; once it is running again, run the same command to resume {commit.Model}");
         }
-        catch (CommandException e) when (e.Exit == CommandExitCode.Incomplete)
+        catch (CommandException e) when (e.ExitCode == ExitCode.Incomplete)
         {
             var earlier = ModelSourceFinder.SuggestEarlier(await swarm.GetSnapshotAsync(linked.Token), commit);
             if (earlier.Length == 0) throw;
-            throw new CommandException(e.Exit, e.Code, $"{e.Message}; {earlier}");
+            throw new CommandException(e, $"{e.Message}; {earlier}");
         }
     }
 

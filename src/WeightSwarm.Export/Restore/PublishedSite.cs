@@ -45,9 +45,7 @@ public sealed record PublishedSite(
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.SiteUnreachable,
-                $"cannot reach {url}: {e.Message}; check the URL");
+            throw new CommandException(ErrorCode.SiteUnreachable, $"cannot reach {url}: {e.Message}; check the URL");
         }
         var policy = ChoosePolicy(addresses);
         if (policy == _internet) addresses = [.. addresses.Where(one => !_lan.Allows(one) && !_loopback.Allows(one))];
@@ -114,7 +112,7 @@ public sealed record PublishedSite(
             {
                 return (await Reader.ReadManifestAsync(commit, cancellation), "");
             }
-            catch (CommandException e) when (e.Exit != CommandExitCode.VerificationFailed)
+            catch (CommandException e) when (e.ExitCode != ExitCode.VerificationFailed)
             {
                 // Another entry may have the requested files.
                 error = e;

@@ -35,7 +35,7 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
             Commit = content.Commit,
         };
         throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchFile,
+            ErrorCode.NoSuchFile,
             $"no file of {content.Commit.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
             $"`weightswarm show {ShellQuoting.Quote(content.Commit.Model)}` lists its files");
     }

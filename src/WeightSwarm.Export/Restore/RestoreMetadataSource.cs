@@ -26,7 +26,7 @@ public sealed class RestoreMetadataSource(
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
                 throw new CommandException(
-                    CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
+                    ErrorCode.NoMetainfo,
                     $"{commit.Model}: {problem}; `weightswarm why {ShellQuoting.Quote(commit.Model)}` shows which " +
                     "nodes hold it");
             await timer.WaitForNextTickAsync(cancellation);

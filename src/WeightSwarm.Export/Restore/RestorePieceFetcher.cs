@@ -174,7 +174,7 @@ public sealed class RestorePieceFetcher(
             reason = "the node that proposed it is offline";
         if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
         return new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.Incomplete,
+            ErrorCode.Incomplete,
             $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
             $"The partial download is kept in {staging}; run the same command again to resume");
     }

@@ -71,14 +71,13 @@ public sealed class RestoreStagingFolder : IDisposable
         catch (IOException e) when (Disk.Classify(e) == DiskError.Locked)
         {
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Busy,
+                ErrorCode.Busy,
                 $"another restore of {name} into {target} is running; wait for it, or choose another folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && Disk.Classify(e) != DiskError.Full)
         {
             throw new CommandException(
-                CommandExitCode.Failure, ErrorCode.NotWritable,
-                $"cannot write to {target}: {e.Message}; choose another folder");
+                ErrorCode.NotWritable, $"cannot write to {target}: {e.Message}; choose another folder");
         }
     }
 
@@ -119,13 +118,13 @@ public sealed class RestoreStagingFolder : IDisposable
         var (bytes, free) = (files.Sum(file => file.Bytes), volumes.GetVolume(Folder)?.FreeBytes ?? long.MaxValue);
         if (free >= bytes - GetAllocatedBytes() - stagedElsewhere) return;
         throw new CommandException(
-            CommandExitCode.NoSpace, ErrorCode.NoSpace,
+            ErrorCode.NoSpace,
             $"{_name} needs {ByteSize.Format(bytes)}, but {_target} has {ByteSize.Format(free)} free; free some " +
             "space or restore to another volume");
     }
 
     internal CommandException CreateTooLargeError(string path, long bytes) => new(
-        CommandExitCode.NoSpace, ErrorCode.FileTooLarge,
+        ErrorCode.FileTooLarge,
         $"{_name}: {path} has {ByteSize.Format(bytes)}, which is too large for the file system of {_target} (FAT " +
         "allows less than 4 GiB per file); use a volume with exFAT or ext4");
 
@@ -155,7 +154,7 @@ public sealed class RestoreStagingFolder : IDisposable
 
     /// <summary>Creates the error for a failed write to a staged file; <c>cause</c> is the system's message.</summary>
     internal CommandException CreateWriteError(string path, string cause, bool isNoSpace) => new(
-        isNoSpace ? CommandExitCode.NoSpace : CommandExitCode.Failure, isNoSpace ? ErrorCode.NoSpace : ErrorCode.Disk,
+        isNoSpace ? ErrorCode.NoSpace : ErrorCode.Disk,
         $"{_name}: cannot write {path}: {cause}; {(isNoSpace ? "free some space" : "check the volume")} and " +
         $"run the same command again: the partial download is kept in {Folder}");
 

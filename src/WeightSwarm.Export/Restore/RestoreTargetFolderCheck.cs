@@ -29,7 +29,7 @@ internal static class RestoreTargetFolderCheck
         }
         if (error == LinuxFileSyscalls.NotFound) return false;
         throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.Exists,
+            ErrorCode.Exists,
             $"cannot create {path}: {LinuxFileSyscalls.Describe(error)}; restore into another folder");
     }
 
@@ -37,13 +37,13 @@ internal static class RestoreTargetFolderCheck
     public static void RequireFolder(string folder)
     {
         if (File.Exists(folder))
-            throw CommandException.Usage(ErrorCode.NotAFolder, $"{folder} is a file; specify a folder to restore into");
+            throw new CommandException(ErrorCode.NotAFolder, $"{folder} is a file; specify a folder to restore into");
     }
 
     public static CommandException CreateDiffersError(string path) =>
         CreateExistsError(path, "exists with contents that differ from the model's");
 
     private static CommandException CreateExistsError(string path, string problem) => new(
-        CommandExitCode.Refused, ErrorCode.Exists,
+        ErrorCode.Exists,
         $"{path} {problem}, and will not be overwritten; move it away, or restore into another folder");
 }

@@ -45,7 +45,7 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
             var reason = $"cannot write to '{target}': {e.Message}";
             throw RollBack(
                 Disk.Classify(e) == DiskError.Full
-                    ? new(CommandExitCode.NoSpace, ErrorCode.NoSpace, reason) : Failed(reason));
+                    ? new(ErrorCode.NoSpace, reason) : Failed(reason));
         }
     }
 
@@ -150,9 +150,9 @@ internal sealed class RestoredFileMover(string staging, string target, Immutable
             Failed($"{cause.Message}; '{path}' could not be rolled back: {reason}");
     }
 
-    private static CommandException Collision(string reason) => new(CommandExitCode.Refused, ErrorCode.Exists, reason);
+    private static CommandException Collision(string reason) => new(ErrorCode.Exists, reason);
 
-    private static CommandException Failed(string reason) => new(CommandExitCode.Failure, ErrorCode.Publish, reason);
+    private static CommandException Failed(string reason) => new(ErrorCode.Publish, reason);
 
     /// <summary>
     /// Returns the path to write when restoring a file. If the given absolute path is a dangling link into a Hugging

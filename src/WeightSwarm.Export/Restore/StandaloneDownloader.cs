@@ -26,7 +26,7 @@ public sealed record StandaloneOptions(
     public DaemonOptions ToNetwork()
     {
         if (Peers.Concat(DhtNodes).FirstOrDefault(text => HostAndPort.Parse(text) is null) is { } invalid)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadAddress, $"'{invalid}' is not an address: write HOST:PORT, such as seed.example.org:6891");
         return new DaemonOptions
         {
@@ -161,7 +161,7 @@ public sealed class StandaloneDownloader
         var tried = _seeders.Count == 0 ? "No seeder's address is known"
             : $"Tried {SentenceFormatter.JoinFirst([.. _seeders.Select(seeder => $"{seeder}")], 3)}";
         return new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.NoSeeder,
+            ErrorCode.NoSeeder,
             $"{name}: no data arrived for {Timeout.TotalSeconds:0} s: {reason}. {tried}; " +
             (_options.IsPrivate
                 ? "the DHT was not searched, because the link may belong to this node's private network"

@@ -26,14 +26,13 @@ public sealed class TestRestoreService(
     {
         if (entries.Count == 0)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
-                "no models are catalogued yet, so there is nothing to test");
+                ErrorCode.NoSuchModel, "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
         var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
         var fitting = entries.Select(e => e.GetLatestCommit()).Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
             throw new CommandException(
-                CommandExitCode.NoSpace, ErrorCode.NoSpace,
+                ErrorCode.NoSpace,
                 $"no catalogued model fits in the {ByteSize.Format(free)} free in {folder}; choose a " +
                 "folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
@@ -48,8 +47,7 @@ public sealed class TestRestoreService(
         ModelCommit commit, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (!_running.Wait(0, CancellationToken.None))
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Busy, "another test restore is running; wait for it to finish");
+            throw new CommandException(ErrorCode.Busy, "another test restore is running; wait for it to finish");
         try
         {
             RemoveLeftovers();
@@ -127,7 +125,7 @@ public sealed class TestRestoreService(
         foreach (var bad in await files.VerifyAsync(commit.ModelId, cancellation))
             if (!bad.IsRepaired && (bad.File?.Commit is not { } owner || owner.Revision == commit.Revision))
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                    ErrorCode.VerificationFailed,
                     $"{commit.Model} can be restored now, but in {bad.Path}, {bad.Describe()}");
     }
 

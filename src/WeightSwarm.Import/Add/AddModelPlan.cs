@@ -161,7 +161,7 @@ public sealed record AddModelPlan(
     internal FolderScanResult Rescan(CancellationToken cancellation) =>
         ModelFolderScanner.Run(Path, Filter, cancellation);
 
-    internal CommandException CreateNoNameError() => CommandException.Usage(
+    internal CommandException CreateNoNameError() => new CommandException(
         ErrorCode.NoName,
         IsNameGuessed ? GuessedNameMessages.Reject(PartialName, Revision, Path)
         : PartialName.Length == 0
@@ -219,12 +219,12 @@ public sealed record AddModelPlan(
         }
         catch (ArgumentException e)
         {
-            throw CommandException.Usage(ErrorCode.BadPattern, e.Message);
+            throw new CommandException(ErrorCode.BadPattern, e.Message);
         }
     }
 
     private static CommandException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
-        CommandException.Usage(
+        new CommandException(
         ErrorCode.SeveralModels,
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +

@@ -199,7 +199,7 @@ public sealed class AddModelPlanner(
         var origin = OriginUrl.Parse(request.Origin, out var fault);
         if (origin is not null) fault = origins.GetRejectionReason(origin);
         if (origin is not null && string.IsNullOrEmpty(fault)) return origin.ToString();
-        throw CommandException.Usage(
+        throw new CommandException(
             ErrorCode.BadOrigin,
             $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
             "https://huggingface.co/ORG/MODEL/resolve/COMMIT/");

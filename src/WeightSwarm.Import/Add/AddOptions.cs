@@ -50,13 +50,13 @@ public sealed record AddOptions
         _ = ParseName();
         _ = ParseLicence();
         if (Revision.Length > 0 && ModelName.ValidateRevision(Revision) is { } fault)
-            throw CommandException.Usage(ErrorCode.BadRevision, fault);
+            throw new CommandException(ErrorCode.BadRevision, fault);
     }
 
     /// <summary>Returns null if no name was given.</summary>
     /// <exception cref="CommandException">The name is invalid.</exception>
     internal ModelName? ParseName() => Name.Length == 0
-        ? null : ModelName.Parse(Name, out var fault) ?? throw CommandException.Usage(ErrorCode.BadName, fault);
+        ? null : ModelName.Parse(Name, out var fault) ?? throw new CommandException(ErrorCode.BadName, fault);
 
     /// <summary>Returns the SPDX identifier; empty if no licence was given.</summary>
     /// <exception cref="CommandException">The licence is unknown.</exception>
@@ -64,6 +64,6 @@ public sealed record AddOptions
     {
         if (Licence.Length == 0) return "";
         var parsed = LicenceNameParser.Parse(Licence);
-        return parsed.Licence ?? throw CommandException.Usage(ErrorCode.UnknownLicence, parsed.Reason);
+        return parsed.Licence ?? throw new CommandException(ErrorCode.UnknownLicence, parsed.Reason);
     }
 }

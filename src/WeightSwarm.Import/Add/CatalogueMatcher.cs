@@ -193,7 +193,7 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         var difference = await DescribeClosestAsync(named, add.Scan, hashed, cancellation)
             ?? $"{add.Name} (no reachable node has its file list)";
         return new CommandException(
-            CommandExitCode.VerificationFailed, ErrorCode.Differs,
+            ErrorCode.Differs,
             $"'{add.Request.Path}' does not match the catalogued model {difference}; fix the files so that they " +
             "match, or add them as a new revision with --revision and --licence");
     }

@@ -29,7 +29,7 @@ internal static class FileFilterPatternCheck
             var count = scan.Files.Count(file => filter.IsIncluded(file.Path));
             if (count == 0) yield return $"warning: --include '{pattern}' matches no files that are skipped by default";
             else if (count < scan.Files.Length) throw new CommandException(
-                CommandExitCode.Usage, ErrorCode.IncludeLeavesNothingOut,
+                ErrorCode.IncludeLeavesNothingOut,
                 $"--include '{pattern}' has no effect: --include only adds files that are skipped by default; " +
                 "remove that option, and use --exclude GLOB to leave files out");
         }

@@ -33,7 +33,7 @@ public sealed class FilePublishPermissionCheck(StateFolder state, NodeStore stor
             if (FileChangeStamp.Read(real) is not { } now
                 || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, ErrorCode.Changed,
+                    ErrorCode.Changed,
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
             if (secrets.Contains((now.Device, now.Inode)) || (Paths.IsWithin(real, stateFolder)
@@ -61,7 +61,7 @@ public sealed class FilePublishPermissionCheck(StateFolder state, NodeStore stor
 
     private static CommandException CreateRejection(
         ErrorCode code, ScannedFile file, string real, string problem, string remedy) =>
-        new(CommandExitCode.Refused, code,
+        new(code,
             $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
             $"published: leave it out with --exclude {ShellQuoting.Quote(file.Path)}, or {remedy}");
 }

@@ -46,8 +46,7 @@ public sealed class FolderCommitAttacher(
             if (DiskFiles.TryRead(paths[file.Path], file.Bytes) is not { } bytes
                 || Hash256.Compute(bytes) != file.Sha256)
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, ErrorCode.Changed,
-                    $"'{paths[file.Path]}' changed while it was read; add the folder again");
+                    ErrorCode.Changed, $"'{paths[file.Path]}' changed while it was read; add the folder again");
             store.PutAttached(bytes);
         }
         store.PutAttached(model.Manifest.ToBytes().Span);

@@ -150,7 +150,7 @@ public static class HuggingFaceCache
     {
         if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.Unfinished,
+                ErrorCode.Unfinished,
                 $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
                 "again, or delete that file if you do not need it");
     }
@@ -165,7 +165,7 @@ public static class HuggingFaceCache
 
         if (FindRepository(path) is not { } repository || ListSnapshots(repository) is not [var main, .. var others]
             || main != path || HasWeights(main) || others.FirstOrDefault(HasWeights) is not { } other) return;
-        throw CommandException.Usage(
+        throw new CommandException(
             ErrorCode.NoWeights,
             $"the snapshot '{path}' has no weights, but an earlier one has: add that with " +
             $"`weightswarm add {ShellQuoting.Quote(other)}`, or use --force to preserve this one as it is");
@@ -209,11 +209,9 @@ public static class HuggingFaceCache
         var matches = commits.Where(commit => commit.StartsWith(revision, StringComparison.OrdinalIgnoreCase)).ToList();
         if (matches is [var one]) return one;
         throw commits.Count == 0
-            ? new CommandException(
-                CommandExitCode.Usage, ErrorCode.Empty,
-                $"'{repository}' has no snapshot: no download of it has completed")
+            ? new CommandException(ErrorCode.Empty, $"'{repository}' has no snapshot: no download of it has completed")
             : new CommandException(
-                CommandExitCode.Usage, ErrorCode.SeveralRevisions,
+                ErrorCode.SeveralRevisions,
                 $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }

@@ -22,7 +22,7 @@ internal static class IncompleteModelFileCheck
         var paths = scan.Files.Select(file => ModelLocation.Resolve(file.FullPath)).ToList();
         if (ListFolders(paths).Select(FindDonated).FirstOrDefault(found => found is not null) is { } donated)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.DonatedFiles,
+                ErrorCode.DonatedFiles,
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
                 $"Restore the model with {FormatCommand(ShellQuoting.Quote(donated))}, then add the restored folder");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
@@ -62,7 +62,7 @@ internal static class IncompleteModelFileCheck
     }
 
     private static CommandException CreateSuspectError(string path) => new(
-        CommandExitCode.Refused, ErrorCode.DonatedFiles,
+        ErrorCode.DonatedFiles,
         $"'{path}' looks like an incomplete file copied from a donated folder. Restore the " +
         $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
 

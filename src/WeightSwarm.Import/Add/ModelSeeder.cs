@@ -24,7 +24,7 @@ public sealed class ModelSeeder(
             model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
         StoreMetadata(model);
         var (content, problem) = await contents.GetAsync(entry, cancellation);
-        if (content is null) throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem);
+        if (content is null) throw new CommandException(ErrorCode.NoMetainfo, problem);
         await HoldAsync(add, content, model, cancellation);
         store.ImportHashes.Delete(add.TorrentName);
     }

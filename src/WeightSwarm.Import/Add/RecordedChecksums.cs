@@ -73,7 +73,7 @@ internal static class RecordedChecksums
             found => FormatError.ForFile(found.Path, $"it does not match the checksum in {found.Checksum.Source}"));
         if (!force && byAdvisory[false].Any())
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.ChecksumMismatch,
+                ErrorCode.ChecksumMismatch,
                 $"{ModelFolderComparer.Format([.. byAdvisory[false].Select(error => $"{error}")])}; nothing was " +
                 "catalogued: delete the damaged data and download it again, or use 'add' with --force to preserve " +
                 "it marked as broken");

@@ -65,6 +65,5 @@ internal sealed class WriteInProgressCheck(Clock clock)
     }
 
     private static CommandException CreateChangedError(string reason) => new(
-        CommandExitCode.VerificationFailed, ErrorCode.Changed,
-        $"{reason}; nothing was catalogued: wait for the writing to finish, then add it again");
+        ErrorCode.Changed, $"{reason}; nothing was catalogued: wait for the writing to finish, then add it again");
 }

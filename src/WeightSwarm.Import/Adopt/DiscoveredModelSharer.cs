@@ -55,7 +55,7 @@ public sealed class DiscoveredModelSharer(
                 CreateRequest(new() { Name = model.Revision.Length == 0 ? model.Name : "", Licence = licence }),
                 progress, cancellation);
         if (model.Name.Length == 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NoName,
                 $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;

@@ -30,14 +30,12 @@ public sealed class LocalSliceSeeder(
         var entry = coverage.Entry;
         if (coverage.GetSlices().IsEmpty)
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.LessThanASlice,
+                ErrorCode.LessThanASlice,
                 $"none of the {entry.Slices} parts of {entry.Model} is complete in the local files: " +
                 $"`weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
                 "downloads the rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Donated,
-                $"{entry.Model} is already stored in a local donated folder");
+            throw new CommandException(ErrorCode.Donated, $"{entry.Model} is already stored in a local donated folder");
         var files = coverage.Files.ToImmutableSortedDictionary(
             file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal);
         return await links.RunAsync(files, async folder =>
@@ -47,7 +45,7 @@ public sealed class LocalSliceSeeder(
             var slices = coverage.GetSlices(verified.Select(file => file.Path));
             if (slices.IsEmpty)
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, ErrorCode.Differs,
+                    ErrorCode.Differs,
                     $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
                     $"{entry.Model}: download it again");
             await replicas.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
@@ -77,7 +75,7 @@ public sealed class LocalSliceSeeder(
         }
         catch (CommandException e)
         {
-            throw new CommandException(CommandExitCode.VerificationFailed, ErrorCode.Changed, e.Message);
+            throw new CommandException(ErrorCode.Changed, e.Message);
         }
         store.ImportHashes.Delete(torrent);
         var wanted = coverage.Content.Manifest.Files.ToDictionary(file => file.Path, file => file.Sha256);

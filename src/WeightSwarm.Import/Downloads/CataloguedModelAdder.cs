@@ -110,5 +110,5 @@ internal sealed class CataloguedModelAdder(
         return new(file.Path, path, DiskFiles.ReadStamp(path) ?? throw new IOException($"'{path}' no longer exists"));
     }
 
-    private static CommandException Reject(string reason) => new(CommandExitCode.Refused, ErrorCode.Rejected, reason);
+    private static CommandException Reject(string reason) => new(ErrorCode.Rejected, reason);
 }

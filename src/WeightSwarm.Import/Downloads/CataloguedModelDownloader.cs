@@ -45,7 +45,6 @@ internal sealed class CataloguedModelDownloader(
         {
             if (idleMs > TimeoutMs && attempt.Job.Stored.IsFollowed)
                 throw new CommandException(
-                    CommandExitCode.Incomplete,
                     attempt.Folder.GetAllocatedBytes() == 0 ? ErrorCode.NoSeeder : ErrorCode.SeederLeft,
                     "no seeder can be reached, so it will be retried"
                     + (swarm.IsPrivate ? "; a private network uses only the seeders that the site lists" : ""));

@@ -51,12 +51,11 @@ public sealed partial class DownloadJobManager(
         var named = _jobs.Values.Where(one => HasName(one, name)).ToList();
         var open = named.FindAll(one => one.Stored.Outcome != JobOutcome.Succeeded);
         if (open.Count > 1)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Ambiguous, $"'{name}' matches {open.Count} jobs; give a number from `weightswarm jobs`");
         var job = open.FirstOrDefault() ?? named.LastOrDefault()
             ?? throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchJob,
-                $"there is no job '{name}'; `weightswarm jobs` lists them");
+                ErrorCode.NoSuchJob, $"there is no job '{name}'; `weightswarm jobs` lists them");
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
         if (job.Download is { } download) await (job = download).StopAsync(reason: null);
@@ -316,24 +315,23 @@ public sealed partial class DownloadJobManager(
         {
             // The job resumes at the next start.
             job.Fail(new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.Stopped,
+                ErrorCode.Stopped,
                 $"the daemon is stopping; the download of {job.Stored.Model} resumes when it starts again"));
         }
         catch (OperationCanceledException)
         {
-            job.Fail(new CommandException(
-                CommandExitCode.Failure, ErrorCode.Cancelled, $"{job.Stored.Model} was cancelled"));
+            job.Fail(new CommandException(ErrorCode.Cancelled, $"{job.Stored.Model} was cancelled"));
         }
         catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             Fail(job, e as CommandException ?? new CommandException(
-                Disk.Classify(e) == DiskError.Full ? CommandExitCode.NoSpace : CommandExitCode.Failure, ErrorCode.Disk,
+                Disk.Classify(e) == DiskError.Full ? ExitCode.NoSpace : ExitCode.Failure, ErrorCode.Disk,
                 e.Message));
         }
         catch (Exception e)
         {
             Fail(job, new CommandException(
-                CommandExitCode.Failure, ErrorCode.Failure,
+                ErrorCode.Failure,
                 $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
             throw;
         }

@@ -105,7 +105,7 @@ public sealed class DownloadJobRunner(
             when (job.Stored is HubDownloadJob { IsFollowed: true } && attempt.Folder.ReadModel() is { } model)
         {
             throw new CommandException(
-                e.Exit, e.Code,
+                e.ExitCode, e.Code,
                 $"{e.Message}; {job.VerifiedFiles} of {Plural.Format(model.Files.Length, "file")} arrived in full, " +
                 $"and the download is kept in '{attempt.Folder.Files}'");
         }

@@ -38,7 +38,7 @@ public sealed class DownloadScheduler(
         while (true)
         {
             var status = ledger.GetStatus(job.Stored.Donation)
-                ?? throw DownloadSpace.CreateNotDonatedError(job, CommandExitCode.Failure, ErrorCode.DonationGone);
+                ?? throw DownloadSpace.CreateNotDonatedError(job, ErrorCode.DonationGone);
             if (status.IsWritable) return status.Donation;
             job.Progress.SetWaiting(status.Reason);
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);

@@ -78,8 +78,7 @@ public sealed class DownloadSpace(
         if (job is HubDownloadJob { IsFollowed: false } or FoundCommitJob)
             remedy += ", or download only some files with --files";
         return new CommandException(
-            CommandExitCode.NoSpace, ErrorCode.NoRoom,
-            $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
+            ErrorCode.NoRoom, $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
     }
 
     /// <summary>
@@ -174,7 +173,7 @@ public sealed class DownloadSpace(
     internal void CheckDonation(DownloadJob job, Guid donation)
     {
         if (ledger.GetStatus(donation) is null or { State: DonationState.Returning })
-            throw CreateNotDonatedError(job, CommandExitCode.Refused, ErrorCode.DonationReturned);
+            throw CreateNotDonatedError(job, ErrorCode.DonationReturned);
     }
 
     /// <summary>
@@ -204,9 +203,8 @@ public sealed class DownloadSpace(
     /// <summary>Returns the paths of other models' files in a donated folder, by SHA-256.</summary>
     internal ILookup<string, string> GetHeldFiles(Guid donation) => operations.GetHeldFiles(donation);
 
-    internal static CommandException CreateNotDonatedError(
-        DownloadJob job, CommandExitCode exit, ErrorCode code) => new(
-        exit, code,
+    internal static CommandException CreateNotDonatedError(DownloadJob job, ErrorCode code) => new(
+        code,
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");
 

@@ -31,12 +31,12 @@ public sealed class GitCommitCatalogueMatcher(
         var hub = HuggingFaceServerUrl.FormatOption($"{plan.Choice.Hub}");
         if (!plan.Choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase) && IsOther(plan.Choice.Model))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NameTaken,
+                ErrorCode.NameTaken,
                 $"the catalogued {plan.Choice.Model} has vanished, and the hub redirects to another repository; to " +
                 $"add that under its own name, run `weightswarm add {ShellQuoting.Quote(model.Name)}{hub}`");
         if (IsOther(model.Name) && !request.Options.Force && !request.ReportedOwners.Contains(model.Id ?? model.Name))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NameTaken,
+                ErrorCode.NameTaken,
                 $"{model.Name} is not the repository that was catalogued under this name, and may have a new owner; " +
                 $"only if you trust it, run `weightswarm add {ShellQuoting.Quote(request.Model)} --force{hub}`");
     }
@@ -135,7 +135,7 @@ public sealed class GitCommitCatalogueMatcher(
         if (snapshot.View?.Models.FirstOrDefault(model => model.Entry.IsDataset != plan.Choice.IsDataset
             && model.Entry.Model.Equals(name, StringComparison.OrdinalIgnoreCase)) is { Entry: var other })
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NameTaken,
+                ErrorCode.NameTaken,
                 $"the catalogue uses the name {name} for the {(other.IsDataset ? "dataset" : "model")} " +
                 $"{other.Repository}; download the {plan.Choice.Kind}, and add its folder with another --name");
     }

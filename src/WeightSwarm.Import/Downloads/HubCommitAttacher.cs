@@ -90,7 +90,7 @@ public sealed class HubCommitAttacher(
             file.Sha256.Length > 0 ? (file.Sha256, $"{sha256}") : (file.GitId, GitObject.ComputeId("blob", bytes));
         if (listed.Length > 0 && listed != actual)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.WrongBytes,
+                ErrorCode.WrongBytes,
                 $"the data that the server sent for '{file.Path}' has the hash {actual}, not {listed}; try again, or " +
                 "use another --hub");
         var root = bytes.Length == 0 ? default : MerkleTree.ComputeSmallFileRoot(MerkleTree.HashLeaves(bytes));

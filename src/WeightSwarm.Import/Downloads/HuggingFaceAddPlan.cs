@@ -28,7 +28,7 @@ public sealed record HuggingFaceAddPlan(
 
     /// <summary>The catalogue name. It can be invalid only because a dataset's suffix makes it too long.</summary>
     public ModelName Name { get; } = ModelName.Parse(DatasetName.ToCatalogueName(Model.Name), out _)
-        ?? throw CommandException.Usage(
+        ?? throw new CommandException(
             ErrorCode.BadName,
             $"the name of {Model.Name} exceeds the limit of {ModelName.MaxPartLength - DatasetName.Suffix.Length} " +
             "characters; download it, and add its folder with a shorter --name");
@@ -90,10 +90,10 @@ public sealed record HuggingFaceAddPlan(
         var paths = new PathCollisionDetector();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
-                throw CommandException.Usage(
+                throw new CommandException(
                     ErrorCode.Unsuitable, $"{model.Name} has conflicting paths: {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Empty, string.Join("; ", notes.Prepend($"{model.Name} has no data to preserve")));
         var licence = model.Licence ?? ModelLicence.Decide(model.Licences, model.LicenceName, []);
         var given = request.Options.ParseLicence();
@@ -129,8 +129,8 @@ public sealed record HuggingFaceAddPlan(
         if (selected.Count == 0)
             selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path).Concat(required));
         return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
-            : throw CommandException.Usage(
-                ErrorCode.NoSuchFile,
+            : throw new CommandException(
+                ExitCode.Usage, ErrorCode.NoSuchFile,
                 $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
     }
 
@@ -138,8 +138,8 @@ public sealed record HuggingFaceAddPlan(
     {
         if (CompanionFileFinder.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
         var tags = GgufQuantisationSelector.ListTags(paths);
-        throw CommandException.Usage(
-            ErrorCode.NoSuchFile,
+        throw new CommandException(
+            ExitCode.Usage, ErrorCode.NoSuchFile,
             $"{choice.Model} has no quantisation '{choice.Tag}'; " + (tags.IsEmpty
                 ? $"it has no GGUF files, so add {choice.Model}, or {choice.Model}@NAME for a branch or tag"
                 : $"it has {string.Join(", ", tags.Take(MaxListedTags))}"));
@@ -152,8 +152,8 @@ public sealed record HuggingFaceAddPlan(
         var literal = files.Select(file => $"/{file.Path}").Intersect(request.Files).ToHashSet();
         var globs = request.Files.Except(literal).Select(ParseGlob).ToList();
         if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
-            throw CommandException.Usage(
-                ErrorCode.NoSuchFile,
+            throw new CommandException(
+                ExitCode.Usage, ErrorCode.NoSuchFile,
                 $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
         return files.RemoveAll(
             file => !literal.Contains($"/{file.Path}") && !globs.Exists(glob => glob.Matches(file.Path)));
@@ -167,7 +167,7 @@ public sealed record HuggingFaceAddPlan(
         }
         catch (ArgumentException e)
         {
-            throw CommandException.Usage(ErrorCode.BadPattern, e.Message);
+            throw new CommandException(ErrorCode.BadPattern, e.Message);
         }
     }
 

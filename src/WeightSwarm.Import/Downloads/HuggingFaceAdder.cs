@@ -91,8 +91,7 @@ public sealed class HuggingFaceAdder(
         foreach (var job in earlier.Where(job => job.Stored is HubLookupJob other && lookup.IsSame(other.Lookup)))
         {
             await job.StopAsync(new CommandException(
-                CommandExitCode.Failure, ErrorCode.Cancelled,
-                $"this job was replaced by a later 'add' of {job.Stored.Model}"));
+                ErrorCode.Cancelled, $"this job was replaced by a later 'add' of {job.Stored.Model}"));
             jobs.Forget(job);
         }
     }

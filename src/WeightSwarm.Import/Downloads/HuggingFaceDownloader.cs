@@ -108,7 +108,7 @@ internal sealed class HuggingFaceDownloader(
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
         var origin = OriginUrl.Parse(filesUrl, out var fault)
-            ?? throw CommandException.Usage(ErrorCode.BadHub, $"'{filesUrl}' {fault}");
+            ?? throw new CommandException(ErrorCode.BadHub, $"'{filesUrl}' {fault}");
         var files = new OriginFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
         using var http = HuggingFaceClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));

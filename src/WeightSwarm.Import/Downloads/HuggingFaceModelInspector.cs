@@ -87,12 +87,12 @@ internal sealed class HuggingFaceModelInspector(
         {
             if (!await HasWeightsAsync(branch, cancellation)) continue;
             var hub = HuggingFaceServerUrl.FormatOption($"{choice.Hub}");
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NoWeights,
                 $"{message}: add one, as in `weightswarm add {ShellQuoting.Quote(model.Name + '@' + branch)}{hub}`");
         }
         if (!model.Files.Any(file => IsUsedByOtherModels(file.Path)))
-            throw CommandException.Usage(ErrorCode.NoWeights, $"{message}; use --force to preserve it as it is");
+            throw new CommandException(ErrorCode.NoWeights, $"{message}; use --force to preserve it as it is");
     }
 
     private async Task<bool> HasWeightsAsync(string branch, CancellationToken cancellation)

@@ -127,8 +127,7 @@ internal sealed class HuggingFaceRangeFetcher(
         if (failingMs > MaxFailingChecks * timings().FollowMs) _hasGivenUp = true;
         if (_hasGivenUp)
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.HubUnreachable,
-                $"{_target.Hub} keeps failing to serve '{path}': {error.Detail}");
+                ErrorCode.HubUnreachable, $"{_target.Hub} keeps failing to serve '{path}': {error.Detail}");
     }
 
     /// <summary>
@@ -167,7 +166,6 @@ internal sealed class HuggingFaceRangeFetcher(
     }
 
     private CommandException CreateRejectedError(string path, OriginError error) => new(
-        error.Kind == OriginErrorKind.Gone ? CommandExitCode.NotFound : CommandExitCode.Refused,
         error.Kind == OriginErrorKind.Gone ? ErrorCode.Gone : ErrorCode.Refused,
         $"{_target.Hub} does not serve '{path}': {error.Detail}" + (_job.Stored.IsFollowed ? ""
             : "; the partial download is kept; run the same 'add' to resume, or add --hub with another mirror"));

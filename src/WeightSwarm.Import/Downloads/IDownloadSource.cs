@@ -97,7 +97,7 @@ public sealed class DownloadAttempt(
     }
 
     internal CommandException CreateFolderGoneError() => new(
-        CommandExitCode.Failure, ErrorCode.DownloadGone,
+        ErrorCode.DownloadGone,
         $"the partial download of {Job.Stored.Model} has disappeared from '{Folder.Path}': add it again");
 
     /// <summary>Creates the request that adds the files at <paramref name="path"/> with the job's options.</summary>

@@ -214,7 +214,7 @@ internal sealed class ModelDownload(
             log.Forget(file);
             if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
                 throw new CommandException(
-                    CommandExitCode.VerificationFailed, ErrorCode.WrongBytes,
+                    ErrorCode.WrongBytes,
                     $"the data that the server sent for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");
             Job.Progress.Add(-model.Files[file].Bytes, isFetched: false);

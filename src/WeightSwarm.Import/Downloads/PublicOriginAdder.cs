@@ -47,7 +47,7 @@ public sealed class PublicOriginAdder(
     /// <exception cref="CommandException">The commit is unknown, gated, or not this node's to change.</exception>
     public async Task<AddModelResult> MarkByNameAsync(string name, string url, CancellationToken cancellation)
     {
-        var origin = PublicOrigin.Parse(url) ?? throw CommandException.Usage(
+        var origin = PublicOrigin.Parse(url) ?? throw new CommandException(
             ErrorCode.BadOrigin, "with a name, --origin needs https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
         var commits = await FindAsync(name, origin, cancellation);
         var isConfirmed = !commits.TrueForAll(commit => commit.IsKnownPublic()) && await hubs.TryConfirmAsync(
@@ -68,7 +68,7 @@ public sealed class PublicOriginAdder(
             .Where(entry => entry.ListCommits().Any(origin.Matches)).ListCommits();
         if (related.IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+                ErrorCode.NoSuchModel,
                 $"--origin names {reference}, which is not in the catalogue: add its folder with that option, or " +
                 "download it without. A proposal must be accepted first");
         var (repository, revision) = ModelReference.Parse(name);
@@ -76,7 +76,7 @@ public sealed class PublicOriginAdder(
         var model = DatasetName.ToCatalogueName(repository);
         var named = related.Where(one => one.Id == id && one.Model.Equals(model, StringComparison.OrdinalIgnoreCase))
             .OrderBy(one => one.ProofHash is null).ToList();
-        return named.Count > 0 ? named : throw CommandException.Usage(
+        return named.Count > 0 ? named : throw new CommandException(
             ErrorCode.BadOrigin,
             $"'{name}' is neither a path nor the commit that --origin names; write {reference} instead");
     }
@@ -88,7 +88,7 @@ public sealed class PublicOriginAdder(
         if (await HasGatedCardAsync(commit, cancellation)) store.Values.GatedCommit(commit.Id).SaveIfChanged(true);
         if (!isConfirmed && GatedCommits.IsGated(store, view, commit))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Gated,
+                ErrorCode.Gated,
                 $"--origin was not recorded: {commit.ShortName} is gated according to its hub or its model card, so " +
                 "it is not offered to strangers");
         // Amending a commit that is only proposed would list it.
@@ -97,7 +97,7 @@ public sealed class PublicOriginAdder(
             && await catalogue.TryAmendAsync(commit.Entry, entry => commit.Amend(entry, wasPublic: true), cancellation);
         if (!isAmended)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotYours,
+                ErrorCode.NotYours,
                 $"this node may not record that {commit.ShortName} was public: on the node that " +
                 $"{(isListed ? "catalogued" : "accepts")} it, add {commit.Repository}@{commit.Id} with this --origin");
     }

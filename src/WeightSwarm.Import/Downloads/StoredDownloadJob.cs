@@ -85,10 +85,10 @@ public abstract record StoredDownloadJob(string Source)
     internal abstract bool IsSame(StoredDownloadJob other);
 
     /// <summary>Recreates the error of a failed job.</summary>
-    internal CommandException GetError() => new((CommandExitCode)Exit, Code ?? ErrorCode.Failure, Problem);
+    internal CommandException GetError() => new((ExitCode)Exit, Code ?? ErrorCode.Failure, Problem);
 
     internal StoredDownloadJob WithError(CommandException error) =>
-        this with { Problem = error.Message, CodeName = error.Code.ToName(), Exit = (int)error.Exit };
+        this with { Problem = error.Message, CodeName = error.Code.ToName(), Exit = (int)error.ExitCode };
 
     internal StoredDownloadJob WithOptions(AddOptions options) => this with
     {
@@ -111,7 +111,7 @@ public abstract record StoredDownloadJob(string Source)
     };
 
     internal ModelName ParseName() => ModelName.Parse(Model, out var fault)
-        ?? throw new CommandException(CommandExitCode.Failure, ErrorCode.BadJob, fault);
+        ?? throw new CommandException(ErrorCode.BadJob, fault);
 
     /// <summary>Returns the job's download folder within a donated folder.</summary>
     internal ModelDownloadFolder GetDownloadFolder(string donation) =>

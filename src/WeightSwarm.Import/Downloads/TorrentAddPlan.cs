@@ -62,7 +62,7 @@ public sealed record TorrentAddPlan(
     internal static void Validate(TorrentAddRequest request, string torrentName)
     {
         if (request.Options.Name.Length == 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NoName,
                 "a torrent does not give the model's full " +
                 $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
@@ -80,7 +80,7 @@ public sealed record TorrentAddPlan(
         DaemonOptions options)
     {
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
-            ?? throw CommandException.Usage(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {reason}");
+            ?? throw new CommandException(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {reason}");
         Validate(request, torrent.Name);
         ModelSizeLimits.Check(
             "this torrent", [.. torrent.Files.Select(file => (file.Path, file.Bytes))],
@@ -116,7 +116,7 @@ public sealed record TorrentAddPlan(
         }
         catch (TorrentEngineException e)
         {
-            throw CommandException.Usage(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {e.Message}");
+            throw new CommandException(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {e.Message}");
         }
     }
 }

@@ -54,7 +54,7 @@ public sealed class TorrentAddPlanner(
         var plan = CataloguedDownload.Create(entry, content?.Manifest, listed?.Proof)
             .CreatePlan(metainfo, link.Peers, link.Trackers);
         if (plan.Bytes != entry.Bytes)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadTorrent, $"the torrent of {entry.Model} does not match the catalogue");
         if (ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty)
             return plan with { Preserved = entry };
@@ -76,7 +76,7 @@ public sealed class TorrentAddPlanner(
     private async Task<TorrentAddPlan> ReadAsync(TorrentAddRequest request, CancellationToken cancellation)
     {
         if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
-        var link = MagnetLink.Parse(request.Magnet) ?? throw CommandException.Usage(
+        var link = MagnetLink.Parse(request.Magnet) ?? throw new CommandException(
             ErrorCode.BadMagnet,
             $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         TorrentAddPlan.Validate(request, torrentName: "");
@@ -96,7 +96,7 @@ public sealed class TorrentAddPlanner(
             isPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone, $"{link}", link.Peers, findPeers: null,
             _timeout, cancellation)
             ?? throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NoPeer,
+                ErrorCode.NoPeer,
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
                 "later, name a seeder by appending &x.pe=ADDRESS:PORT to the link, or give the .torrent file");
 }

@@ -32,7 +32,7 @@ public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHa
 
         var target = new HuggingFaceModelReference(access.Server, model.Name, "");
         using var client = clients.CreateQuick(target, access, (_, _) => throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.HubUnreachable, "the rate limit was reached"));
+            ErrorCode.HubUnreachable, "the rate limit was reached"));
         var reader = new HuggingFaceModelReader(client, target, hasToken: true);
         var own = ListWeights(model.Files).ToHashSet();
         var (different, unknown) = (new List<string>(), branches.SelectMany(names => names).ToList());

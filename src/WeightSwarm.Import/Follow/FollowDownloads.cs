@@ -121,7 +121,7 @@ public sealed class FollowDownloads(
     {
         job.DiscardAtMs = clock.Now.MonotonicMs + retryMs;
         await job.StopAsync(new CommandException(
-            CommandExitCode.Refused, ErrorCode.Unwanted,
+            ErrorCode.Unwanted,
             "a later commit has replaced it; the weights that arrived are kept, because they may exist nowhere else"));
         // A torrent is superseded only by the catalogue entry for the same files.
         var isEmptied = job.Stored is not HubDownloadJob || await cleaner.TryDropWeightsAsync(job.Stored, cancellation);
@@ -133,7 +133,7 @@ public sealed class FollowDownloads(
     internal Task StopAsync(DownloadJob job, bool deleteFiles) => deleteFiles
         ? jobs.CancelAsync(FormattableString.Invariant($"{job.Number}"))
         : job.StopAsync(new CommandException(
-            CommandExitCode.Refused, ErrorCode.Unwanted, "no rule accepts it any more; see `weightswarm follow`"));
+            ErrorCode.Unwanted, "no rule accepts it any more; see `weightswarm follow`"));
 
     /// <summary>
     /// Applies the owner's change to the rules, and cancels the downloads that no rule wants any more, because they

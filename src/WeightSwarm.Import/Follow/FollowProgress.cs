@@ -53,7 +53,7 @@ internal static class FollowProgress
             ErrorCode.NoSeeder or ErrorCode.SeederLeft or ErrorCode.NotOnSite
                 when repository.Failures < MaxSeederWaits => new(FollowCode.NoSeeder, reason, retryMs),
             ErrorCode.IncompleteUpload => new(FollowCode.Incomplete, reason),
-            _ when error.Exit == CommandExitCode.Usage || error.Code == ErrorCode.BrokenWeights =>
+            _ when error.ExitCode == ExitCode.Usage || error.Code == ErrorCode.BrokenWeights =>
                 new(FollowCode.Unsuitable, reason),
             _ => new(FollowCode.Failed, reason, retryMs),
         };

@@ -15,10 +15,9 @@ public sealed partial class FollowReader(
         var error = await TryAsync(
             rule.Source,
             () => rule.IsMirror ? site.ListAsync(follower, cancellation) : hub.ListAsync(follower, cancellation));
-        if (error?.Exit == CommandExitCode.NotFound && !rule.IsMirror)
+        if (error?.ExitCode == ExitCode.NotFound && !rule.IsMirror)
             error = new CommandException(
-                error.Exit, ErrorCode.NoSuchSource,
-                $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
+                ErrorCode.NoSuchSource, $"{rule.Hub} does not list {rule.Source}: check the name and --hub");
         (follower.Failures, follower.Error) = error is null ? (0, "")
             : (follower.Failures + 1,
                 error.Code == ErrorCode.SiteChanged ? error.Message : PlainText.Sanitise(error.Message));
@@ -76,7 +75,7 @@ public sealed partial class FollowReader(
         {
             // The input is untrusted. If it crashed the daemon, it would do so again after every restart.
             if (e is not (CommandException or IOException)) LogUnexpected(subject, e);
-            return e as CommandException ?? new CommandException(CommandExitCode.Failure, ErrorCode.Failure, e.Message);
+            return e as CommandException ?? new CommandException(ErrorCode.Failure, e.Message);
         }
     }
 

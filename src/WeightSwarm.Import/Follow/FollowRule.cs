@@ -76,9 +76,9 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
         BudgetBytes = options.HasBudgetBytes ? long.CreateSaturating(options.BudgetBytes) : BudgetBytes,
         MaxModelBytes = options.HasMaxModelBytes ? long.CreateSaturating(options.MaxModelBytes) : MaxModelBytes,
         MinLikes = !options.HasMinLikes ? MinLikes : !IsMirror || options.MinLikes == 0 ? options.MinLikes
-            : throw CommandException.Usage(ErrorCode.BadNumber, $"{Source} lists no likes: leave out --min-likes"),
+            : throw new CommandException(ErrorCode.BadNumber, $"{Source} lists no likes: leave out --min-likes"),
         Copies = options.Copies == 0 ? Copies : options.Copies <= 64 ? options.Copies
-            : throw CommandException.Usage(
+            : throw new CommandException(
                 ErrorCode.BadCopies, $"--copies takes a number from 1 to 64, not {options.Copies}"),
         Licences = SplitList(options.Licences) is [_, ..] licences ? [.. licences.Select(ParseLicence)] : Licences,
         Exclude = [.. Exclude.Union(SplitList(options.Exclude).Select(ParseExclusion))],
@@ -111,7 +111,7 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
     private static string ParseExclusion(string pattern) => pattern.Split('/') is { Length: <= 2 } parts
         && parts.All(part => part.Length is > 0 and <= ModelName.MaxPartLength
             && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '*' or '?'))
-        ? pattern : throw CommandException.Usage(
+        ? pattern : throw new CommandException(
             ErrorCode.BadPattern,
             $"--exclude '{pattern}' cannot match a repository's name: use a pattern such as '*-GGUF', with * and ?");
 }
@@ -125,12 +125,12 @@ public sealed record SitePin(string? Key, long UpdatedMs)
     {
         if (Key is not null && Key != catalogue.Key)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.SiteChanged,
+                ErrorCode.SiteChanged,
                 $"{url} is signed with the key {catalogue.Key} instead of {Key}. Only if its publisher confirms that " +
                 $"key, accept it with `weightswarm follow {ShellQuoting.Quote($"{url}#key={catalogue.Key}")}`");
         if (catalogue.UpdatedMs < UpdatedMs)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.SiteChanged,
+                ErrorCode.SiteChanged,
                 $"{url} serves an older catalogue than before: ask its publisher to update the site, or accept it " +
                 $"with `weightswarm follow {ShellQuoting.Quote($"{url}#key={Key}")}`");
         // A wrong clock at the site must not make every later catalogue look old.

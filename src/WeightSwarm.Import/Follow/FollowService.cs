@@ -61,7 +61,7 @@ public sealed class FollowService(
         if (siteError is not null && store.Find(draft.Rule)?.Rule.Hub != draft.Rule.Hub
             && await reader.CheckAsync(draft, cancellation) is { } error)
             throw new CommandException(
-                error.Exit, error.Code, $"as a site, {siteError.Message}; as a hub, {error.Message}");
+                error, $"as a site, {siteError.Message}; as a hub, {error.Message}");
         return _draft = draft;
     }
 
@@ -81,7 +81,7 @@ public sealed class FollowService(
         var context = await planner.RefreshAsync([], cancellation);
         if (context.Scope is null)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NoCurator,
+                ErrorCode.NoCurator,
                 $"only the founder and curators can add all of {name}; `weightswarm network curator list` shows " +
                 "them. To propose one model, run `weightswarm add ORG/MODEL`");
         var previewed = _draft?.State is { } last && last.Network == context.Network
@@ -121,7 +121,7 @@ public sealed class FollowService(
             if (await reader.CheckAsync(draft, cancellation) is { } error) throw error;
         if (draft.Rule.IsOnce && draft.State.Repositories.IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+                ErrorCode.NoSuchModel,
                 $"{draft.Rule.Hub} lists no public model for {draft.Rule.Source}: check the name");
         var follower = draft;
         var cancelled = await downloads.ChangeRulesAsync(
@@ -151,8 +151,7 @@ public sealed class FollowService(
         _draft = null;
         return named.Count > 0 ? downloads.ChangeRulesAsync(() => named.ForEach(store.Remove), cancellation)
             : throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchRule,
-                $"{source} is not followed; `weightswarm follow` lists the rules");
+                ErrorCode.NoSuchRule, $"{source} is not followed; `weightswarm follow` lists the rules");
     }
 
     // A listing shows neither a new branch nor any change in an unlisted dependency.

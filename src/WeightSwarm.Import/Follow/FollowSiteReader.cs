@@ -85,7 +85,7 @@ public sealed class FollowSiteReader(
     {
         var models = follower.Site?.Models;
         var model = models?.GetValueOrDefault(repository.Key)
-            ?? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.Changed, "the site no longer lists it");
+            ?? throw new CommandException(ExitCode.Incomplete, ErrorCode.Changed, "the site no longer lists it");
         var (content, _, proof) = await ReadModelAsync(follower, model.Entry, cancellation);
         var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
         var own = entries.FindAll(one => !IsMirrored(follower, one));

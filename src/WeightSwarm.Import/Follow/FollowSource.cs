@@ -26,7 +26,7 @@ public static partial class FollowSource
     {
         var (source, server) = Split(text, hub);
         if (!SourceRegex().IsMatch(source))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadName,
                 $"'{UrlPasswordRedactor.Mask(text)}' cannot be followed: give ORG, 'ORG/GLOB', or the URL of a " +
                 "collection or a published catalogue. Datasets are added one at a time, with `weightswarm add URL`");

@@ -52,7 +52,7 @@ internal sealed class HubCommitReader(
     public async Task<string> HashAsync(HuggingFaceFile file, CancellationToken cancellation)
     {
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(listed.Name, listed.Commit), out var fault)
-            ?? throw CommandException.Usage(ErrorCode.BadHub, $"the URL of its files {fault}");
+            ?? throw new CommandException(ErrorCode.BadHub, $"the URL of its files {fault}");
         var bytes = await client.ReadFileAsync(origin, file, cancellation);
         return Convert.ToHexStringLower(SHA256.HashData(bytes.Span));
     }

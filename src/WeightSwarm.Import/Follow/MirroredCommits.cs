@@ -32,7 +32,7 @@ public sealed partial class MirroredCommits(
             {
                 await attacher.PublishAsync(mirrored, commit, AddTrigger.Backfill, cancellation);
             }
-            catch (CommandException e) when (e.Exit == CommandExitCode.Refused)
+            catch (CommandException e) when (e.ExitCode == ExitCode.Refused)
             {
                 LogSkipped(commit.Model, commit.Revision, e.Message);
             }
@@ -118,7 +118,7 @@ public sealed partial class MirroredCommits(
         }
     }
 
-    private static CommandException Reject(string reason) => new(CommandExitCode.Refused, ErrorCode.Rejected, reason);
+    private static CommandException Reject(string reason) => new(ErrorCode.Rejected, reason);
 
     [LoggerMessage(2329, LogLevel.Warning, "Not mirroring {Model}@{Revision}: {Reason}")]
     private partial void LogSkipped(string model, string revision, string reason);

@@ -29,8 +29,7 @@ internal static class MirroredNames
         var isUnprovenRival = isSameRevision && commit.ProofHash is null;
         if (isOtherRepository || isSubset || isUnprovenRival)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Rejected,
-                $"this network uses the name {commit.ShortName} for another entry");
+                ErrorCode.Rejected, $"this network uses the name {commit.ShortName} for another entry");
         return ModelAliases.Create(
             aliases.Refs.Where(one => !IsTaken($"{commit.Model}@{one.Name}")),
             aliases.Names.Where(name => !IsTaken(name)), named.IsEmpty ? aliases.IsOffMain : !isSameRevision,

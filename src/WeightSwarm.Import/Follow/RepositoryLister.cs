@@ -38,7 +38,7 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
                         listing.Add(complete);
             }
             if (listing.Count > MaxRepositories || pages.Count > MaxPages)
-                throw CommandException.Usage(
+                throw new CommandException(
                     ErrorCode.TooManyModels,
                     $"{rule.Source} has more than {MaxRepositories} repositories or {MaxPages} pages of them: " +
                     "follow a part, as in 'ORG/NAME*'");
@@ -57,7 +57,7 @@ internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceMode
             using var json = (await client.GetJsonAsync(target.Hub.GetInfoUrl(name, revision), cancellation)).Json;
             return Read(json.RootElement);
         }
-        catch (CommandException e) when (e.Exit is CommandExitCode.NotFound or CommandExitCode.Refused)
+        catch (CommandException e) when (e.ExitCode is ExitCode.NotFound or ExitCode.Refused)
         {
             return null;
         }

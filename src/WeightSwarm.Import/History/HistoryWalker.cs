@@ -60,7 +60,7 @@ internal sealed partial class HistoryWalker(
                 // This ends the walk if the whole repository has gone. One broken commit must not.
                 await history.DescribeMainAsync(cancellation);
                 LogLeftOut(head.Model, candidate.Revision, e.Message);
-                if (e.Exit is not (CommandExitCode.NotFound or CommandExitCode.Usage)) isComplete = false;
+                if (e.ExitCode is not (ExitCode.NotFound or ExitCode.Usage)) isComplete = false;
             }
         }
         return isComplete;

@@ -125,7 +125,7 @@ internal sealed class HubHistory(
             var (json, next) = await client.GetJsonAsync(url, cancellation);
             using (json) return ([.. read(json.RootElement)], next);
         }
-        catch (CommandException e) when (e.Exit == CommandExitCode.NotFound)
+        catch (CommandException e) when (e.ExitCode == ExitCode.NotFound)
         {
             return ([], null);
         }

@@ -179,7 +179,7 @@ public sealed class HuggingFaceClient(
         }
         catch (ForbiddenAddressException e)
         {
-            throw new CommandException(CommandExitCode.Refused, ErrorCode.AddressRefused, e.Message);
+            throw new CommandException(ErrorCode.AddressRefused, e.Message);
         }
         catch (ConnectionSetupException e)
         {
@@ -276,6 +276,5 @@ public sealed class HuggingFaceClient(
     }
 
     private CommandException Unreachable(string reason) => new(
-        CommandExitCode.Incomplete, ErrorCode.HubUnreachable,
-        $"could not get {target.Model} from {target.Hub}: {reason}");
+        ErrorCode.HubUnreachable, $"could not get {target.Model} from {target.Hub}: {reason}");
 }

@@ -22,23 +22,22 @@ public static class HuggingFaceErrors
             HttpStatusCode.Forbidden when message.Contains("disabled", StringComparison.OrdinalIgnoreCase) =>
                 Disabled(target),
             HttpStatusCode.NotFound when code == "RevisionNotFound" => new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchRevision,
+                ErrorCode.NoSuchRevision,
                 $"{target.Model} has no revision '{target.Revision}': see {target.Hub.GetPageUrl(target.Model)}"
                     + SuggestSearch(target)),
             HttpStatusCode.Gone => new CommandException(
-                CommandExitCode.NotFound, ErrorCode.Gone,
-                $"{target.Model} was removed from {target.Hub}{SuggestSearch(target)}"),
+                ErrorCode.Gone, $"{target.Model} was removed from {target.Hub}{SuggestSearch(target)}"),
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized when isTokenRejected => new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+                ErrorCode.NoSuchModel,
                 $"{target.Hub} rejected your token, which may have expired, and does not offer {target.Model} " +
                 $"without one: check the name, and {RenewToken}{SuggestSearch(target)}"),
             // Hubs do not reveal to outsiders whether a private model exists.
             HttpStatusCode.NotFound or HttpStatusCode.Unauthorized => new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+                ErrorCode.NoSuchModel,
                 $"{target.Hub} has no {target.Kind} {target.Model} that is public: it never existed, or was removed " +
                 "or made private; check the name" + (hasToken ? " and your token" : "") + SuggestSearch(target)),
             HttpStatusCode.Forbidden or HttpStatusCode.UnavailableForLegalReasons => new CommandException(
-                CommandExitCode.Refused, ErrorCode.Refused,
+                ErrorCode.Refused,
                 $"{target.Hub} denied access to {target.Model} with status {(int)response.StatusCode}"
                     + (message.Length > 0 ? $": {message}" : "")),
             _ => null,
@@ -46,7 +45,7 @@ public static class HuggingFaceErrors
     }
 
     internal static CommandException Gated(HuggingFaceModelReference target, bool hasToken) => new(
-        CommandExitCode.Refused, ErrorCode.Gated,
+        ErrorCode.Gated,
         $"{target.Model} is a gated {target.Kind}: accept its terms on {target.Hub.GetPageUrl(target.Model)}"
             + (hasToken ? " with the account that your token belongs to"
                 : target.IsTrusted ? ", set HF_TOKEN to your token (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
@@ -56,7 +55,7 @@ public static class HuggingFaceErrors
 
     /// <summary>The error for a gated model if the hub does not recognise the user's token.</summary>
     internal static CommandException GatedWithRejectedToken(HuggingFaceModelReference target) => new(
-        CommandExitCode.Refused, ErrorCode.Gated,
+        ErrorCode.Gated,
         $"{target.Model} is a gated {target.Kind}, and {target.Hub} rejected your token, which may have expired: " +
         $"{RenewToken}, accept its terms on {target.Hub.GetPageUrl(target.Model)}, and add it again");
 
@@ -66,7 +65,7 @@ public static class HuggingFaceErrors
         $"it; {RenewToken}";
 
     internal static CommandException Disabled(HuggingFaceModelReference target) => new(
-        CommandExitCode.Refused, ErrorCode.Disabled,
+        ErrorCode.Disabled,
         $"{target.Hub} has disabled {target.Model}; its files cannot be downloaded{SuggestSearch(target)}");
 
     // No node announces a gated model, or one from an internal hub.

@@ -47,7 +47,7 @@ public static class HuggingFaceJsonParser
         if (target.IsDataset) name = DatasetName.Prefix + name;
         if (GetValue(root, "private").ValueKind == JsonValueKind.True)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Private,
+                ErrorCode.Private,
                 $"{name} is private, and adding it would let anyone copy it; publish it on {target.Hub} first");
         if (GetValue(root, "disabled").ValueKind == JsonValueKind.True) throw HuggingFaceErrors.Disabled(target);
         // The value is "auto", "manual" or false.
@@ -101,13 +101,13 @@ public static class HuggingFaceJsonParser
 
     /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
     internal static CommandException NotAHubError(HuggingFaceModelReference target, string reason) => new(
-        CommandExitCode.Failure, ErrorCode.NoHub, $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
+        ErrorCode.NoHub, $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
 
     private static HuggingFaceFile ReadFile(JsonElement entry, HuggingFaceModelReference target)
     {
         var path = ReadString(entry, "path");
         if (ModelPath.Validate(path) is { } fault)
-            throw CommandException.Usage(ErrorCode.Unsuitable, $"the file '{path}' of {target.Model} {fault}");
+            throw new CommandException(ErrorCode.Unsuitable, $"the file '{path}' of {target.Model} {fault}");
         var large = GetValue(entry, "lfs");
         var bytes = ReadSize(large.ValueKind == JsonValueKind.Object ? large : entry);
         return bytes is < 0 or > MaxFileBytes

@@ -157,7 +157,7 @@ public sealed class HuggingFaceModelReader(HuggingFaceClient client, HuggingFace
     private static void CheckFileCount(string name, int files)
     {
         if (files > Metainfo.MaxFiles)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.TooManyFiles,
                 $"{name} exceeds the limit of {Metainfo.MaxFiles} files; download it, and add its folders separately");
     }

@@ -53,19 +53,19 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
         var (address, tag) = ModelReference.Parse(isOnRoot ? $"hf.co/{model[root.Length..]}" : model).SplitTag();
         var parts = DatasetName.GetId(address.Name).Split('/');
         if (_otherKinds.Contains(parts[0]))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NoModel,
                 $"'{model}' is listed under '{parts[0]}' on Hugging Face; only a model or one dataset can be added");
         // This is often an unset shell variable, so it must not select every quantisation.
         if (model.EndsWith(':'))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadName,
                 $"'{model}' has no quantisation after the colon; use the form ORG/MODEL:Q4_K_M, or remove the colon");
         if (parts.Length > 2 || parts.Any(part => !IsValidSegment(part)))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadName, $"'{model}' is not a valid model name; use the form ORG/MODEL");
         if (tag.Length > 0 && parts is [_] or ["ollama", _] && hubOption.Length == 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadName,
                 $"'{model}' is the name of a model in Ollama's library: run " +
                 $"`ollama pull {ShellQuoting.Quote($"{parts[^1]}:{tag}")}` and then `weightswarm adopt`. For a " +
@@ -76,13 +76,13 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
             : isOnRoot ? ParseHub(endpoint, "HF_ENDPOINT")
             : FromPageUrl(model) ?? FromEndpoint(endpoint, ownPort) ?? HuggingFaceServerUrl.Public;
         if (IsOwn(hub, ownPort))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.OwnAddress,
                 $"{hub} is this daemon itself, which serves only models that were already added; " +
                 "specify another server with --hub");
         if (options.IsLoopbackOnly && !IsLoopback(hub))
             throw mayBePath ? CreateNoPathError(model, $"this daemon does not contact {hub}") : new CommandException(
-                CommandExitCode.Refused, ErrorCode.StaysOnLoopback,
+                ErrorCode.StaysOnLoopback,
                 $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
                 "start it without --listen, or specify a server on this machine with --hub URL");
         return new HuggingFaceModelReference(hub, address.Name, address.Revision)
@@ -97,7 +97,7 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
 
     /// <summary>Creates the error for a one-word argument that is neither a local path nor a remote model.</summary>
     internal static CommandException CreateNoPathError(string word, string reason) => new(
-        CommandExitCode.NotFound, ErrorCode.NoSuchPath,
+        ErrorCode.NoSuchPath,
         $"'{word}' does not exist in this folder, and {reason}; check the path, or use the form ORG/MODEL");
 
     /// <summary>Returns a copy with the given revision, which may be URL-escaped; empty changes nothing.</summary>
@@ -105,7 +105,7 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
     internal HuggingFaceModelReference WithRevision(string revision) => revision.Length == 0 ? this
         : Uri.UnescapeDataString(revision) is var name && (Revision.Length == 0 || Revision == name)
             ? this with { Revision = name }
-        : throw CommandException.Usage(
+        : throw new CommandException(
             ErrorCode.TwoRevisions,
             $"{Model}@{Revision} conflicts with --revision {revision}: specify only one revision");
 
@@ -140,7 +140,7 @@ public sealed record HuggingFaceModelReference(HuggingFaceServerUrl Hub, string 
     private static HuggingFaceServerUrl ParseHub(string url, string source)
     {
         var origin = OriginUrl.Parse(url, out var fault)
-            ?? throw CommandException.Usage(
+            ?? throw new CommandException(
                 ErrorCode.BadHub, $"{source} is '{url}', which {fault}; use a URL such as https://huggingface.co");
         return new HuggingFaceServerUrl(new Uri(origin.ToString()));
     }

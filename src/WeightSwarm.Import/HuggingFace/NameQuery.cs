@@ -15,7 +15,7 @@ public sealed record NameQuery(string Repository, string Commit)
 
     /// <summary>Parses a name or a hub's URL. A branch, tag or short commit proves nothing, and is dropped.</summary>
     /// <exception cref="CommandException">The text is not a model's name.</exception>
-    public static NameQuery Parse(string text) => TryParse(text) ?? throw CommandException.Usage(
+    public static NameQuery Parse(string text) => TryParse(text) ?? throw new CommandException(
         ErrorCode.NoName,
         $"--anywhere needs a model's full name, but got '{UrlPasswordRedactor.Mask(text)}': write ORG/MODEL or " +
         "ORG/MODEL@COMMIT");
@@ -26,12 +26,12 @@ public sealed record NameQuery(string Repository, string Commit)
     {
         var query = Parse(text) with { Globs = globs };
         if (query.Commit.Length == 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Ambiguous,
                 $"anyone can claim the name {query.Repository}, so --anywhere needs {query.Repository}@COMMIT with " +
                 $"all 40 digits; `{query.FindCommand}` lists the commits, each with its command");
         if (ModelReference.Parse(text).SplitTag().Tag is { Length: > 0 } tag)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Ambiguous,
                 $"--anywhere takes no tag; replace ':{tag}' with --files {ShellQuoting.Quote($"**/*{tag}*")}");
         return query;

@@ -33,7 +33,7 @@ public sealed partial record SiteAddress(Uri Root, string? Key)
             : throw Invalid($"has an invalid key; copy the whole link, which ends with {KeyPrefix} and 52 characters");
 
         CommandException Invalid(string reason) =>
-            CommandException.Usage(ErrorCode.BadUrl, $"'{UrlPasswordRedactor.Mask(text)}' {reason}");
+            new CommandException(ErrorCode.BadUrl, $"'{UrlPasswordRedactor.Mask(text)}' {reason}");
     }
 
     /// <inheritdoc/>

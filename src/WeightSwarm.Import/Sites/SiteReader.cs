@@ -17,7 +17,7 @@ public sealed record SiteModelMetadata(ModelContent Content, byte[] Torrent, byt
 
 /// <summary>Thrown when a site's address serves something other than a catalogue, as a parked domain does.</summary>
 public sealed class NoCatalogueException(string message)
-    : CommandException(CommandExitCode.VerificationFailed, ErrorCode.SiteInvalid, message);
+    : CommandException(ErrorCode.SiteInvalid, message);
 
 /// <summary>
 /// Reads an untrusted site. The catalogue must match its signature and the link's key, and every other file its hash in
@@ -103,7 +103,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     {
         if (site.Key is not null && site.Key != key)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.WrongSiteKey,
+                ErrorCode.WrongSiteKey,
                 $"{site.Root.AbsoluteUri} is signed with the key {key}, but {site.Key} was expected. Someone else " +
                 "may have replaced the site; ask its publisher for the current link");
     }
@@ -131,7 +131,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
             }
             catch (ForbiddenAddressException e)
             {
-                throw new CommandException(CommandExitCode.Refused, ErrorCode.AddressRefused, e.Message);
+                throw new CommandException(ErrorCode.AddressRefused, e.Message);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -146,7 +146,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         }
 
         CommandException Fail(string reason) => new(
-            CommandExitCode.Incomplete, ErrorCode.SiteUnreachable,
+            ErrorCode.SiteUnreachable,
             $"could not get {site.Root.AbsoluteUri}{path}: {reason}; check the URL, or try again later");
     }
 
@@ -160,7 +160,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         using var response = await FollowRedirectsAsync(new Uri(site.Root, path), linked.Token);
         if (response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Gone)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NotOnSite,
+                ErrorCode.NotOnSite,
                 $"{site.Root.AbsoluteUri}{path} does not exist; " + (path == SiteLayout.Catalogue
                     ? "use the URL of a site that `weightswarm publish` wrote"
                     : "try again after the site's next update, or tell its publisher"));
@@ -200,6 +200,6 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     }
 
     private CommandException Refuse(string path, string problem) => new(
-        CommandExitCode.VerificationFailed, ErrorCode.SiteInvalid,
+        ErrorCode.SiteInvalid,
         $"{site.Root.AbsoluteUri}{path} {problem}; use another copy of the site, or tell its publisher");
 }

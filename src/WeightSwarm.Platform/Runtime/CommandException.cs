@@ -1,41 +1,57 @@
 namespace WeightSwarm.Platform.Runtime;
 
-/// <summary>The reason a command failed. The values are the CLI's exit codes.</summary>
-public enum CommandExitCode
+/// <summary>
+/// An expected failure, in the daemon or the CLI. It has a message for the user, and an error code and an exit code for
+/// scripts.
+/// </summary>
+public class CommandException : Exception
 {
-    /// <summary>A general failure.</summary>
-    Failure = 1,
-    /// <summary>Invalid command line.</summary>
-    Usage = 2,
-    /// <summary>No such model, folder or node.</summary>
-    NotFound = 3,
-    /// <summary>A rule, a permission or the node's current state does not allow the command.</summary>
-    Refused = 5,
-    /// <summary>Verification failed.</summary>
-    VerificationFailed = 6,
-    /// <summary>The command timed out, or some of the data it needs is unavailable.</summary>
-    Incomplete = 7,
-    /// <summary>Not enough free space.</summary>
-    NoSpace = 8,
-}
+    private const int CodesPerExitCode = 1000;
 
-/// <summary>An expected command failure, with an exit code, a stable error code for scripts and a message.</summary>
-public class CommandException(CommandExitCode exit, ErrorCode code, string message) : Exception(message)
-{
+    /// <summary>Creates an error with the exit code that its <paramref name="code"/> implies.</summary>
+    public CommandException(ErrorCode code, string message) : this(GetExitCode(code), code, message)
+    {
+    }
+
+    /// <summary>
+    /// Creates an error with an explicit exit code. This is only for errors that were stored or released with another
+    /// exit code than the one that their <paramref name="code"/> implies.
+    /// </summary>
+    public CommandException(ExitCode exitCode, ErrorCode code, string message) : this(exitCode, code.ToName(), message)
+    {
+    }
+
+    /// <summary>Repeats an error with another message, and without its details.</summary>
+    public CommandException(CommandException cause, string message) : this(cause.ExitCode, cause.CodeName, message)
+    {
+    }
+
+    private CommandException(ExitCode exitCode, string codeName, string message) : base(message)
+    {
+        ExitCode = exitCode;
+        CodeName = codeName;
+        Code = EnumNames.Parse<ErrorCode>(codeName) ?? ErrorCode.Failure;
+    }
+
     /// <summary>The CLI's exit code.</summary>
-    public CommandExitCode Exit => exit;
+    public ExitCode ExitCode { get; init; }
 
-    /// <summary>A stable error code for scripts.</summary>
-    public ErrorCode Code => code;
+    /// <summary>The error code; <see cref="ErrorCode.Failure"/> if only a newer daemon knows it.</summary>
+    public ErrorCode Code { get; }
 
-    /// <summary>Creates an error for an invalid command line.</summary>
-    public static CommandException Usage(ErrorCode code, string message) => new(CommandExitCode.Usage, code, message);
+    /// <summary>The error code as scripts see it, even if only a newer daemon knows it.</summary>
+    public string CodeName { get; }
 
-    /// <summary>Creates an error for a path that the sandbox or the system does not let the daemon write.</summary>
-    public static CommandException NotWritable(string reason) =>
-        new(CommandExitCode.Failure, ErrorCode.NotWritable, reason);
+    /// <summary>Lines that the CLI prints below the message. The daemon does not send them.</summary>
+    public IReadOnlyList<string> Details { get; init; } = [];
 
-    /// <summary>Creates an error for a path that the sandbox or the system does not let the daemon read.</summary>
-    public static CommandException NotReadable(string reason) =>
-        new(CommandExitCode.Failure, ErrorCode.Unreadable, reason);
+    /// <summary>Returns the exit code that an error code implies.</summary>
+    public static ExitCode GetExitCode(ErrorCode code) => (ExitCode)((int)code / CodesPerExitCode);
+
+    /// <summary>Creates the error for an invalid command line or answer that has no code of its own.</summary>
+    public static CommandException Usage(string message) => new(ErrorCode.Usage, message);
+
+    /// <summary>Passes on the daemon's error, whose code this version need not know.</summary>
+    public static CommandException FromDaemon(ExitCode exitCode, string codeName, string message) =>
+        new(exitCode, codeName, message);
 }

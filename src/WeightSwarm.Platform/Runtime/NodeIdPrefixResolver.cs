@@ -25,7 +25,7 @@ public static class NodeIdPrefixResolver
             .ToList();
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count == 1) return ids[found[0]];
         if (prefix.Length >= NodeId.MinPrefixLength && found.Count > 1)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Ambiguous,
                 $"'{text}' is ambiguous and matches {FormatCandidates(found)}; give more characters of the id");
         var named = ids.Keys
@@ -34,7 +34,7 @@ public static class NodeIdPrefixResolver
         var meant = named.Union(members.Keys.Select(id => id.ToString()).Where(id => prefix.Length >= MinMistakenLength
             && id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))).ToList();
         if (named.Count > 0)
-            return meant.Count == 1 ? ids[named[0]] : throw CommandException.Usage(
+            return meant.Count == 1 ? ids[named[0]] : throw new CommandException(
                 ErrorCode.Ambiguous,
                 $"'{text}' is ambiguous and matches {FormatCandidates(meant)}; anyone can choose any name, so ask " +
                 "the node's owner for its id");
@@ -42,7 +42,7 @@ public static class NodeIdPrefixResolver
             : NameSuggestions.Find(prefix, ids.Keys,
                 id => NameSuggestions.ComputeDistance(prefix, id[..Math.Min(prefix.Length, id.Length)]));
         throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchNode,
+            ErrorCode.NoSuchNode,
             $"'{text}' does not match the name or id of a known {kind} (give at least the first " +
             $"{NodeId.MinPrefixLength} characters of an id); " +
             $"{NameSuggestions.FormatQuestion([.. near.Select(id => ids[id].ShortId)])}`weightswarm {command}` " +

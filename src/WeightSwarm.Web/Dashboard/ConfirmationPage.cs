@@ -25,7 +25,7 @@ internal static class ConfirmationPage
     {
         var subjects = form.GetAll(field);
         return subjects.Count > 0 ? subjects
-            : throw CommandException.Usage(ErrorCode.Usage, "nothing is selected: reload the page");
+            : throw new CommandException(ErrorCode.Usage, "nothing is selected: reload the page");
     }
 
     public static Html RenderSubjects(IEnumerable<string> subjects, string field = RemedyMarkup.SubjectField) =>

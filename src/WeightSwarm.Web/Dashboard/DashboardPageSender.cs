@@ -107,12 +107,12 @@ internal static class DashboardPageSender
     /// <summary>Sends a page with status 200, or with the status that matches the error it shows.</summary>
     public static Task SendAsync(HttpContext context, DashboardPage page) => SendAsync(
         context,
-        page.Problem?.Exit switch
+        page.Problem?.ExitCode switch
         {
             null => StatusCodes.Status200OK,
-            CommandExitCode.NotFound => StatusCodes.Status404NotFound,
-            CommandExitCode.Usage => StatusCodes.Status400BadRequest,
-            CommandExitCode.Refused => StatusCodes.Status403Forbidden,
+            ExitCode.NotFound => StatusCodes.Status404NotFound,
+            ExitCode.Usage => StatusCodes.Status400BadRequest,
+            ExitCode.Refused => StatusCodes.Status403Forbidden,
             _ => StatusCodes.Status409Conflict,
         },
         page);

@@ -62,14 +62,14 @@ internal sealed class DashboardWriteAuthorizer(
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
         if (!FormOrigin.IsOwn(request) || !request.HasFormContentType || request.ContentLength is null)
             return new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotThisPage,
+                ErrorCode.NotThisPage,
                 "the request did not come from this dashboard: make changes with its own buttons");
         if (!IsOwner(request.HttpContext))
             return new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotLetIn,
+                ErrorCode.NotLetIn,
                 "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in");
         return IsOwnForm(request) ? null : new CommandException(
-            CommandExitCode.Refused, ErrorCode.TooLarge,
+            ExitCode.Refused, ErrorCode.TooLarge,
             "the form is too large for the dashboard: select fewer items, or use the command line");
     }
 }

@@ -25,7 +25,7 @@ internal static class InvitePage
     /// <summary>Parses HOST:PORT, or a host with the default gossip port.</summary>
     public static HostAndPort ParseAddress(string text) =>
         HostAndPort.ParseNode(text)
-        ?? throw CommandException.Usage(
+        ?? throw new CommandException(
             ErrorCode.BadAddress,
             $"'{text}' is not a node's address: write HOST:PORT, such as nas.example.org:6890 or 203.0.113.7:6890");
 

@@ -22,7 +22,7 @@ internal sealed class PasswordPage(
 
     /// <exception cref="CommandException">The password and its repetition differ.</exception>
     public static string ReadNewPassword(FormValues form) => form.GetExact("password") == form.GetExact("repeated")
-        ? form.GetExact("password") : throw CommandException.Usage(ErrorCode.BadPassword, "the two passwords differ");
+        ? form.GetExact("password") : throw new CommandException(ErrorCode.BadPassword, "the two passwords differ");
 
     private async Task HandleAsync(HttpContext context)
     {
@@ -42,7 +42,7 @@ internal sealed class PasswordPage(
         var isRemote = DashboardSessions.IsSignedIn(context);
         if (isRemote && await CheckCurrentAsync(context, current, form.GetExact("current")) is { } rejection)
         {
-            var problem = CommandException.Usage(ErrorCode.BadPassword, rejection.Message);
+            var problem = new CommandException(ErrorCode.BadPassword, rejection.Message);
             await DashboardPageSender.SendAsync(context, rejection.Status, Render(context) with { Problem = problem });
             return;
         }

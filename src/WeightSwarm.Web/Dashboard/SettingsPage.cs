@@ -44,7 +44,7 @@ internal sealed class SettingsPage(
     }
 
     private static uint ParseCopies(string text) =>
-        uint.TryParse(text, out var copies) && copies > 0 ? copies : throw CommandException.Usage(
+        uint.TryParse(text, out var copies) && copies > 0 ? copies : throw new CommandException(
             ErrorCode.BadCopies, $"'{text}' is not a number of copies: use 1 to 64");
 
     private async Task<DashboardActionResult> SetRulesAsync(
@@ -55,7 +55,7 @@ internal sealed class SettingsPage(
     {
         // The dashboard's password must not be enough to run a program.
         if (NotificationRecipient.Parse(form["url"]) is not { Kind: NotificationChannel.Webhook } webhook)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadReceiver,
                 $"'{UrlPasswordRedactor.Mask(form["url"])}' is not a webhook: give a URL that starts with https://");
         notifications.Add(new AddReceiverRequest { Address = webhook.Address }, user: null);

@@ -43,7 +43,7 @@ internal sealed class TestRestoreRunner(TestRestoreService testRestores, ModelLo
         catch (Exception e) when (ControlService.ToExpectedError(e) is { } error)
         {
             // The message may quote a file name, which whoever added the model chose.
-            throw new CommandException(error.Exit, error.Code, PlainText.Sanitise(error.Message));
+            throw new CommandException(error, PlainText.Sanitise(error.Message));
         }
     }
 }

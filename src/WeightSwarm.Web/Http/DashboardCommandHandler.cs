@@ -24,7 +24,7 @@ internal sealed class DashboardCommandHandler(
         var remote = access is { HasPassword: true, Url.Length: > 0 } ? $"{access.Url}/{new Uri(link).Query}" : "";
         if (access.Port == 0 && remote.Length == 0)
             throw new CommandException(
-                CommandExitCode.Failure, ErrorCode.Setup,
+                ErrorCode.Setup,
                 "the dashboard's port (network.http-port) is unavailable: `weightswarm status` says why");
         return new OpenWebReply
         {

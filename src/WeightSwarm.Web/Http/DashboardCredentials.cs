@@ -64,11 +64,11 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
     public void SetPassword(string? password)
     {
         if (PasswordFile is { Length: > 0 } file)
-            throw new CommandException(CommandExitCode.Refused, ErrorCode.PasswordFromFile,
+            throw new CommandException(ErrorCode.PasswordFromFile,
                 $"the password comes from {file} ({SettingTable.DashboardPasswordFile.Name}): edit that file and run "
                 + "`weightswarm config reload`");
         if (password is not null && Validate(password) is { } problem)
-            throw CommandException.Usage(ErrorCode.BadPassword, $"the password {problem}; nothing was changed");
+            throw new CommandException(ErrorCode.BadPassword, $"the password {problem}; nothing was changed");
         var hash = password is null ? null : PasswordHash.Create(password);
         lock (_lock)
         {
@@ -85,7 +85,7 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
         lock (_lock)
         {
             if (Password != current)
-                throw CommandException.Usage(
+                throw new CommandException(
                     ErrorCode.BadPassword, "the password has just been changed elsewhere: try again");
             SetPassword(password);
             return _stored!;
@@ -203,7 +203,8 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CommandException.NotWritable($"cannot write {path} ({e.Message}); run `weightswarm status`");
+            throw new CommandException(
+                ErrorCode.NotWritable, $"cannot write {path} ({e.Message}); run `weightswarm status`");
         }
     }
 }

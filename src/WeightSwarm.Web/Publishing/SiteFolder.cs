@@ -191,7 +191,7 @@ internal sealed class SiteFolder : IDisposable
         $"{LinuxFileSyscalls.GetProcPath(folder)}/{name}";
 
     private CommandException CreateTakenError(string path) => new(
-        CommandExitCode.Refused, ErrorCode.Exists,
+        ErrorCode.Exists,
         $"'{Path.Combine(_path, path)}' is not part of this site, and will not be overwritten or followed; move it " +
         "away, or publish to another folder");
 }

@@ -53,7 +53,7 @@ internal sealed class SiteModelWriter(
                 if (CountMissing(entry) == 0) stalled.CancelAfter(_stallTimeout);
             });
         }
-        catch (Exception e) when (e is OperationCanceledException or CommandException { Exit: CommandExitCode.NoSpace }
+        catch (Exception e) when (e is OperationCanceledException or CommandException { ExitCode: ExitCode.NoSpace }
             && !cancellation.IsCancellationRequested)
         {
             // The remaining models are listed without their files until a later update. Withdrawals must not wait.

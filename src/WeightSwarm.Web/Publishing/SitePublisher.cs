@@ -169,14 +169,13 @@ internal sealed class SitePublisher(
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         if (snapshot is null || $"{snapshot.Network}" != network)
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.OtherNetwork, "this node has left the network that the site lists");
+            throw new CommandException(ErrorCode.OtherNetwork, "this node has left the network that the site lists");
         if (snapshot.View is null)
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NoRules,
+                ErrorCode.NoRules,
                 "this node has not received the network's rules yet; `weightswarm status` shows why");
         return !snapshot.View.Policy.IsPrivate ? snapshot : throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.PrivateNetwork,
+            ErrorCode.PrivateNetwork,
             $"the network '{snapshot.Charter!.Name}' is private, so its catalogue cannot be published; its nodes can " +
             "list it with `weightswarm ls`");
     }

@@ -20,26 +20,25 @@ internal sealed class SiteRequestValidator(StateFolder state)
         var valid = request.Clone();
         if (request.Url.Length > 0)
             valid.Url = OriginUrl.Parse(SiteAddress.Parse(request.Url).Root.AbsoluteUri, out var fault)?.ToString()
-                ?? throw CommandException.Usage(ErrorCode.Usage, $"--url {fault}");
+                ?? throw new CommandException(ErrorCode.Usage, $"--url {fault}");
         if (valid.Seeders.Count > SiteCatalogueCodec.MaxSeeders)
-            throw CommandException.Usage(
-                ErrorCode.Usage, $"give --seeder at most {SiteCatalogueCodec.MaxSeeders} times");
+            throw new CommandException(ErrorCode.Usage, $"give --seeder at most {SiteCatalogueCodec.MaxSeeders} times");
         for (var i = 0; i < valid.Seeders.Count; i++)
-            valid.Seeders[i] = HostAndPort.Parse(valid.Seeders[i])?.ToString() ?? throw CommandException.Usage(
+            valid.Seeders[i] = HostAndPort.Parse(valid.Seeders[i])?.ToString() ?? throw new CommandException(
                 ErrorCode.Usage, $"--seeder '{valid.Seeders[i]}' is not HOST:PORT; give a node's BitTorrent address");
         if (valid.Gateways.Count > SiteCatalogueCodec.MaxGateways)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Usage, $"give --gateway at most {SiteCatalogueCodec.MaxGateways} times");
         foreach (var gateway in valid.Gateways.Where(gateway => gateway.Length > 0))
             if (GatewayUrl.Parse(gateway, out var error) is null)
-                throw CommandException.Usage(
+                throw new CommandException(
                     ErrorCode.BadUrl,
                     $"--gateway '{UrlPasswordRedactor.Mask(gateway)}' {error}; give the address at which visitors " +
                     "reach the gateway, such as https://files.example.org");
         var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(request.Folder));
         var writable = ServiceSandbox.ResolveServiceFolder(path);
         if (request.Keep && ServiceSandbox.Detect().ExplainWritableUntilRestart(path) is { } notGranted)
-            throw CommandException.NotWritable(notGranted);
+            throw new CommandException(ErrorCode.NotWritable, notGranted);
         valid.Folder = Resolve(writable, caller);
         if (writable != path && valid.Url.Length > 0) valid.Url = AddSubfolder(valid.Url, writable);
         return valid;
@@ -55,10 +54,11 @@ internal sealed class SiteRequestValidator(StateFolder state)
 
     private string Resolve(string path, UnixUser caller)
     {
-        if (ServiceSandbox.Detect().ExplainNotWritable(path) is { } denied) throw CommandException.NotWritable(denied);
+        if (ServiceSandbox.Detect().ExplainNotWritable(path) is { } denied) throw new CommandException(
+            ErrorCode.NotWritable, denied);
         var (nearest, daemon) = (SymlinkPathResolver.FindNearestExisting(path), FileOwner.CurrentUserId);
         if (!Directory.Exists(nearest))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NotAFolder, $"'{nearest}' is not a folder; specify a folder for the site");
         var existing = SymlinkPathResolver.Resolve(nearest);
         var real = Path.GetFullPath(Path.GetRelativePath(nearest, path), existing);
@@ -68,7 +68,8 @@ internal sealed class SiteRequestValidator(StateFolder state)
         if (Paths.IsWithin(own, real) || Paths.IsWithin(real, own) || File.Exists(DonationMarkerFile.GetPath(real)))
             throw Refuse("overlaps the state folder or is a donated folder, which a web server must not expose");
         if (Posix.GetWriteError(existing) is { } error)
-            throw CommandException.NotWritable($"cannot write to '{existing}' ({error}); choose another folder");
+            throw new CommandException(
+                ErrorCode.NotWritable, $"cannot write to '{existing}' ({error}); choose another folder");
 
         // Users of the control socket administer the service's own folders, but do not get its rights elsewhere.
         return caller.Id == daemon || (daemon != 0 && FileOwner.GetUserId(existing) == daemon)
@@ -80,6 +81,6 @@ internal sealed class SiteRequestValidator(StateFolder state)
             && FileOwner.GetUserId(at) is var owner and not 0 && owner != daemon;
 
         CommandException Refuse(string reason) =>
-            new(CommandExitCode.Refused, ErrorCode.UnsafeFolder, $"'{path}' {reason}; publish to another folder");
+            new(ErrorCode.UnsafeFolder, $"'{path}' {reason}; publish to another folder");
     }
 }

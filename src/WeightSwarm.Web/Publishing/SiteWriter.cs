@@ -121,7 +121,7 @@ internal sealed class SiteWriter(
         var isSuccessor = old.Models.Count == 0 || await swarm.QueryNetworkAsync(
             core => old.Models.Any(model => core.GetEntries(model.Entry.ModelId).Any()), cancellation);
         return (isSuccessor ? keys.FindSiteKey(HasSigned) : null) ?? throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.OtherSite,
+            ErrorCode.OtherSite,
             $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}, " +
             "which breaks the links that contain its key");
 
@@ -137,7 +137,7 @@ internal sealed class SiteWriter(
         if (!snapshot.IsCaughtUp
             && await swarm.QueryNetworkAsync(core => dropped.Exists(id => !core.GetEntries(id).Any()), cancellation))
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NotSynchronised,
+                ErrorCode.NotSynchronised,
                 $"'{folder}' lists models that this node has no record of; try again a few minutes after " +
                 $"`weightswarm status` shows another node online, or {Override}");
     }

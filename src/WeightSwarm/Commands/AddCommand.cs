@@ -143,12 +143,12 @@ internal static class AddCommand
         if (!options.Anywhere && options.Models.Any(model => FollowSource.IsGroup(model, options.Hub)))
             return await FollowCommand.AddOnceAsync(options, session);
         if (options.Group.Gated || options.Group.Options.CalculateSize() > 0)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "--budget, --max-size, --min-likes and --gated apply only to 'ORG/GLOB' or a collection's URL");
         if (PublicOriginRunner.Applies(options)) return await PublicOriginRunner.RunAsync(options, session);
         if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
         if ((options.Hub.Length > 0 && !options.WithNeeded) || options.Files.Length > 0)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 $"--hub and --files apply only to Hugging Face models, but '{options.Request.Path}' is a path");
         Task<ExitCode> RunOnceAsync() =>
             ExistingPathCheck.RunAsync(options.Request.Path, machine, AddPathAsync(options, session));
@@ -169,7 +169,7 @@ internal static class AddCommand
         }
         catch (ArgumentException e)
         {
-            throw CliException.Usage($"--include or --exclude is invalid: {e.Message}");
+            throw CommandException.Usage($"--include or --exclude is invalid: {e.Message}");
         }
     }
 
@@ -202,7 +202,7 @@ internal static class AddCommand
             try
             {
                 if (model.Problem is { } problem)
-                    throw CliException.FromDaemon((ExitCode)problem.ExitCode, problem.Code, problem.Message);
+                    throw CommandException.FromDaemon((ExitCode)problem.ExitCode, problem.Code, problem.Message);
                 var isConfirmed = !model.NameGuessed || shouldConfirm
                     || await LocalModelSurvey.IsNameKnownAsync(daemon, session, model);
                 var request = new AddRequest(options.Request) { Path = model.Path, NameUnconfirmed = !isConfirmed };
@@ -229,7 +229,7 @@ internal static class AddCommand
     public static bool ShouldConfirm(Options options, CliSession session) => session.CanAsk && !options.Yes;
 
     /// <summary>Shows what would be published and asks for confirmation.</summary>
-    /// <exception cref="CliException">The user did not confirm.</exception>
+    /// <exception cref="CommandException">The user did not confirm.</exception>
     public static void Confirm(CliSession session, PreviewReply preview)
     {
         AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(session.IsWide), preview);
@@ -237,7 +237,7 @@ internal static class AddCommand
         var question = preview.Models.Any(model => model.Problem is not null) ? "Publish those that can be added?"
             : preview.Models.Count == 1 ? "Publish it?" : "Publish them?";
         if (!session.Confirm(question))
-            throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was published");
+            throw new CommandException(ErrorCode.NotConfirmed, "nothing was published");
     }
 
     private static Task<AddResult> AddAsync(DaemonConnection daemon, CliSession session, AddRequest request) =>

@@ -57,7 +57,7 @@ internal static class AdoptLocalModelsCommand
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, HostMachine machine)
     {
         if (options.Licence.Length > 0 && LicenceNameParser.Parse(options.Licence) is { Licence: null } invalid)
-            throw new CliException(ExitCode.Usage, ErrorCode.UnknownLicence, invalid.Reason);
+            throw new CommandException(ErrorCode.UnknownLicence, invalid.Reason);
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
         var search = await Task.Run(() => LocalModelSearch.Run(GetStores(session, folders), session.Cancellation));
         var selection = DiscoveredModelSelection.Resolve(search.Models, options.Models, options.Scan);
@@ -98,7 +98,7 @@ internal static class AdoptLocalModelsCommand
         var needsRestart = rows.Any(row => row.Status.Unreadable.Length > 0);
         if (!needsRestart || !rows.All(row => row.HasNoName || LacksLicence(row))) return;
         var code = rows[0].HasNoName ? ErrorCode.NoName : ErrorCode.NoLicence;
-        throw new CliException(ExitCode.Usage, code, rows[0].UnknownNotice)
+        throw new CommandException(code, rows[0].UnknownNotice)
         {
             Details = [.. rows.Skip(1).Select(row => row.UnknownNotice)],
         };
@@ -147,7 +147,7 @@ internal static class AdoptLocalModelsCommand
     /// Selects the models to share, asking the user when interactive. Also returns an exit code, which indicates
     /// failure if a model that the user named was skipped.
     /// </summary>
-    /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
+    /// <exception cref="CommandException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
     private static (ImmutableArray<DiscoveredModelRow> Rows, ExitCode Code) SelectModels(
         ImmutableArray<DiscoveredModelRow> rows, Options options, bool isPrivateNetwork, bool canGrant,
@@ -156,7 +156,7 @@ internal static class AdoptLocalModelsCommand
         var isNamed = options.Models.Length > 0;
         var shouldAsk = session.CanAsk && !options.Yes;
         if (!shouldAsk && !isNamed && !options.Yes)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "specify the models to share, or use --yes to share all that need more copies; 'weightswarm adopt " +
                 "--scan' lists them");
         rows = rows.RemoveAll(row => !row.CanBeShared || (!isNamed && !row.NeedsCopy));

@@ -36,7 +36,7 @@ internal static class AnywhereSearch
     }
 
     /// <summary>Returns at once if the name has a full commit and no tag. A name alone never selects files.</summary>
-    /// <exception cref="CliException">Otherwise; the error lists the commits, each with its command.</exception>
+    /// <exception cref="CommandException">Otherwise; the error lists the commits, each with its command.</exception>
     public static async Task RequireCommitAsync(
         string name, IReadOnlyList<string> files, StandaloneOptions options, CliSession session)
     {
@@ -50,7 +50,7 @@ internal static class AnywhereSearch
             .Select(found => found.Command.Length == 0 ? Describe(found) : $"{Describe(found)}: `{found.Command}`");
         var problem = hasCommit ? $"--anywhere takes --files in place of the tag ':{tag}'"
             : $"a name proves nothing, so --anywhere needs {output.Name}@COMMIT with all 40 digits";
-        throw new CliException(ExitCode.Usage, ErrorCode.Ambiguous, $"{problem}. These were found:")
+        throw new CommandException(ErrorCode.Ambiguous, $"{problem}. These were found:")
         {
             Details = [.. commits, Caution],
         };

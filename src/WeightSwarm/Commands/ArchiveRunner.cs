@@ -35,12 +35,12 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
                 Add(result);
                 pending.AddRange(result.Model.AlsoCovers.Select(id => (id, $"{label} ({id[..12]})")));
             }
-            catch (Exception e) when (e is CliException or RpcException or IOException or UnauthorizedAccessException
+            catch (Exception e) when (e is CommandException or RpcException or IOException or UnauthorizedAccessException
                 && !session.Cancellation.IsCancellationRequested)
             {
-                AddFailure(label, e as CliException
+                AddFailure(label, e as CommandException
                     ?? (e is RpcException rpc
-                        ? DaemonErrorMapper.From(rpc) : new(ExitCode.Failure, ErrorCode.Io, e.Message)));
+                        ? DaemonErrorMapper.From(rpc) : new(ErrorCode.Io, e.Message)));
             }
         }
         _output.Warnings.Add(standalone.Warnings);
@@ -58,7 +58,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
             .Where(model => FileSystemName.MatchesSimpleExpression(pattern, model.Label)).ToList();
         if (matches.Count == 0 && name != "*")
             AddFailure(
-                name, new(ExitCode.NotFound, ErrorCode.NoSuchModel, "no model matches; `weightswarm ls` lists them"));
+                name, new(ErrorCode.NoSuchModel, "no model matches; `weightswarm ls` lists them"));
         return matches;
     }
 
@@ -85,7 +85,7 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
         foreach (var warning in result.Model.Warnings) session.PrintHint($"Warning: {result.Model.Name}: {warning}.");
     }
 
-    private void AddFailure(string model, CliException error)
+    private void AddFailure(string model, CommandException error)
     {
         if (_exit == ExitCode.Ok) _exit = error.ExitCode;
         _output.Failed.Add(new ArchiveFailure { Model = model, Code = error.CodeName, Message = error.Message });

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using WeightSwarm.Cli.Usage;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -50,7 +50,7 @@ internal static class ConfigCommand
     {
         var (reply, isRunning) = await LoadAsync(file, session);
         if (!isRunning && reply.Faults.Count > 0)
-            throw new CliException(ExitCode.Usage, ErrorCode.Configuration, "the configuration has errors")
+            throw new CommandException(ErrorCode.Configuration, "the configuration has errors")
             {
                 Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
             };
@@ -104,8 +104,7 @@ internal static class ConfigCommand
     {
         var reply = await session.CallAsync(daemon => daemon.Client.ReloadSettingsAsync(new(), daemon.Unary()));
         if (reply.Faults.Count > 0)
-            throw new CliException(
-                ExitCode.Usage, ErrorCode.Configuration, "nothing was changed: the configuration has errors")
+            throw new CommandException(ErrorCode.Configuration, "nothing was changed: the configuration has errors")
             {
                 Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
             };
@@ -135,15 +134,15 @@ internal static class ConfigCommand
         {
             return await session.ConnectAsync();
         }
-        catch (CliException e) when (e.Code == ErrorCode.DaemonUnreachable || mayBeDenied)
+        catch (CommandException e) when (e.Code == ErrorCode.DaemonUnreachable || mayBeDenied)
         {
             return null;
         }
     }
 
-    /// <exception cref="CliException">There is no setting with this name.</exception>
+    /// <exception cref="CommandException">There is no setting with this name.</exception>
     public static Setting FindSetting(string name) =>
-        SettingTable.All.FirstOrDefault(setting => setting.Name == name) ?? throw CliException.Usage(
+        SettingTable.All.FirstOrDefault(setting => setting.Name == name) ?? throw CommandException.Usage(
             name is "name" or "node.name"
                 ? "a node's name is not in the file: `weightswarm labels` shows it, and " +
                     "`weightswarm labels set --name NAME` changes it"

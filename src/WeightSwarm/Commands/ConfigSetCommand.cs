@@ -36,7 +36,7 @@ internal static class ConfigSetCommand
             List<string> given = [.. (parsed.GetValue(values) ?? []).Select(
                 value => value == "-" ? session.Terminal.In.ReadLine()?.Trim() ?? "" : value)];
             if (!setting.IsList && (isAdd || (isUnset && given.Count > 0)))
-                throw CliException.Usage($"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
+                throw CommandException.Usage($"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
             var isRate = !isUnset && setting.Kind == SettingValueType.Rate;
             if (isRate) given = [RateUnitPrompt.Ask(session, string.Join(' ', given))];
             var exit = await RunAsync(setting, parsed.GetValue(file), session, old =>
@@ -66,26 +66,25 @@ internal static class ConfigSetCommand
         {
             edit.Undo();
             await daemon!.Client.ReloadSettingsAsync(new(), daemon.Unary());
-            throw new CliException(
-                ExitCode.Usage, ErrorCode.Configuration, $"{edit.Setting.Name} is unchanged: {problem}");
+            throw new CommandException(ErrorCode.Configuration, $"{edit.Setting.Name} is unchanged: {problem}");
         }
         if (edit.ClosesFile) session.PrintHint("The file now holds a secret, so only its owner and group can read it.");
         return reply;
     }
 
     /// <summary>Returns a daemon's reported file. An unprivileged one must not choose where root writes.</summary>
-    /// <exception cref="CliException">This is root, and the file is not the expected one.</exception>
+    /// <exception cref="CommandException">This is root, and the file is not the expected one.</exception>
     public static string Trust(string file, DaemonConnection daemon, CliSession session) =>
         !CliSession.IsRoot || FileOwner.GetUserId(daemon.SocketPath) == 0
         || file == DaemonConfigSources.Resolve(null, session.DaemonFolder, session.Terminal.Environment).File
-            ? file : throw new CliException(
-                ExitCode.Refused, ErrorCode.UnexpectedFile,
+            ? file : throw new CommandException(
+                ErrorCode.UnexpectedFile,
                 "the daemon runs as another user and reports an unusual configuration file. Run the command as that " +
                 $"user, or confirm the file by setting {DaemonConfigSources.FileVariable}={ShellQuoting.Quote(file)}");
 
     private static Setting FindSingle(string name) => ConfigCommand.FindSetting(name) switch
     {
-        { IsRepeated: true, Section: var section } => throw CliException.Usage(
+        { IsRepeated: true, Section: var section } => throw CommandException.Usage(
             $"{name} can appear several times in the file: use " +
             (section == SettingTable.DonationSize.Section ? "`weightswarm donate`" : "`weightswarm limits set`")),
         var setting => setting,

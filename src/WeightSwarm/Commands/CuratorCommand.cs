@@ -73,7 +73,7 @@ internal static class CuratorCommand
             return node;
         session.PrintHint("Anyone can choose any name, so compare the id with the node's owner.");
         return session.Confirm($"Make {NodeName.Format(named.NodeName, named.NodeId)} a curator?") ? named.NodeId
-            : throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
+            : throw new CommandException(ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private static Command CreateRemove(CommandLine commandLine)

@@ -34,7 +34,7 @@ internal static class DaemonCommand
             (options, session) => RunAsync(options, session, commandLine.RunDaemon));
     }
 
-    /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>
+    /// <exception cref="CommandException">The daemon cannot start; the message gives the cause and a remedy.</exception>
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, DaemonRunner daemon)
     {
         var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
@@ -61,7 +61,7 @@ internal static class DaemonCommand
             var code = GetErrorCode(e) ?? ErrorCode.Io;
             if (isFirstStart && e is DaemonSetupException) MarkUnused(session.StateFolder, marker);
             var message = failure.Remedy.Length == 0 ? failure.Cause : $"{failure.Cause}. {failure.Remedy}";
-            throw new CliException(ExitCode.Failure, code, message)
+            throw new CommandException(code, message)
             {
                 Details = session.DaemonFolder == session.StateFolder ? []
                     : ["The system service is installed, so you may not need another daemon: `weightswarm status`"],
@@ -151,13 +151,13 @@ internal static class DaemonCommand
     private static int? GetOptionalPort(NodeSettings settings, Setting setting) =>
         settings.IsSet(setting) ? settings.Get<int>(setting) : null;
 
-    private static CliException CreateSettingsError(IReadOnlyList<SettingError> faults)
+    private static CommandException CreateSettingsError(IReadOnlyList<SettingError> faults)
     {
         var code = faults.All(fault => fault.Place.Source == SettingSource.Flag)
             ? ErrorCode.Usage : ErrorCode.Configuration;
         return faults.Count == 1
-            ? new CliException(ExitCode.Usage, code, $"{faults[0]}")
-            : new CliException(ExitCode.Usage, code, $"{faults.Count} settings are invalid")
+            ? new CommandException(code, $"{faults[0]}")
+            : new CommandException(code, $"{faults.Count} settings are invalid")
             {
                 Details = [.. faults.Select(fault => $"{fault}")],
             };

@@ -84,11 +84,11 @@ internal static class DashboardCommand
     {
         var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
         var listen = settings.Settings.FirstOrDefault(info => info.Name == SettingTable.DashboardListen.Name)
-            ?? throw new CliException(
+            ?? throw new CommandException(
                 ExitCode.Refused, ErrorCode.OldDaemon,
                 "the running daemon has no remote dashboard: upgrade and restart it");
-        return listen.Source is "flag" or "environment" ? throw new CliException(
-                ExitCode.Refused, ErrorCode.Overridden,
+        return listen.Source is "flag" or "environment" ? throw new CommandException(
+                ErrorCode.Overridden,
                 $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +
                 "that, or lock everyone out now with `weightswarm dashboard password --remove`")
             : ConfigFileEdit.Prepare(

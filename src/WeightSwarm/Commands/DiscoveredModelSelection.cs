@@ -19,7 +19,7 @@ internal sealed class DiscoveredModelSelection
     /// <param name="arguments">Names, URLs and paths.</param>
     /// <param name="isScan">Whether this is a scan, which includes the default locations unless names are
     /// given.</param>
-    /// <exception cref="CliException">A name matches no model.</exception>
+    /// <exception cref="CommandException">A name matches no model.</exception>
     public static DiscoveredModelSelection Resolve(
         ImmutableArray<DiscoveredModel> found, string[] arguments, bool isScan)
     {
@@ -41,8 +41,8 @@ internal sealed class DiscoveredModelSelection
         }
         var matches = found.Where(model => model.Matches(argument)).Select(model => model.Select(argument)).ToList();
         if (matches.Count == 0)
-            throw new CliException(
-                ExitCode.NotFound, ErrorCode.NoSuchModel,
+            throw new CommandException(
+                ErrorCode.NoSuchModel,
                 (Path.IsPathRooted(argument) ? $"'{argument}' does not exist, or you may not read it"
                     : $"no model '{argument}' was found on this machine")
                 + ": 'weightswarm adopt --scan' lists the local models");

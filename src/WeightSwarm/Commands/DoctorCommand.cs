@@ -59,7 +59,7 @@ internal static class DoctorCommand
             var reply = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary(_timeout)));
             return new Findings([.. reply.Troubles, .. CheckDaemonVersion(reply, check), .. warnings], []);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable)
+        catch (CommandException e) when (e.ExitCode == ExitCode.DaemonUnreachable)
         {
             var folder = check.CheckStateFolder();
             var settings = NodeSettings.Read(

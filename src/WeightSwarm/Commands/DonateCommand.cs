@@ -125,7 +125,7 @@ internal static class DonateCommand
         var donated = reply.Donations
             .Where(other => other.Path != folder && volumes.GetVolume(other.Path)?.Device == volume.Device)
             .Sum(other => (long)other.QuotaBytes);
-        throw new CliException(ExitCode.NoSpace, ErrorCode.TooLarge, volume.ExplainTooLarge(bytes, folder, donated)!);
+        throw new CommandException(ErrorCode.TooLarge, volume.ExplainTooLarge(bytes, folder, donated)!);
     }
 
     private static async Task<ExitCode> ShowAsync(CliSession session)

@@ -11,7 +11,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class DonationFolderPrompt
 {
     /// <summary>Returns the folder that the user chooses; empty, without asking, if no other one is donated.</summary>
-    /// <exception cref="CliException">The user chose none.</exception>
+    /// <exception cref="CommandException">The user chose none.</exception>
     public static async Task<string> AskAsync(CliSession session, bool mayAdd)
     {
         var reply = await session.CallAsync(daemon => daemon.Client.DonationsAsync(new(), daemon.Unary()));
@@ -30,8 +30,7 @@ internal static class DonationFolderPrompt
                 && number > 0 && number <= choices.Count) return choices[number - 1].Path;
             session.PrintMessage($"'{answer}' is not a number in the list.");
         }
-        throw new CliException(
-            ExitCode.Failure, ErrorCode.NotConfirmed, "no folder was chosen, so nothing was changed");
+        throw new CommandException(ErrorCode.NotConfirmed, "no folder was chosen, so nothing was changed");
     }
 
     /// <summary>Returns the warning for a donation that was made without asking; null if it was unambiguous.</summary>

@@ -58,7 +58,7 @@ internal static class DrainCommand
         text.Notes(drain.Advice);
         text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!session.Confirm("Start the handover?"))
-            throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
+            throw new CommandException(ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private static Command CreateSubcommand(

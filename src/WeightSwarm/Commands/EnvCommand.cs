@@ -51,8 +51,8 @@ internal static class EnvCommand
         // The programs that load models run outside the node's container.
         var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false } ? access.EndpointUrl
             : reply.Ports.Http > 0 ? RemoteAccessReport.GetLocalUrl(reply.Ports.Http)
-            : throw new CliException(
-                ExitCode.Failure, ErrorCode.Setup,
+            : throw new CommandException(
+                ErrorCode.Setup,
                 "the endpoint's port (network.http-port) is unavailable: `weightswarm status` says why");
         var lines = _tools.First(one => tool is null || one.Tool == tool).Lines(url);
         var hub = await GetFallbackHubAsync(daemon);

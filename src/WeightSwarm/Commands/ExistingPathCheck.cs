@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class ExistingPathCheck
 {
     /// <summary>Awaits a call that needs an absolute path to exist. An empty path is not checked.</summary>
-    /// <exception cref="CliException">The daemon was denied access, and the path does not exist.</exception>
+    /// <exception cref="CommandException">The daemon was denied access, and the path does not exist.</exception>
     public static async Task<T> RunAsync<T>(string path, HostMachine machine, Task<T> call)
     {
         try
@@ -19,7 +19,7 @@ internal static class ExistingPathCheck
         catch (RpcException e) when (DaemonErrorMapper.From(e).Code is ErrorCode.Unreadable or ErrorCode.NotWritable
             && path.Length > 0 && IsMissing(machine.ResolvePath(path)))
         {
-            throw new CliException(ExitCode.NotFound, ErrorCode.NoSuchPath, $"'{path}' does not exist; check the path");
+            throw new CommandException(ErrorCode.NoSuchPath, $"'{path}' does not exist; check the path");
         }
     }
 

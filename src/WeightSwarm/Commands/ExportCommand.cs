@@ -164,9 +164,9 @@ internal static class ExportCommand
             return await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
                 () => Write(layout, options.Folder!, options.Copy, daemonUser, report, session)));
         }
-        catch (CliException e) when (e.Code == ErrorCode.Corrupt)
+        catch (CommandException e) when (e.Code == ErrorCode.Corrupt)
         {
-            throw new CliException(e, $"{e.Message}; {await ReportDamageAsync(daemon, model.Model)}");
+            throw new CommandException(e, $"{e.Message}; {await ReportDamageAsync(daemon, model.Model)}");
         }
     }
 
@@ -174,8 +174,8 @@ internal static class ExportCommand
     {
         var environment = session.CallerEnvironment;
         return KnownToolCaches.FindActive(tool, environment, environment("HOME") ?? "")
-            ?? throw new CliException(
-                ExitCode.Usage, ErrorCode.NoHome,
+            ?? throw new CommandException(
+                ErrorCode.NoHome,
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 

@@ -2,6 +2,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -35,14 +36,14 @@ internal static class FindCommand
             var (what, urls) = (parsed.GetRequiredValue(query), parsed.GetValue(from) ?? []);
             if (!parsed.GetValue(anywhere))
                 return urls.Length > 0 ? SearchSitesAsync(what, urls, session) : RunAsync(what, session);
-            if (urls.Length > 0) throw CliException.Usage("--anywhere cannot be used with --from");
+            if (urls.Length > 0) throw CommandException.Usage("--anywhere cannot be used with --from");
             return AnywhereSearch.FindAsync(what, session);
         });
     }
 
     private static async Task<ExitCode> SearchSitesAsync(string query, string[] urls, CliSession session)
     {
-        if (query.Length == 0) throw CliException.Usage("give the name, hash or file to search for");
+        if (query.Length == 0) throw CommandException.Usage("give the name, hash or file to search for");
         using var standalone = new StandaloneSession(session, urls);
         var (sites, request) = (await standalone.OpenSitesAsync(), await CreateRequestAsync(query, session));
         var output = await standalone.RunAsync(_ => sites.FindAsync(request, session.Cancellation));
@@ -67,7 +68,7 @@ internal static class FindCommand
     {
         // ORG/MODEL is treated as a name even if a folder with that path exists.
         if (Directory.Exists(query) && (query.StartsWith('.') || Path.IsPathRooted(query)))
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 $"'{query}' is a folder: run `weightswarm adopt {ShellQuoting.Quote(query)}` to see whether the " +
                 "network has it");
         if (!File.Exists(query)) return new FindRequest { Text = query };

@@ -68,7 +68,7 @@ internal static class FollowCommand
             if (parsed.GetValue(source) is { } name)
                 return RunAsync(session, request, name, parsed.GetValue(hub) ?? "", parsed.GetValue(yes));
             if (options.CalculateSize() > 0 || request.DryRun || parsed.GetValue(hub) is { Length: > 0 })
-                throw CliException.Usage("these options apply to one rule: name it, as in `weightswarm follow ORG`");
+                throw CommandException.Usage("these options apply to one rule: name it, as in `weightswarm follow ORG`");
             return ListAsync(session, parsed.GetValue(now));
         });
     }
@@ -93,7 +93,7 @@ internal static class FollowCommand
         var (given, request) = (add.Request, new FollowRequest(add.Group) { Once = true, DryRun = add.DryRun });
         if (add.Models.Length > 1 || add.Files.Length > 0 || add.WithNeeded || given.Force
             || given.Include.Count + given.Revision.Length + given.Origin.Length > 0)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "add a pattern or collection by itself, without --files, --include, --revision, --origin, --force " +
                 "or --with-needed");
         request.Options.MergeFrom(
@@ -121,7 +121,7 @@ internal static class FollowCommand
             FollowReport.Write(session.Terminal.CreateErrorOutput(), preview);
             session.PrintMessage(PrePublishNotices.DescribeAudience(preview.Preview.PrivateNetwork));
             if (!session.Confirm(request.Once ? "Publish them?" : "Follow and publish?"))
-                throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was published");
+                throw new CommandException(ErrorCode.NotConfirmed, "nothing was published");
         }
         if (!request.DryRun)
             session.AfterInterrupt = "the daemon may still be adding models: `weightswarm follow` shows them, and " +

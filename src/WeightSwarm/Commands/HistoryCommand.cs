@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Models;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -49,7 +50,7 @@ internal static class HistoryCommand
             return (ulong)Math.Max(1, clock.GetUtcNow().ToUnixTimeMilliseconds() - 1000 * (long)seconds);
         return text is [_, _, _, _, '-', ..] && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var at)
             ? (ulong)Math.Max(1, at.ToUnixTimeMilliseconds())
-            : throw CliException.Usage(
+            : throw CommandException.Usage(
                 $"'{text}' is not a time: write an age such as 36h or 7d, or a date such as '2027-01-31 18:00'");
     }
 

@@ -14,7 +14,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
 internal static class HuggingFaceAddRunner
 {
-    private sealed record ModelAddOutcome(AddResult? Result, CliException? Problem);
+    private sealed record ModelAddOutcome(AddResult? Result, CommandException? Problem);
 
     /// <summary>
     /// Returns the arguments of <c>add</c> followed by the lines of the list file (empty path for none), without
@@ -24,7 +24,7 @@ internal static class HuggingFaceAddRunner
     {
         string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];
         if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
-        throw CliException.Usage(
+        throw CommandException.Usage(
             file.Length > 0 ? $"'{file}' lists no models: write one ORG/MODEL per line"
                 : "nothing to add: specify ORG/MODEL, a PATH, or --from FILE with one model per line; see " +
                     "'weightswarm add --help'");
@@ -34,11 +34,11 @@ internal static class HuggingFaceAddRunner
     /// Returns the arguments of <c>add</c> if they name Hugging Face models or a torrent, or an empty array for a local
     /// path. An argument other than a torrent counts as a path if it exists on disk or <c>--name</c> is given.
     /// </summary>
-    /// <exception cref="CliException">There are several arguments and one is a path or a torrent.</exception>
+    /// <exception cref="CommandException">There are several arguments and one is a path or a torrent.</exception>
     public static string[] SelectRemoteModels(string[] arguments, string name, bool hasHub)
     {
         if (arguments.Any(TorrentArgument.IsTorrent))
-            return arguments.Length == 1 ? arguments : throw CliException.Usage(
+            return arguments.Length == 1 ? arguments : throw CommandException.Usage(
                 "add torrents one at a time, each with its own --name");
         var models = name.Length > 0 ? []
             : arguments.Where(
@@ -47,13 +47,13 @@ internal static class HuggingFaceAddRunner
                     || FollowSource.IsGroup(argument, hub: "")))
                 .ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
-        throw CliException.Usage(
+        throw CommandException.Usage(
             $"'{arguments.Except(models).First()}' is a path: add paths one at a time; only Hugging Face models can " +
             "be added together");
     }
 
     /// <summary>Downloads and adds models, or previews them.</summary>
-    /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
+    /// <exception cref="CommandException">The command was interrupted; the jobs keep running.</exception>
     public static async Task<ExitCode> RunAsync(AddCommand.Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
@@ -65,7 +65,7 @@ internal static class HuggingFaceAddRunner
         var (preview, failures) = await PreviewAsync(
             daemon, session, requests.ConvertAll(one => MissingModelDependencies.Include(one, options, session)));
         if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
                 ServiceAdvice.Restart(session.Machine));
         var needed = MissingModelDependencies.Read(preview, options, session);
@@ -84,7 +84,7 @@ internal static class HuggingFaceAddRunner
     }
 
     /// <summary>Previews the models that can be added, and returns the others separately.</summary>
-    /// <exception cref="CliException">No model can be added. The error lists all of them.</exception>
+    /// <exception cref="CommandException">No model can be added. The error lists all of them.</exception>
     private static async Task<(PreviewReply Preview, List<PreviewInfo> Failures)> PreviewAsync(
         DaemonConnection daemon, CliSession session, List<AddRequest> requests)
     {
@@ -107,8 +107,8 @@ internal static class HuggingFaceAddRunner
             }
         if (failures.Count < requests.Count) return (preview, failures);
         var first = failures[0].Problem;
-        var cause = CliException.FromDaemon((ExitCode)first.ExitCode, first.Code, first.Message);
-        throw new CliException(cause, FormatFailure(failures[0])) { Details = failures[1..].ConvertAll(FormatFailure) };
+        var cause = CommandException.FromDaemon((ExitCode)first.ExitCode, first.Code, first.Message);
+        throw new CommandException(cause, FormatFailure(failures[0])) { Details = failures[1..].ConvertAll(FormatFailure) };
     }
 
     private static string FormatFailure(PreviewInfo model) =>
@@ -117,7 +117,7 @@ internal static class HuggingFaceAddRunner
     /// <summary>
     /// Downloads and adds models, and prints their results after those of models added earlier by this command.
     /// </summary>
-    /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
+    /// <exception cref="CommandException">The command was interrupted; the jobs keep running.</exception>
     public static async Task<ExitCode> FetchAsync(
         DaemonConnection daemon, CliSession session, IReadOnlyList<AddRequest> requests,
         IReadOnlyList<AddResult> earlier)
@@ -155,8 +155,8 @@ internal static class HuggingFaceAddRunner
         }
     }
 
-    private static CliException CreateInterruptError(JobInfo[] unfinished) => new(
-        ExitCode.Interrupted, ErrorCode.Interrupted, unfinished switch
+    private static CommandException CreateInterruptError(JobInfo[] unfinished) => new(
+        ErrorCode.Interrupted, unfinished switch
         {
             [] => "interrupted: if a download has started, the daemon finishes it and publishes the model; check " +
                 "with 'weightswarm jobs'",
@@ -181,7 +181,7 @@ internal static class HuggingFaceAddRunner
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw CliException.Usage($"cannot read the list '{file}': {e.Message}");
+            throw CommandException.Usage($"cannot read the list '{file}': {e.Message}");
         }
     }
 
@@ -218,7 +218,7 @@ internal static class HuggingFaceAddRunner
             }
             return new ModelAddOutcome(result ?? throw DaemonErrorMapper.NoResult("add"), null);
         }
-        catch (CliException e)
+        catch (CommandException e)
         {
             return new ModelAddOutcome(null, e);
         }
@@ -259,7 +259,7 @@ internal static class HuggingFaceAddRunner
             : isTorrent && options.WithNeeded ? "--with-needed"
             : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
         if (unsupported is not null)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
                     : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
                         "files from Hugging Face");

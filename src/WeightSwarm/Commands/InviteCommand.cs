@@ -1,3 +1,5 @@
+using WeightSwarm.Platform.Runtime;
+
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary><c>invite</c>: prints an invite on a line of its own.</summary>

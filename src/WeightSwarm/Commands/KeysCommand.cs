@@ -84,7 +84,7 @@ internal static class KeysCommand
             var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
             return settings.File.Length == 0 ? null : settings;
         }
-        catch (Exception e) when (e is CliException or Grpc.Core.RpcException)
+        catch (Exception e) when (e is CommandException or Grpc.Core.RpcException)
         {
             return null;
         }
@@ -98,7 +98,7 @@ internal static class KeysCommand
         }
         catch (DaemonSetupException e)
         {
-            throw new CliException(ExitCode.Refused, ErrorCode.Keys, e.Message.TrimEnd('.'));
+            throw new CommandException(ErrorCode.Keys, e.Message.TrimEnd('.'));
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,5 +1,6 @@
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -54,8 +55,8 @@ internal static class LimitsCommand
 
     private static async Task<ExitCode> SetAsync(SetLimitsRequest request, string? up, string? down, CliSession session)
     {
-        if (up is not null) request.Up = ParseRate(up) ?? throw CliException.Usage(FormatRateError(up));
-        if (down is not null) request.Down = ParseRate(down) ?? throw CliException.Usage(FormatRateError(down));
+        if (up is not null) request.Up = ParseRate(up) ?? throw CommandException.Usage(FormatRateError(up));
+        if (down is not null) request.Down = ParseRate(down) ?? throw CommandException.Usage(FormatRateError(down));
         var reply = await session.CallAsync(daemon => daemon.Client.SetLimitsAsync(request, daemon.Unary()));
         RateUnitPrompt.Warn(session, up);
         RateUnitPrompt.Warn(session, down);

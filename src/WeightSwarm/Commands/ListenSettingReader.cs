@@ -22,7 +22,7 @@ internal static class ListenSettingReader
         {
             return await AskDaemonAsync(session, ignoresFaultyDaemon) ?? ReadFile(session);
         }
-        catch (CliException e) when (e.Code == ErrorCode.NoStateFolder)
+        catch (CommandException e) when (e.Code == ErrorCode.NoStateFolder)
         {
             return All;
         }
@@ -43,7 +43,7 @@ internal static class ListenSettingReader
             return FromStatus(await session.CallAsync(daemon =>
                 daemon.Client.StatusAsync(new(), ignoresFaults ? daemon.Unary(_briefTimeout) : daemon.Unary())));
         }
-        catch (CliException e)
+        catch (CommandException e)
             when (e.ExitCode == ExitCode.DaemonUnreachable || e.Code == ErrorCode.StateFolderPathTooLong)
         {
             return null;

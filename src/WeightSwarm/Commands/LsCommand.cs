@@ -1,6 +1,7 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.Offline;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -73,7 +74,7 @@ internal static class LsCommand
         var warnings = standalone.Warnings;
         if (!standalone.HasSites)
         {
-            if (query.NeedsRisk) throw CliException.Usage("disks record no risk: leave out --at-risk and --sort risk");
+            if (query.NeedsRisk) throw CommandException.Usage("disks record no risk: leave out --at-risk and --sort risk");
             var models = await standalone.RunAsync(report => Task.FromResult(
                 ModelCompletenessReport.List(sources, verify, report, warnings.Add, session.Cancellation)));
             var shown = query.Apply(
@@ -82,9 +83,9 @@ internal static class LsCommand
             OfflineDiskReport.Print(session, shown, verify, warnings);
             return verify && shown.Any(model => model.HasFault) ? ExitCode.VerificationFailed : ExitCode.Ok;
         }
-        if (verify) throw CliException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
+        if (verify) throw CommandException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
         if (query is { Here: true } or { Sort: "here" })
-            throw CliException.Usage("--here and --sort here apply to this node or to disks, not to a site");
+            throw CommandException.Usage("--here and --sort here apply to this node or to disks, not to a site");
         var sites = await standalone.OpenSitesAsync();
         var listed = query.Apply(sites.List(), one => (one.Model.Name, one.Model.Bytes, 0, one.Health));
         var output = new ListSitesOutput { Models = { listed }, Sites = { sites.Sites } };

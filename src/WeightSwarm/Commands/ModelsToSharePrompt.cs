@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -9,7 +10,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class ModelsToSharePrompt
 {
     /// <summary>Shows a numbered list and reads one answer.</summary>
-    /// <exception cref="CliException">The answer is not a valid selection.</exception>
+    /// <exception cref="CommandException">The answer is not a valid selection.</exception>
     public static ImmutableArray<DiscoveredModelRow> Ask(
         CliSession session, ImmutableArray<DiscoveredModelRow> rows, bool isPrivateNetwork)
     {
@@ -25,7 +26,7 @@ internal static class ModelsToSharePrompt
             session.PrintMessage($"Total: {ModelListSummary.FormatTotal([.. rows.Select(r => (ulong)r.Model.Bytes)])}");
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
         var answer = ReadSelection(session, "Share", rows.Length);
-        return ParseSelection(answer, rows) ?? throw CliException.Usage(
+        return ParseSelection(answer, rows) ?? throw CommandException.Usage(
             $"'{answer}' is not a valid selection: nothing was shared");
     }
 

@@ -24,7 +24,7 @@ internal static class NetworkLeaveCommand
     /// Prints the consequences of leaving the network, plus the calling command's own warnings, and asks for
     /// confirmation unless <paramref name="yes"/> is set.
     /// </summary>
-    /// <exception cref="CliException">The owner did not confirm.</exception>
+    /// <exception cref="CommandException">The owner did not confirm.</exception>
     public static async Task<LeavePreview> ConfirmAsync(
         DaemonConnection daemon, CliSession session, bool yes, Func<LeavePreview, IEnumerable<string>> getWarnings)
     {
@@ -33,9 +33,8 @@ internal static class NetworkLeaveCommand
         var lines = Describe(preview, session.IsWide || session.Json ? int.MaxValue : MaxListed).ToList();
         foreach (var line in lines) session.PrintHint(line);
         if (yes || (session.CanAsk && session.Confirm("Leave it?"))) return preview;
-        throw new CliException(
-            ExitCode.Failure, ErrorCode.NotConfirmed,
-            "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
+        throw new CommandException(
+            ErrorCode.NotConfirmed, "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
         {
             Details = session.Json ? lines : [],
         };

@@ -40,9 +40,8 @@ internal static class NotifyCommand
         var request = new TestReceiversRequest { Address = address };
         var reply = await daemon.Client.TestReceiversAsync(request, daemon.Unary());
         if (reply.Receivers.Count == 0)
-            throw new CliException(
-                ExitCode.NotFound, ErrorCode.NoReceiver,
-                "no recipients are configured: add one with `weightswarm notify add ADDRESS`");
+            throw new CommandException(
+                ErrorCode.NoReceiver, "no recipients are configured: add one with `weightswarm notify add ADDRESS`");
         PrintTest(session, reply);
         return reply.Receivers.All(receiver => receiver.Problem.Length == 0) ? ExitCode.Ok : ExitCode.Failure;
     }

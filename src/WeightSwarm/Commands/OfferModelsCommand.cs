@@ -3,6 +3,7 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Networks;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -116,7 +117,7 @@ internal static class OfferModelsCommand
         WriteTable(session.Terminal.CreateErrorOutput(), choices);
         session.PrintMessage(NetworkChangeMessages.DescribeAudience(network));
         var answer = ModelsToSharePrompt.ReadSelection(session, "Offer", choices.Length);
-        var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw CliException.Usage(
+        var chosen = ModelsToSharePrompt.ParseSelection(answer, choices) ?? throw CommandException.Usage(
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
             "again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);

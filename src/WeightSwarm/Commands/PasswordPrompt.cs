@@ -1,3 +1,5 @@
+using WeightSwarm.Platform.Runtime;
+
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>Prompts for a new password, because a command-line argument would be visible to all users.</summary>
@@ -6,16 +8,16 @@ internal static class PasswordPrompt
     private const char EndOfInput = '\x04', EraseLine = '\x15';
 
     /// <summary>Asks twice on a terminal, without echo; otherwise reads one line from standard input.</summary>
-    /// <exception cref="CliException">There is no input, or the two entries differ.</exception>
+    /// <exception cref="CommandException">There is no input, or the two entries differ.</exception>
     public static async Task<string> ReadNewAsync(CliSession session)
     {
         if (!session.Terminal.InIsTerminal)
             return await Task.Run(session.Terminal.In.ReadLine).WaitAsync(session.Cancellation)
-                ?? throw CliException.Usage(
+                ?? throw CommandException.Usage(
                     "no password was given on standard input: run the command on a terminal (in a container, with " +
                     "exec -it), or pipe the password into it");
         var password = await AskAsync(session, "New password: ");
-        return password == await AskAsync(session, "Repeat it: ") ? password : throw CliException.Usage(
+        return password == await AskAsync(session, "Repeat it: ") ? password : throw CommandException.Usage(
             "the two passwords differ, so nothing was changed: run the command again");
     }
 

@@ -36,19 +36,19 @@ internal static class PingCommand
                 daemon => daemon.Client.PingAsync(new(), daemon.Unary(TimeSpan.FromSeconds(seconds))),
                 (text, _) => text.Line("The daemon is responding."));
         }
-        catch (CliException e)
+        catch (CommandException e)
         {
             throw ToFailure(e);
         }
         catch (RpcException e) when (!session.Cancellation.IsCancellationRequested)
         {
             throw e.StatusCode != StatusCode.DeadlineExceeded ? ToFailure(DaemonErrorMapper.From(e))
-                : new CliException(
+                : new CommandException(
                     ExitCode.Failure, ErrorCode.TimedOut,
                     $"the daemon did not respond within {seconds} s: run `weightswarm doctor`");
         }
     }
 
-    private static CliException ToFailure(CliException error) =>
+    private static CommandException ToFailure(CommandException error) =>
         new(error, error.Message) { ExitCode = ExitCode.Failure };
 }

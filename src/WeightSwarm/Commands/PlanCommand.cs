@@ -2,6 +2,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Health;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

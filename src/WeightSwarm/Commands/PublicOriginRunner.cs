@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -14,7 +15,7 @@ internal static class PublicOriginRunner
     {
         var plain = new AddRequest { Path = options.Request.Path, Origin = options.Request.Origin };
         if (options.DryRun || options.WithNeeded || options.Files.Length > 0 || !plain.Equals(options.Request))
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "with a name, --origin only states that a catalogued commit was public: remove the other options");
         using var daemon = await session.ConnectAsync();
         List<AddResult> results = [];

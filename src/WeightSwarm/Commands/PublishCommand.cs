@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -51,7 +52,7 @@ internal static class PublishCommand
                 Stop = parsed.GetValue(stop),
             };
             if (parsed.GetValue(url) is { } address) request.Url = address;
-            if (parsed.GetValue(folder) is "") throw CliException.Usage("DIR is empty; specify a folder for the site");
+            if (parsed.GetValue(folder) is "") throw CommandException.Usage("DIR is empty; specify a folder for the site");
             return RunAsync(request, session, new(session, commandLine.Machine, parsed.GetValue(yes)));
         });
     }
@@ -59,11 +60,11 @@ internal static class PublishCommand
     private static async Task<ExitCode> RunAsync(PublishRequest request, CliSession session, FolderAccessGranter access)
     {
         var writes = request.Folder.Length > 0;
-        if (writes && request.Stop) throw CliException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
+        if (writes && request.Stop) throw CommandException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
         var hasSiteOptions = request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0
             || request.Gateways.Count > 0;
         if (!writes && hasSiteOptions)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "--url, --gateway, --seeder, --invite and --keep require DIR, the folder for the site");
         session.AfterInterrupt = "run the same command again to finish the update";
         // The daemon finds its subfolder of DIR itself, and adds it to the URL.

@@ -6,7 +6,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class RateUnitPrompt
 {
     /// <summary>Returns the spelling that the user chooses; the text itself if it is clear, or in a script.</summary>
-    /// <exception cref="CliException">The input has ended.</exception>
+    /// <exception cref="CommandException">The input has ended.</exception>
     public static string Ask(CliSession session, string text)
     {
         if (!session.CanAsk || AmbiguousRate.Find(text) is not { } rate) return text;
@@ -18,7 +18,7 @@ internal static class RateUnitPrompt
             if (answer is "1" or "bit" or "bits") return rate.AsBits;
             if (answer is "2" or "byte" or "bytes") return rate.AsBytes;
         }
-        throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "no unit was chosen, so nothing was changed");
+        throw new CommandException(ErrorCode.NotConfirmed, "no unit was chosen, so nothing was changed");
     }
 
     /// <summary>

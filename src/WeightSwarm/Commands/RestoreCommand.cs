@@ -74,7 +74,7 @@ internal static class RestoreCommand
             options = options with { IsPrivate = status.Network is { Private: true } };
             if (options.Peers.Count == 0) return await RunAsync(request, session);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable
+        catch (CommandException e) when (e.ExitCode == ExitCode.DaemonUnreachable
             || e.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong)
         {
             // A magnet link needs no daemon, but one that cannot be asked may be in a private network.
@@ -131,8 +131,8 @@ internal static class RestoreCommand
         if (request.Drill) PrintDrill(session, result);
         else PrintRestored(session, result, standalone);
         if (result.Missing.Count > 0)
-            throw new CliException(
-                ExitCode.Incomplete, ErrorCode.Incomplete,
+            throw new CommandException(
+                ErrorCode.Incomplete,
                 $"{result.Problem}. The other files are in {result.Folder}; run the same command later to look for " +
                 "the rest");
         return ExitCode.Ok;
@@ -229,23 +229,16 @@ internal static class RestoreCommand
         report("locating", 0, 0);
         // The call is opened first, because the user may have no access to the socket.
         using var call = daemon.Client.Transfer(daemon.Streaming());
-        try
-        {
-            var client = await StreamingRestoreClient.OpenAsync(
-                call, request, session.Cancellation, () => report(HolderPaused, 0, 0));
-            var isOverCap = client.IsOverCap && !request.Verify;
-            var restore = new ClientRestore(request, user, at => report(
-                    FormatPhase(at.Phase.ToName(), at.Sources, at.File, isOverCap), (ulong)at.Bytes,
-                    (ulong)at.TotalBytes),
-                session.Cancellation);
-            var result = await client.RunAsync(restore, clock);
-            result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;
-            return (result, isOverCap);
-        }
-        catch (CommandException e)
-        {
-            throw new CliException((ExitCode)e.Exit, e.Code, e.Message);
-        }
+        var client = await StreamingRestoreClient.OpenAsync(
+            call, request, session.Cancellation, () => report(HolderPaused, 0, 0));
+        var isOverCap = client.IsOverCap && !request.Verify;
+        var restore = new ClientRestore(request, user, at => report(
+                FormatPhase(at.Phase.ToName(), at.Sources, at.File, isOverCap), (ulong)at.Bytes,
+                (ulong)at.TotalBytes),
+            session.Cancellation);
+        var result = await client.RunAsync(restore, clock);
+        result.Milliseconds = (ulong)clock.GetElapsedTime(started).TotalMilliseconds;
+        return (result, isOverCap);
     }
 
     private static async Task<RestoreResult> StreamAsync(

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -97,11 +98,11 @@ internal static class ServiceCommand
     private static string[] ToAbsolute(string[]? paths) =>
         [.. (paths ?? []).Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))];
 
-    /// <exception cref="CliException"><c>--state</c> was given.</exception>
+    /// <exception cref="CommandException"><c>--state</c> was given.</exception>
     private static ServiceInstaller CreateInstaller(CliSession session, HostMachine machine)
     {
         if (session.StateOption is not null)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 $"--state '{session.StateOption}' does not apply to the service, which always uses " +
                 $"{SystemdServiceUnit.StateFolder}: leave out --state");
         return new ServiceInstaller(machine, session.PrintMessage, session.Cancellation);

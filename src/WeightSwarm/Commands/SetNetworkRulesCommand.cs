@@ -59,7 +59,7 @@ internal static class SetNetworkRulesCommand
     private static async Task<ExitCode> SetRulesAsync(Options options, CliSession session)
     {
         if (options is { Copies: null, Domains: null, MakeRoom: null, Rescue: null, Approval: null })
-            throw CliException.Usage("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
+            throw CommandException.Usage("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
                 "--rescue on|off, --approval on|off, or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
@@ -74,7 +74,7 @@ internal static class SetNetworkRulesCommand
             : request.Rescue && !reply.Network.Rescue ? "--rescue"
             : request.Approval && !reply.Network.Approval ? "--approval" : null;
         return ignored is null ? NetworkCommand.Print(session, reply)
-            : throw new CliException(ExitCode.Failure, ErrorCode.OldDaemon,
+            : throw new CommandException(ErrorCode.OldDaemon,
                 $"the running daemon is too old for {ignored}. Restart it with this version, then repeat the command");
     }
 
@@ -82,8 +82,8 @@ internal static class SetNetworkRulesCommand
     {
         var option = options.Domains is not null ? "--domains" : options.MakeRoom is not null ? "--make-room"
             : options.Rescue is not null ? "--rescue" : options.Approval is not null ? "--approval" : null;
-        if (option is not null) throw CliException.Usage($"{option} applies to the whole network: leave out --model");
-        if (options.Copies is null) throw CliException.Usage("--model requires --copies N or --copies default");
+        if (option is not null) throw CommandException.Usage($"{option} applies to the whole network: leave out --model");
+        if (options.Copies is null) throw CommandException.Usage("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {
             Model = options.Model,
@@ -100,6 +100,6 @@ internal static class SetNetworkRulesCommand
     }
 
     private static uint ParseCopies(string text) => uint.TryParse(text, out var copies) && copies is >= 1 and <= 64
-        ? copies : throw CliException.Usage(
+        ? copies : throw CommandException.Usage(
             $"--copies takes a number from 1 to 64, or 'default' with --model, not '{text}'");
 }

@@ -103,7 +103,7 @@ internal static class ShowModelCommand
     {
         if (reply.Metainfo.IsEmpty)
         {
-            throw new CliException(ExitCode.Incomplete, ErrorCode.MetainfoNotHere,
+            throw new CommandException(ErrorCode.MetainfoNotHere,
                 $"this node has not fetched the .torrent of {reply.Model.Name} yet: try again later, or use --magnet");
         }
         await File.WriteAllBytesAsync(file, reply.Metainfo.ToByteArray(), session.Cancellation);
@@ -240,8 +240,7 @@ internal static class ShowModelCommand
     private static void WriteGitRepository(string folder, ProofInfo proof)
     {
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
-            throw new CliException(
-                ExitCode.Refused, ErrorCode.Exists, $"{folder} is not empty: specify a new or empty folder");
+            throw new CommandException(ErrorCode.Exists, $"{folder} is not empty: specify a new or empty folder");
         foreach (var item in proof.Objects)
         {
             // Git's layout: the first two digits of the id name the folder.

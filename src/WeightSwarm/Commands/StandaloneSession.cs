@@ -81,11 +81,11 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
         await RunAsync(_ => Task.FromResult(new RestoreFromDisksHandler(sources, Warnings.Add, session.Cancellation)));
 
     /// <summary>Restores a model into a folder, or verifies that folder, with the permissions of its user.</summary>
-    /// <exception cref="CliException">The operation failed.</exception>
+    /// <exception cref="CommandException">The operation failed.</exception>
     public async Task<RestoreResult> RestoreAsync(RestoreRequest request, Func<ClientRestore, Task<RestoreResult>> run)
     {
         if (request.Folder.Length == 0)
-            throw new CliException(ExitCode.Usage, ErrorCode.BadPath, "DIR must not be empty");
+            throw new CommandException(ErrorCode.BadPath, "DIR must not be empty");
         if (!request.Verify) session.AfterInterrupt = "run the same command to resume";
         var started = session.Terminal.Clock.GetTimestamp();
         var writer = CliSession.IsRoot && !request.Verify
@@ -114,7 +114,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
     }
 
     /// <summary>Runs work with a progress bar, and then prints the warnings that it added.</summary>
-    /// <exception cref="CliException">The work failed.</exception>
+    /// <exception cref="CommandException">The work failed.</exception>
     public async Task<T> RunAsync<T>(Func<Action<RestoreProgress>, Task<T>> work)
     {
         var isWaitShown = session.Terminal.ErrorIsTerminal;
@@ -128,9 +128,9 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
                 session.PrintHint($"Warning: {DescribeWait(at)}");
             })));
         }
-        catch (CommandException e)
+        catch (CommandException e) when (session.Json && e.Details.Count == 0)
         {
-            throw new CliException((ExitCode)e.Exit, e.Code, e.Message) { Details = session.Json ? Warnings : [] };
+            throw new CommandException(e, e.Message) { Details = Warnings };
         }
         finally
         {

@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using FileInfo = System.IO.FileInfo;
 
@@ -14,7 +15,7 @@ internal static class TorrentArgument
     // The daemon's request size limit.
     private const long MaxBytes = 63 << 20;
 
-    /// <exception cref="CliException">The file is too large.</exception>
+    /// <exception cref="CommandException">The file is too large.</exception>
     public static bool IsTorrent(string argument) =>
         TorrentOrMagnetDetector.IsMagnet(argument) || TryReadTorrent(argument) is not null;
 
@@ -27,7 +28,7 @@ internal static class TorrentArgument
     {
         if (!path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
         if (new FileInfo(path).Length > MaxBytes)
-            throw CliException.Usage($"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");
+            throw CommandException.Usage($"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");
         return BoundedFileReader.TryRead(path, MaxBytes) is { } bytes && TorrentOrMagnetDetector.IsTorrent(bytes)
             ? bytes : null;
     }

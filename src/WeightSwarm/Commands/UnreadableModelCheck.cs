@@ -14,11 +14,11 @@ namespace WeightSwarm.Cli.Commands;
 /// </summary>
 internal sealed class UnreadableModelCheck(CliSession session, bool asksUser)
 {
-    /// <exception cref="CliException">Every model at the path would be rejected.</exception>
-    /// <exception cref="CommandException">An option is invalid.</exception>
+    /// <exception cref="CommandException">Every model at the path would be rejected, or an option is invalid.
+    /// </exception>
     public async Task RunAsync(AddRequest request)
     {
-        List<(string Path, CliException Error)> rejected = [];
+        List<(string Path, CommandException Error)> rejected = [];
         foreach (var model in ClientModelScan.Split(AddHandler.ToPathRequest(request)))
         {
             if (await FindErrorAsync(model, new AddRequest(request) { Path = model.Path }) is not { } error) return;
@@ -29,7 +29,7 @@ internal sealed class UnreadableModelCheck(CliSession session, bool asksUser)
         throw rejected[0].Error;
     }
 
-    private async Task<CliException?> FindErrorAsync(AddModelRequest model, AddRequest request)
+    private async Task<CommandException?> FindErrorAsync(AddModelRequest model, AddRequest request)
     {
         try
         {
@@ -39,7 +39,7 @@ internal sealed class UnreadableModelCheck(CliSession session, bool asksUser)
         catch (CommandException e)
         {
             // On a network share, the service may be able to read what root cannot.
-            return e.Code == ErrorCode.Unreadable ? null : new CliException((ExitCode)e.Exit, e.Code, e.Message);
+            return e.Code == ErrorCode.Unreadable ? null : e;
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.ResourceExhausted)
         {

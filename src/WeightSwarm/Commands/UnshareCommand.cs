@@ -66,13 +66,13 @@ internal static class UnshareCommand
             new UnshareRequest { Model = shown.InfoHashV2, Now = true, Preview = true }, daemon.Unary());
         var losesMoreCommits = now.LastCommits.Except(shown.LastCommits).Any();
         if (shown.OtherCopies > 0 && now.InDonation && (now.OtherCopies == 0 || losesMoreCommits))
-            throw new CliException(
-                ExitCode.Failure, ErrorCode.NotConfirmed,
+            throw new CommandException(
+                ErrorCode.NotConfirmed,
                 $"{shown.Name} may now be the last copy, so it and the later models were kept; run the command again");
     }
 
     /// <summary>Resolves the names. With <c>--now</c>, shows what would be lost, and asks on a terminal.</summary>
-    /// <exception cref="CliException">The user did not confirm, or the daemon is too old.</exception>
+    /// <exception cref="CommandException">The user did not confirm, or the daemon is too old.</exception>
     private static async Task<List<UnshareReply>> ResolveAsync(
         Options options, CliSession session, DaemonConnection daemon)
     {
@@ -82,7 +82,7 @@ internal static class UnshareCommand
             var preview = await daemon.Client.UnshareAsync(
                 new UnshareRequest { Model = name, Now = true, Preview = true }, daemon.Unary());
             if (!preview.Deletes)
-                throw new CliException(ExitCode.Failure, ErrorCode.OldDaemon,
+                throw new CommandException(ErrorCode.OldDaemon,
                     $"the running daemon is too old for this command: it has stopped sharing {preview.Name}, but " +
                     "deletes it only after other nodes have copied it. Restart it with this version, then try again");
             if (!previews.Exists(other => other.InfoHashV2 == preview.InfoHashV2)) previews.Add(preview);
@@ -96,7 +96,7 @@ internal static class UnshareCommand
         var question = deleted.Count == 1 ? "Delete it?" : $"Delete these {deleted.Count} models?";
         return deleted.Count == 0 || options.Yes || !session.CanAsk || session.Confirm(question)
             ? previews
-            : throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
+            : throw new CommandException(ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private static void WriteText(TextOutput text, UnshareReply reply)

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

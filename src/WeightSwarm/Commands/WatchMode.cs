@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -35,7 +36,7 @@ internal static class WatchMode
     {
         var terminal = session.Terminal;
         if (session.Json || !terminal.OutIsTerminal || terminal.Environment("TERM") == "dumb")
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 "--watch needs a terminal and text output: in scripts, run the command repeatedly without it");
         // The first run fails as it would without --watch.
         var (code, text) = await CaptureAsync(session, render);

@@ -28,7 +28,7 @@ internal sealed class DaemonConnection(
     /// <param name="startService">Says how to start the system service, in words that follow "start it with".</param>
     /// <param name="clock">The clock for the deadlines of calls.</param>
     /// <param name="cancellation">Cancels connecting, and the calls.</param>
-    /// <exception cref="CliException">The daemon is unreachable.</exception>
+    /// <exception cref="CommandException">The daemon is unreachable.</exception>
     public static async Task<DaemonConnection> OpenAsync(
         string stateFolder, Func<string> startService, TimeProvider clock, CancellationToken cancellation)
     {
@@ -90,23 +90,22 @@ internal sealed class DaemonConnection(
         }
         catch (DaemonSetupException e)
         {
-            throw new CliException(ExitCode.Usage, ErrorCode.StateFolderPathTooLong, e.Message);
+            throw new CommandException(ErrorCode.StateFolderPathTooLong, e.Message);
         }
     }
 
-    private static CliException CreateUnreachableError(
+    private static CommandException CreateUnreachableError(
         string stateFolder, string path, SocketError error, Func<string> startService)
     {
         if (ContainerEnvironment.IsCurrent)
-            return new CliException(
-                ExitCode.DaemonUnreachable,
+            return new CommandException(
                 error == SocketError.AccessDenied ? ErrorCode.DaemonNotPermitted : ErrorCode.DaemonUnreachable,
                 $"cannot connect to the daemon at '{path}' ({DescribeError(error)}). " +
                 (error == SocketError.AccessDenied
                     ? ContainerEnvironment.UserAdvice : ContainerEnvironment.StartAdvice));
         var isSystem = stateFolder == StateFolder.SystemPath;
         if (error == SocketError.AccessDenied)
-            return new CliException(ExitCode.DaemonUnreachable, ErrorCode.DaemonNotPermitted,
+            return new CommandException(ErrorCode.DaemonNotPermitted,
                 $"you do not have permission to control the daemon for '{stateFolder}': use sudo, or "
                 + (isSystem
                     ? "get access with `sudo weightswarm setup`. To just join the daemon's group, run " +
@@ -116,7 +115,7 @@ internal sealed class DaemonConnection(
             ? startService()
             : $"'weightswarm --state {ShellQuoting.Quote(stateFolder)} daemon', or use the system service with " +
                 $"--state {StateFolder.SystemPath}";
-        return new CliException(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable,
+        return new CommandException(ErrorCode.DaemonUnreachable,
             $"cannot connect to the daemon at '{path}' ({DescribeError(error)}): start it with {start}");
     }
 

@@ -9,21 +9,23 @@ internal static class DaemonErrorMapper
     /// Converts an RPC error, taking the exit code and error code from its trailers if present, and otherwise from its
     /// gRPC status.
     /// </summary>
-    public static CliException From(RpcException error)
+    public static CommandException From(RpcException error)
     {
-        var (exitCode, code) = FromStatus(error.StatusCode);
+        var code = FromStatus(error.StatusCode);
+        var exitCode = CommandException.GetExitCode(code);
         if (error.Trailers.GetValue("weightswarm-exit") is { } number && TryParseExitCode(number, out var reported))
             exitCode = reported;
-        return CliException.FromDaemon(
+        return CommandException.FromDaemon(
             exitCode, error.Trailers.GetValue("weightswarm-code") ?? code.ToName(), GetMessage(error));
     }
 
-    /// <summary>Returns an RPC or CLI error as a <see cref="CliException"/>; null for any other exception.</summary>
-    public static CliException? TryFrom(Exception e) => e is RpcException failed ? From(failed) : e as CliException;
+    /// <summary>Returns an RPC error or an expected failure; null for any other exception.</summary>
+    public static CommandException? TryFrom(Exception e) =>
+        e is RpcException failed ? From(failed) : e as CommandException;
 
     /// <summary>Creates the error for a command's stream that ended normally without a result.</summary>
-    public static CliException NoResult(string command) => new(ExitCode.Failure, ErrorCode.NoResult,
-        $"the daemon finished '{command}' without a result; see its log for details");
+    public static CommandException NoResult(string command) => new(
+        ErrorCode.NoResult, $"the daemon finished '{command}' without a result; see its log for details");
 
     private static string GetMessage(RpcException error) => error.Status switch
     {
@@ -45,15 +47,15 @@ internal static class DaemonErrorMapper
         return value != 0 && Enum.IsDefined(exitCode);
     }
 
-    private static (ExitCode Exit, ErrorCode Code) FromStatus(StatusCode status) => status switch
+    private static ErrorCode FromStatus(StatusCode status) => status switch
     {
-        StatusCode.Unavailable => (ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable),
-        StatusCode.InvalidArgument => (ExitCode.Usage, ErrorCode.InvalidArgument),
-        StatusCode.NotFound => (ExitCode.NotFound, ErrorCode.NotFound),
-        StatusCode.PermissionDenied or StatusCode.FailedPrecondition => (ExitCode.Refused, ErrorCode.Refused),
-        StatusCode.DataLoss => (ExitCode.VerificationFailed, ErrorCode.VerificationFailed),
-        StatusCode.DeadlineExceeded => (ExitCode.Incomplete, ErrorCode.TimedOut),
-        StatusCode.Cancelled => (ExitCode.Interrupted, ErrorCode.Interrupted),
-        _ => (ExitCode.Failure, ErrorCode.Failure),
+        StatusCode.Unavailable => ErrorCode.DaemonUnreachable,
+        StatusCode.InvalidArgument => ErrorCode.InvalidArgument,
+        StatusCode.NotFound => ErrorCode.NotFound,
+        StatusCode.PermissionDenied or StatusCode.FailedPrecondition => ErrorCode.Refused,
+        StatusCode.DataLoss => ErrorCode.VerificationFailed,
+        StatusCode.DeadlineExceeded => ErrorCode.TimedOut,
+        StatusCode.Cancelled => ErrorCode.Interrupted,
+        _ => ErrorCode.Failure,
     };
 }

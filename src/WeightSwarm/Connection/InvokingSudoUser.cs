@@ -21,7 +21,7 @@ internal sealed class InvokingSudoUser(UnixUser user, Func<string, string?> envi
     public string Home => User.Home;
 
     /// <summary>Returns the user who ran sudo; null unless this process is root on behalf of another user.</summary>
-    /// <exception cref="CliException">SUDO_UID is not a number.</exception>
+    /// <exception cref="CommandException">SUDO_UID is not a number.</exception>
     public static InvokingSudoUser? Find(Func<string, string?> environment, bool isRoot)
     {
         if (!isRoot) return null;
@@ -45,8 +45,7 @@ internal sealed class InvokingSudoUser(UnixUser user, Func<string, string?> envi
 
     private static uint ParseId(string text) =>
         uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id
-        : throw new CliException(
-            ExitCode.Usage, ErrorCode.BadEnvironment, $"SUDO_UID is '{text}', which is not a user id");
+        : throw new CommandException(ErrorCode.BadEnvironment, $"SUDO_UID is '{text}', which is not a user id");
 
     /// <summary>
     /// Reads the invoking user's environment from the parent sudo process. Empty for other parents, such as a shell.

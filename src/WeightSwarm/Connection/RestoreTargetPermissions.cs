@@ -45,12 +45,12 @@ internal sealed record RestoreTargetPermissions(UnixUser? User, string Folder, b
         };
     }
 
-    public CliException CreateDeniedError()
+    public CommandException CreateDeniedError()
     {
         var name = User?.Name ?? Environment.UserName;
         var owner = name.Length > 0 ? name : $"{User?.Id ?? FileOwner.CurrentUserId}";
         var own = ShellQuoting.Quote(Path.Exists(Folder) ? Path.Combine(Folder, "restored") : Folder);
-        return new CliException(ExitCode.Failure, ErrorCode.NotWritable,
+        return new CommandException(ErrorCode.NotWritable,
             $"the user '{owner}' cannot write to '{Folder}': choose another folder" + (HasUserLink ? ""
                 : $", or create a folder for that user with `sudo install -d -o {ShellQuoting.Quote(owner)} {own}` " +
                     "and restore into it"));

@@ -11,7 +11,7 @@ internal static class ExportFileSelector
 {
     private const int MaxListed = 3;
 
-    /// <exception cref="CliException">The GGUF file is ambiguous, split or not stored on this node.</exception>
+    /// <exception cref="CommandException">The GGUF file is ambiguous, split or not stored on this node.</exception>
     public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
     {
         var files = SelectFiles(model, globs);
@@ -34,13 +34,13 @@ internal static class ExportFileSelector
         if (weights.Count > 0 && weights.TrueForAll(IsShard)) throw CreateSplitError(model, weights[0]);
         weights.RemoveAll(IsShard);
         if (weights.Count == 0)
-            throw new CliException(
-                ExitCode.Refused, ErrorCode.NoGguf,
+            throw new CommandException(
+                ErrorCode.NoGguf,
                 $"{model.Model.Name} has no {(globs.Length > 0 ? "matching " : "")}GGUF file, and Ollama loads only " +
                 "GGUF; use --to hf-cache for programs that load other formats");
         if (weights.Count > 1)
-            throw new CliException(
-                ExitCode.Usage, ErrorCode.SeveralFiles,
+            throw new CommandException(
+                ErrorCode.SeveralFiles,
                 $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
                     + ShellQuoting.Quote(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
@@ -51,7 +51,7 @@ internal static class ExportFileSelector
     /// Selects the files to export to LM Studio: those that match the globs or, without globs, the GGUF files (all
     /// files if there are none).
     /// </summary>
-    /// <exception cref="CliException">A file is not stored on this node.</exception>
+    /// <exception cref="CommandException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForLmStudio(LocateReply model, string[] globs)
     {
         var files = SelectFiles(model, globs);
@@ -64,7 +64,7 @@ internal static class ExportFileSelector
         return ReportProjector(model, ToolCacheLayoutBuilder.CreateForLmStudio(model, files));
     }
 
-    /// <exception cref="CliException">A file is not stored on this node.</exception>
+    /// <exception cref="CommandException">A file is not stored on this node.</exception>
     public static ToolCacheLayout ForHubCache(LocateReply model, string[] globs)
     {
         var files = AddOtherShards(model, SelectFiles(model, globs));
@@ -77,8 +77,8 @@ internal static class ExportFileSelector
         var chosen = globs.Length == 0
             ? [.. model.Files] : ToolCacheLayoutBuilder.FilterByGlobs(model.Files, globs).ToList();
         if (chosen.Count > 0) return chosen;
-        throw new CliException(
-            ExitCode.NotFound, ErrorCode.NoSuchFile,
+        throw new CommandException(
+            ErrorCode.NoSuchFile,
             $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
                 + $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
     }
@@ -92,18 +92,18 @@ internal static class ExportFileSelector
         var all = model.Files.ToDictionary(file => file.Path);
         var shards = files.Where(IsShard).Select(file => ShardFileName.Parse(file.Path)!).DistinctBy(set => set.SetKey)
             .SelectMany(set => Enumerable.Range(1, set.Total).Select(set.GetSiblingPath))
-            .Select(path => all.GetValueOrDefault(path) ?? throw new CliException(
-                ExitCode.Incomplete, ErrorCode.NotHere,
+            .Select(path => all.GetValueOrDefault(path) ?? throw new CommandException(
+                ErrorCode.NotHere,
                 $"{model.Model.Name} was added without '{path}', and a split GGUF needs every shard: add the whole " +
                 $"model with `weightswarm add {ShellQuoting.Quote(model.Model.Name)}`"));
         return [.. files.Union(shards)];
     }
 
-    private static CliException CreateSplitError(LocateReply model, LocatedFileInfo shard)
+    private static CommandException CreateSplitError(LocateReply model, LocatedFileInfo shard)
     {
         var first = ShardFileName.Parse(shard.Path)!.GetSiblingPath(1);
-        return new CliException(
-            ExitCode.Refused, ErrorCode.SplitGguf,
+        return new CommandException(
+            ErrorCode.SplitGguf,
             $"'{shard.Path}' is one shard of a split GGUF, and Ollama loads only whole files; use --to hf-cache for " +
             $"llama.cpp, or run `weightswarm restore {ShellQuoting.Quote(model.Model.InfoHashV2)} DIR` and join the " +
             $"shards for 'ollama create' with `llama-gguf-split --merge {ShellQuoting.Quote($"DIR/{first}")} " +
@@ -118,8 +118,8 @@ internal static class ExportFileSelector
         var missing = files.Where(file => !ToolCacheLayoutBuilder.IsLocal(file)).Select(file => file.Path).ToList();
         if (missing.Count == 0) return;
         var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
-        throw new CliException(
-            ExitCode.Incomplete, ErrorCode.NotHere,
+        throw new CommandException(
+            ErrorCode.NotHere,
             $"{missing.Count} of {files.Count} files cannot be exported, because this node does not have them as " +
             $"complete files: {string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
             $"{ShellQuoting.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete " +

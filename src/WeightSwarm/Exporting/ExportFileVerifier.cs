@@ -25,8 +25,8 @@ internal sealed class ExportFileVerifier(ProgressDisplay.ProgressCallback report
     public void Verify(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
     {
         if (!Matches(file, source, copy))
-            throw new CliException(
-                ExitCode.VerificationFailed, ErrorCode.Corrupt,
+            throw new CommandException(
+                ErrorCode.Corrupt,
                 $"'{(file.Place.Length > 0 ? file.Place : file.Path)}' is damaged and was not exported: " +
                 $"its SHA-256 is not {file.Sha256}");
     }

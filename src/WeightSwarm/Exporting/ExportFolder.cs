@@ -14,7 +14,7 @@ internal sealed class ExportFolder(string root, ExportFolderTree tree)
 
     // A version 0.1 daemon passes on names from peers without validating them.
     public string Resolve(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
-        ? throw new CliException(ExitCode.Refused, ErrorCode.BadName, $"'{path}' would be outside '{root}'")
+        ? throw new CommandException(ExitCode.Refused, ErrorCode.BadName, $"'{path}' would be outside '{root}'")
         : Path.Combine(root, path);
 
     public ExportFolder GetSubfolder(string path) => new(Resolve(path), tree);

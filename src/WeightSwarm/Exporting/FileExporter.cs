@@ -30,7 +30,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     /// <summary>
     /// Exports a non-empty file, giving it its final name only after verification. Returns whether it was copied.
     /// </summary>
-    /// <exception cref="CliException">It is damaged, cannot be linked, or does not fit.</exception>
+    /// <exception cref="CommandException">It is damaged, cannot be linked, or does not fit.</exception>
     public bool Export(LocatedFileInfo file, SymlinkSafeFolder folder, string name)
     {
         using var source = file.Place.Length > 0 ? OpenSource(file.Place) : null;
@@ -52,7 +52,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     /// Verifies a file from an earlier export. If it is a hard link to a large replica file, also makes it read-only.
     /// </summary>
     /// <returns>False if it is an unrelated file with different content.</returns>
-    /// <exception cref="CliException">It is a hard link to the file that this node shares, and is damaged.</exception>
+    /// <exception cref="CommandException">It is a hard link to the file that this node shares, and is damaged.</exception>
     public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, SymlinkSafeFolder folder)
     {
         var stamp = FileChangeStamp.Read(existing);
@@ -160,8 +160,8 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         var reserve = alwaysCopy || IsSmall(file) ? 0 : Math.Min(volume.TotalSize / 20, MaxReserveBytes);
         var free = (ulong)Math.Max(0, volume.AvailableFreeSpace - reserve);
         if (free < file.Bytes)
-            throw new CliException(
-                ExitCode.NoSpace, ErrorCode.NoSpace,
+            throw new CommandException(
+                ErrorCode.NoSpace,
                 $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
                 $"{ByteSize.FormatCompact(free)} available"
                     + (reserve == 0 || file.Donated ? ""
@@ -183,8 +183,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
             var login = SupplementaryGroupConnector.IsAvailable
                 ? $". If you have just joined the group {StateFolder.SystemUser}, you can read it after your next login"
                 : "";
-            throw new CliException(
-                ExitCode.Failure, ErrorCode.Io, $"you may not read '{path}': {UseSudo}{login}");
+            throw new CommandException(ErrorCode.Io, $"you may not read '{path}': {UseSudo}{login}");
         }
     }
 
@@ -197,18 +196,17 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
         return true;
     });
 
-    private static CliException CreateLinkError(
+    private static CommandException CreateLinkError(
         HardLinkResult outcome, LocatedFileInfo file, SymlinkSafeFolder folder, string reason) => outcome switch
         {
-            HardLinkResult.OtherVolume => new CliException(
-                ExitCode.Refused, ErrorCode.OtherVolume,
+            HardLinkResult.OtherVolume => new CommandException(
+                ErrorCode.OtherVolume,
                 $"'{folder.Path}' is on a different file system from '{file.Place}', so the file cannot be linked; "
                     + Alternatives),
-            HardLinkResult.NotPermitted when !CliSession.IsRoot => new CliException(
-                ExitCode.Refused, ErrorCode.NotPermitted,
+            HardLinkResult.NotPermitted when !CliSession.IsRoot => new CommandException(
+                ErrorCode.NotPermitted,
                 $"cannot link '{file.Place}', which belongs to another user ({reason}): {UseSudo}"),
-            _ => new CliException(
-                ExitCode.Refused, ErrorCode.NoLink,
-                $"'{file.Place}' cannot be linked into '{folder.Path}' ({reason}); {Alternatives}"),
+            _ => new CommandException(
+                ErrorCode.NoLink, $"'{file.Place}' cannot be linked into '{folder.Path}' ({reason}); {Alternatives}"),
         };
 }

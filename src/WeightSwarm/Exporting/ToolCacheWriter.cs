@@ -9,7 +9,7 @@ namespace WeightSwarm.Cli.Exporting;
 internal sealed class ToolCacheWriter(ExportFolder folder, FileExporter exporter)
 {
     /// <summary>Writes missing files and verifies existing ones.</summary>
-    /// <exception cref="CliException">Another file is in the way, or a file cannot be exported.</exception>
+    /// <exception cref="CommandException">Another file is in the way, or a file cannot be exported.</exception>
     public ExportResult Write(ToolCacheLayout layout, CancellationToken cancellation)
     {
         List<string> notes = [];
@@ -50,12 +50,12 @@ internal sealed class ToolCacheWriter(ExportFolder folder, FileExporter exporter
         }
         var conflict = $"{name} already exists in Ollama and was kept, although it differs in: {changed}. To replace " +
             $"it, save it with 'ollama cp {name} NEW-NAME', run 'ollama rm {name}', and export again";
-        if (!isAccepted) throw new CliException(ExitCode.Refused, ErrorCode.Exists, conflict);
+        if (!isAccepted) throw new CommandException(ErrorCode.Exists, conflict);
         notes.Add(conflict);
         return false;
     }
 
-    /// <exception cref="CliException">A different file already has this name.</exception>
+    /// <exception cref="CommandException">A different file already has this name.</exception>
     private bool IsPresent(ToolCacheFile file)
     {
         var hasLink = file.Link.Length > 0 && folder.Exists(file.Link);
@@ -85,7 +85,7 @@ internal sealed class ToolCacheWriter(ExportFolder folder, FileExporter exporter
         return exporter.Export(file.Source, parent, name);
     }
 
-    private CliException CreateConflictError(string path) => new(
-        ExitCode.Refused, ErrorCode.Exists,
+    private CommandException CreateConflictError(string path) => new(
+        ErrorCode.Exists,
         $"'{folder.Resolve(path)}' already exists with different content; move it away, or specify another folder");
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Import.Adopt;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

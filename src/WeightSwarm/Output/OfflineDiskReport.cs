@@ -27,9 +27,9 @@ internal static class OfflineDiskReport
     }
 
     /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>
-    public static CliException ExplainMissing(
+    public static CommandException ExplainMissing(
         string problem, string folder, IReadOnlyList<MissingFileRange> missing, IEnumerable<string> warnings) => new(
-        ExitCode.Incomplete, ErrorCode.Incomplete,
+        ErrorCode.Incomplete,
         $"{problem}: " +
         $"{ByteSize.FormatCompact((ulong)missing.Sum(r => r.Bytes))} in " +
         $"{Plural.Format((ulong)missing.DistinctBy(r => r.Path).Count(), "file")} is missing or damaged. The rest is " +

@@ -1,5 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

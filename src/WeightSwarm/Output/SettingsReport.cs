@@ -1,4 +1,5 @@
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

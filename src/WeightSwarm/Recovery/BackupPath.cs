@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Recovery;
 
@@ -9,13 +10,13 @@ internal static class BackupPath
     public const string DefaultName = "weightswarm-backup.key", FounderName = "weightswarm-founder.key";
 
     /// <summary>Returns the absolute path of the file; for a folder, that of <paramref name="name"/> in it.</summary>
-    /// <exception cref="CliException">The path is empty, or its folder does not exist.</exception>
+    /// <exception cref="CommandException">The path is empty, or its folder does not exist.</exception>
     public static string Resolve(string path, string name = DefaultName)
     {
-        if (path.Length == 0) throw CliException.Usage("FILE is empty: specify the path of the backup");
+        if (path.Length == 0) throw CommandException.Usage("FILE is empty: specify the path of the backup");
         path = Path.GetFullPath(Directory.Exists(path) ? Path.Combine(path, name) : path);
         if (Path.GetDirectoryName(path) is var folder && !Directory.Exists(folder))
-            throw CliException.Usage($"the folder {folder} does not exist: check that its disk is mounted");
+            throw CommandException.Usage($"the folder {folder} does not exist: check that its disk is mounted");
         return path;
     }
 

@@ -1,5 +1,6 @@
 using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Recovery;
@@ -61,7 +62,7 @@ internal static class FounderKeyTransfer
             }
             return true;
         }
-        catch (Exception e) when (e is CliException or Grpc.Core.RpcException)
+        catch (Exception e) when (e is CommandException or Grpc.Core.RpcException)
         {
             return false;
         }

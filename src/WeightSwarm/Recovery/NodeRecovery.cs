@@ -28,7 +28,7 @@ internal sealed class NodeRecovery(CliSession session)
         (backup.Keys.Count == 1 ? "" : $" and {Plural.Format(backup.Keys.Count - 1, "founder's key")}");
 
     /// <summary>Restores the backup that was read from an absolute path, and prints the result.</summary>
-    /// <exception cref="CliException">The node has another key, or its daemon runs. Nothing has changed.</exception>
+    /// <exception cref="CommandException">The node has another key, or its daemon runs. Nothing has changed.</exception>
     public async Task<ExitCode> RunAsync(BackupFile backup, string path, bool replace)
     {
         var restorer = new NodeRestorer(session.DaemonFolder, backup, session.Terminal.Clock);
@@ -91,8 +91,8 @@ internal sealed class NodeRecovery(CliSession session)
     private static void RejectOtherKey(NodeRestorer restorer, string path)
     {
         if (restorer.HasOtherKey)
-            throw new CliException(
-                ExitCode.Refused, ErrorCode.HasKey,
+            throw new CommandException(
+                ErrorCode.HasKey,
                 "this node has another key, to which any donated folders belong. If it is a new installation, " +
                 $"run `weightswarm keys restore {ShellQuoting.Quote(path)} --replace`");
     }
@@ -107,8 +107,7 @@ internal sealed class NodeRecovery(CliSession session)
         {
             var remedy = ContainerEnvironment.IsCurrent
                 ? ContainerEnvironment.SuggestRestore(Posix.RealPath(backup)) : "for the system service, use sudo";
-            throw new CliException(
-                ExitCode.Refused, ErrorCode.Keys, $"{e.Message.TrimEnd('.')}. Stop the daemon first; {remedy}");
+            throw new CommandException(ErrorCode.Keys, $"{e.Message.TrimEnd('.')}. Stop the daemon first; {remedy}");
         }
     }
 

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Recovery;
@@ -41,7 +42,7 @@ internal sealed class RestoredFolderAccess(CliSession session, ServiceInstaller 
             {
                 await service.GrantAsync([], [await _folders.ChooseVisibleAsync(folder)]);
             }
-            catch (CliException e)
+            catch (CommandException e)
             {
                 warn(e.Message);
             }
@@ -63,7 +64,7 @@ internal sealed class RestoredFolderAccess(CliSession session, ServiceInstaller 
             await service.GrantAsync([grant], []);
             return null;
         }
-        catch (CliException e)
+        catch (CommandException e)
         {
             return e.Message;
         }

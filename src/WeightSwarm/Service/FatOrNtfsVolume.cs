@@ -73,7 +73,7 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
     /// Mounts the volume again with write access for the service's group, and records that in /etc/fstab. Its owner
     /// and other users keep their access. Changes nothing if it fails.
     /// </summary>
-    /// <exception cref="CliException">The volume is busy, read-only, or already listed in /etc/fstab.</exception>
+    /// <exception cref="CommandException">The volume is busy, read-only, or already listed in /etc/fstab.</exception>
     public async Task ShareWithServiceAsync(uint serviceGroup)
     {
         var fileMode = FindFileMode();
@@ -83,13 +83,13 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
         var table = File.Exists(fstab) ? await File.ReadAllTextAsync(fstab, cancellation) : "";
         CheckCanRemount(table, shared);
         if (await RunAsync("umount", MountPoint) is { Code: not 0 } busy)
-            throw new CliException(ExitCode.Refused, ErrorCode.VolumeBusy,
+            throw new CommandException(ErrorCode.VolumeBusy,
                 $"cannot remount '{MountPoint}' ({busy.Output}): close the programs and shells that use it, and " +
                 "repeat this command");
         if (await MountAsync(shared) is { Code: not 0 } failed)
         {
             var isBack = (await MountAsync(FormatOptions(Owner.Group, Owner.Mode, fileMode))).Code == 0;
-            throw new CliException(ExitCode.Failure, ErrorCode.MountFailed,
+            throw new CommandException(ErrorCode.MountFailed,
                 $"cannot mount '{MountPoint}' for the service ({failed.Output})" +
                 (isBack ? "; its previous mount was restored" : "; unplug the disk and plug it in again"));
         }
@@ -104,14 +104,14 @@ internal sealed class FatOrNtfsVolume(HostMachine machine, CancellationToken can
     {
         var point = ShellQuoting.Quote(MountPoint);
         if (Options.Contains("ro"))
-            throw new CliException(ExitCode.Refused, ErrorCode.ReadOnly,
+            throw new CommandException(ErrorCode.ReadOnly,
                 $"'{MountPoint}' is mounted read-only: repair its file system if `sudo dmesg` shows errors, and " +
                 "mount it again");
         var isListed = table.Split('\n').Select(line => line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
             .Any(fields => fields is [[not '#', ..] source, var target, ..]
                 && (source == $"UUID={Uuid}" || source == Device || target.TrimEnd('/') == Escape(MountPoint)));
         if (isListed || Uuid.Length == 0)
-            throw new CliException(ExitCode.Refused, ErrorCode.MountOptions,
+            throw new CommandException(ErrorCode.MountOptions,
                 $"the service cannot write to '{MountPoint}', and its file system ({Type}) has no file owners: " +
                 $"give it the options {shared} in {Fstab}, run `sudo umount {point} && sudo mount {point}`, and " +
                 "repeat this command");

@@ -87,7 +87,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// <summary>Offers to let the service read some folders. Returns false if there is nothing to change.</summary>
     /// <param name="wanted">Absolute paths, each with the files that are needed there.</param>
     /// <param name="check">Runs before the question, and only if the user may offer these folders.</param>
-    /// <exception cref="CliException">The user declined, or a folder cannot be opened.</exception>
+    /// <exception cref="CommandException">The user declined, or a folder cannot be opened.</exception>
     public async Task<bool> OfferReadAccessAsync(
         IEnumerable<(string Path, IEnumerable<string> Files)> wanted, Func<Task>? check = null)
     {
@@ -118,10 +118,10 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
             folder);
         var links = new ModelLinkPolicy(machine.ResolvePath(model), filter);
         if (links.GetRejection(Path.GetRelativePath(model, file)) is { } reason)
-            throw new CliException(ExitCode.Refused, ErrorCode.OutsideLink, reason);
+            throw new CommandException(ErrorCode.OutsideLink, reason);
     }
 
-    private static CliException AddHint(CliException error) => new(error, error.Message)
+    private static CommandException AddHint(CommandException error) => new(error, error.Message)
     {
         Details = ["Repeat this command with --yes to give the service access to the folder."],
     };
@@ -151,7 +151,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         session.PrintHint($"{problem} This command will:");
         foreach (var change in changes.Append("restart the service")) session.PrintHint($"  - {change}");
         if (!yes && !session.Confirm("Continue?", byDefault: true))
-            throw new CliException(ExitCode.Failure, ErrorCode.NotConfirmed, "nothing was changed");
+            throw new CommandException(ErrorCode.NotConfirmed, "nothing was changed");
     }
 
     private async Task GrantAsync(

@@ -50,12 +50,12 @@ internal sealed record HostMachine
     public string ResolvePath(string path) => Root + path;
 
     /// <summary>Runs a program that must succeed.</summary>
-    /// <exception cref="CliException">It failed.</exception>
+    /// <exception cref="CommandException">It failed.</exception>
     public async Task RequireAsync(string program, IReadOnlyList<string> arguments, CancellationToken cancellation)
     {
         var result = await Run(program, arguments, cancellation);
         if (result.Code == 0) return;
-        throw new CliException(ExitCode.Failure, ErrorCode.ProgramFailed,
+        throw new CommandException(ErrorCode.ProgramFailed,
             $"'{program} {string.Join(' ', arguments)}' exited with code {result.Code}: {result.Output}");
     }
 

@@ -32,8 +32,8 @@ internal sealed class InstalledProgramFiles(HostMachine machine, Action<string> 
         if (machine.ProgramFolder is CopiedFolder or PackagedFolder) return;
         var files = ProgramFileList.Read(machine.ProgramFolder);
         if (!files.Contains(ProgramFileList.Libtorrent))
-            throw new CliException(
-                ExitCode.Failure, ErrorCode.Setup,
+            throw new CommandException(
+                ErrorCode.Setup,
                 $"{machine.ProgramFolder} lacks {ProgramFileList.Libtorrent}, and any peer may be able to crash the " +
                 "system's libtorrent. Unpack the whole archive, or run this in the source folder: " +
                 "./deploy/build && sudo out/weightswarm/weightswarm service install");

@@ -23,12 +23,12 @@ internal static class ProgramFileList
     ];
 
     /// <summary>Returns the names of the program's files in a folder.</summary>
-    /// <exception cref="CliException">A file that every build needs is missing.</exception>
+    /// <exception cref="CommandException">A file that every build needs is missing.</exception>
     public static IReadOnlyList<string> Read(string folder)
     {
         if (_required.FirstOrDefault(name => !Exists(name)) is { } missing)
-            throw new CliException(
-                ExitCode.Failure, ErrorCode.Setup,
+            throw new CommandException(
+                ErrorCode.Setup,
                 $"{Path.Combine(folder, missing)} is missing: unpack the whole archive, and run the program there");
         var managed = Exists(Dependencies) ? ReadManagedFiles(Path.Combine(folder, Dependencies)) : [];
         return [.. _required.Union(_optional).Union(managed).Where(Exists)];

@@ -2,6 +2,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Service;
 
@@ -15,7 +16,7 @@ internal sealed class ServiceAccount(HostMachine machine, Action<string> log, Ca
 
     private readonly string _state = machine.ResolvePath(StateFolder.SystemPath);
 
-    /// <exception cref="CliException">A system tool failed.</exception>
+    /// <exception cref="CommandException">A system tool failed.</exception>
     public async Task PrepareAsync()
     {
         uint? owner = Directory.Exists(_state) ? FileOwner.GetUserId(SymlinkPathResolver.Resolve(_state)) : null;

@@ -56,7 +56,7 @@ internal sealed class ServiceAcls(HostMachine machine)
             .SelectMany(found => found.Entry is DirectoryInfo { LinkTarget: null }
                 ? ListSelected(root, filter, found.Path) : [Path.Combine(root, found.Path)]);
 
-    /// <exception cref="CliException">The file system has no ACLs.</exception>
+    /// <exception cref="CommandException">The file system has no ACLs.</exception>
     public void Add(IEnumerable<ServiceAcl> entries)
     {
         foreach (var (path, rights) in entries)
@@ -67,7 +67,7 @@ internal sealed class ServiceAcls(HostMachine machine)
             catch (IOException e)
             {
                 var mode = rights == PosixAcl.Search ? "o+x" : "-R o+rX";
-                throw new CliException(ExitCode.Refused, ErrorCode.FolderOutOfReach,
+                throw new CommandException(ErrorCode.FolderOutOfReach,
                     $"cannot give the service's user access to {e.Message}. To give it to all users instead, run " +
                     $"`sudo chmod {mode} {ShellQuoting.Quote(path)}`, and then repeat this command");
             }

@@ -34,16 +34,16 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// Chooses the folder that the service would write to, either the path itself or a subfolder, without changing
     /// anything.
     /// </summary>
-    /// <exception cref="CliException">The path cannot be used.</exception>
+    /// <exception cref="CommandException">The path cannot be used.</exception>
     public async Task<FolderWriteGrant> ChooseAsync(string path)
     {
         // The rules apply to where a link leads, and the daemon records a donation by its real path.
-        path = machine.FindRealPath(path) ?? throw new CliException(
-            ExitCode.Usage, ErrorCode.NotAFolder, $"'{path}' contains a dangling symbolic link: specify a folder");
+        path = machine.FindRealPath(path) ?? throw new CommandException(
+            ErrorCode.NotAFolder, $"'{path}' contains a dangling symbolic link: specify a folder");
         if (ServicePathRules.GetWriteRejection(path) is { } reason)
-            throw new CliException(ExitCode.Refused, ErrorCode.SystemFolder, reason);
+            throw new CommandException(ErrorCode.SystemFolder, reason);
         if (File.Exists(machine.ResolvePath(path)))
-            throw new CliException(ExitCode.Usage, ErrorCode.NotAFolder, $"'{path}' is a file: specify a folder");
+            throw new CommandException(ErrorCode.NotAFolder, $"'{path}' is a file: specify a folder");
         var folder = path;
         if (await GetOwnerAsync(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
             folder = Path.Combine(path, ServiceSandbox.Subfolder);
@@ -52,11 +52,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (owner is not (null or ServiceInstaller.User) && volume is null)
         {
             if (IsDonation(folder))
-                throw new CliException(ExitCode.Refused, ErrorCode.FolderTaken,
+                throw new CommandException(ErrorCode.FolderTaken,
                     $"'{folder}' is a donated folder that belongs to '{owner}'. If its node is gone, run `sudo chown "
                     + $"-R {ServiceInstaller.User}: {ShellQuoting.Quote(folder)}`, repeat this command, and adopt it " +
                     $"with `sudo weightswarm donate SIZE {ShellQuoting.Quote(folder)} --take-over`");
-            throw new CliException(ExitCode.Refused, ErrorCode.FolderTaken,
+            throw new CommandException(ErrorCode.FolderTaken,
                 $"the service needs '{folder}', but it belongs to '{owner}': move it away, or specify another folder");
         }
         return new FolderWriteGrant(
@@ -68,7 +68,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     }
 
     /// <summary>Creates the folder if necessary and checks that the service's user can write to it.</summary>
-    /// <exception cref="CliException">The volume or a parent folder denies access.</exception>
+    /// <exception cref="CommandException">The volume or a parent folder denies access.</exception>
     public async Task CreateAsync(FolderWriteGrant folder)
     {
         if (folder.Volume is { IsWritable: false } volume)
@@ -82,7 +82,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (!ServicePathRules.IsHome(folder.Path) && !await TestAccessAsync("-w", folder.Path))
         {
             if (!folder.Exists) await machine.Run("rmdir", [machine.ResolvePath(folder.Path)], cancellation);
-            throw new CliException(ExitCode.Refused, ErrorCode.FolderOutOfReach,
+            throw new CommandException(ErrorCode.FolderOutOfReach,
                 $"the service's user '{ServiceInstaller.User}' cannot reach '{folder.Path}' because a parent folder " +
                 "denies access: mount the volume elsewhere, such as at /mnt/disk2, or 'chmod o+x' that folder");
         }
@@ -93,7 +93,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// Determines the bind mounts and ACL entries that make a path, and the cached blobs that it links to, visible to
     /// the service. Files there that are not world-readable stay unreadable. Changes nothing.
     /// </summary>
-    /// <exception cref="CliException">The path does not exist.</exception>
+    /// <exception cref="CommandException">The path does not exist.</exception>
     public async Task<FolderReadGrant> ChooseVisibleAsync(string path)
     {
         var real = GetExistingRealPath(path);
@@ -111,7 +111,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// <param name="path">The absolute path of a folder or file.</param>
     /// <param name="files">The absolute paths of the files.</param>
     /// <param name="caller">The user who ran sudo; null for root.</param>
-    /// <exception cref="CliException">The path is missing, is a whole home folder, or cannot be read by the
+    /// <exception cref="CommandException">The path is missing, is a whole home folder, or cannot be read by the
     /// caller.</exception>
     public FolderReadGrant ChooseReadable(string path, IReadOnlyList<string> files, UnixUser? caller)
     {
@@ -136,12 +136,12 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
     /// Lets the service's user read a folder. Returns the systemd directives that make the folder visible inside the
     /// service's sandbox.
     /// </summary>
-    /// <exception cref="CliException">The folder cannot be made readable.</exception>
+    /// <exception cref="CommandException">The folder cannot be made readable.</exception>
     public async Task<IEnumerable<string>> GrantReadAsync(FolderReadGrant folder)
     {
         AddAcls(folder.Acls);
         if (folder.Binds.Count == 0 && !await TestAccessAsync("-r", folder.Path))
-            throw new CliException(ExitCode.Refused, ErrorCode.NotReadable,
+            throw new CommandException(ErrorCode.NotReadable,
                 $"the service's user '{ServiceInstaller.User}' cannot read '{folder.Path}': grant access with `sudo " +
                 $"chmod -R o+rX {ShellQuoting.Quote(folder.Path)}`, and 'chmod o+x' any parent folder that denies it");
         foreach (var path in folder.Binds) log($"gave the service read access to {path}");
@@ -162,7 +162,7 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
 
     private string GetExistingRealPath(string path) =>
         Path.Exists(machine.ResolvePath(path)) && machine.FindRealPath(path) is { } real ? real
-        : throw new CliException(ExitCode.NotFound, ErrorCode.NoSuchPath, $"'{path}' does not exist: check the path");
+        : throw new CommandException(ErrorCode.NoSuchPath, $"'{path}' does not exist: check the path");
 
     private void CheckCanOffer(string real, UnixUser? caller)
     {
@@ -171,11 +171,11 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         if (real == "/" || ServicePathRules.IsWholeHome(real)
             || Paths.IsWithin(UnixUser.Find(FileOwner.GetUserId(path)).Home, real)
             || Paths.IsWithin(caller?.Home ?? "", real))
-            throw new CliException(ExitCode.Refused, ErrorCode.WholeHome,
-                $"this would let the service read all of {real}: specify a model's own folder");
+            throw new CommandException(
+                ErrorCode.WholeHome, $"this would let the service read all of {real}: specify a model's own folder");
         if (caller is not null
             && !(caller.CanRead(path) && SymlinkPathResolver.ListParents(path).All(caller.CanSearch)))
-            throw new CliException(ExitCode.Refused, ErrorCode.NotReadable,
+            throw new CommandException(ErrorCode.NotReadable,
                 $"you cannot read '{real}' without sudo, so you cannot give the service access to it: copy the model " +
                 "to a folder of your own");
     }
@@ -185,15 +185,15 @@ internal sealed class ServiceFolderAccess(HostMachine machine, Action<string> lo
         var path = machine.ResolvePath(folder.Path);
         // The path may have changed while the user was being asked.
         if (Path.Exists(path) || machine.FindRealPath(folder.Path) != folder.Path)
-            throw new CliException(ExitCode.Refused, ErrorCode.FolderTaken,
-                $"'{folder.Path}' changed while this command was running: repeat this command");
+            throw new CommandException(
+                ErrorCode.FolderTaken, $"'{folder.Path}' changed while this command was running: repeat this command");
         try
         {
             machine.CreateFolder(path, folder.Volume is null ? ServiceInstaller.User : null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Failure, ErrorCode.FolderNotMade,
+            throw new CommandException(ErrorCode.FolderNotMade,
                 $"cannot create '{folder.Path}' for the service ({e.Message}): the volume must be writable and use " +
                 "a file system that supports ownership, such as ext4");
         }

@@ -184,8 +184,8 @@ internal sealed class ServiceInstaller(HostMachine machine, Action<string> log, 
     private void RequireRoot(string command)
     {
         if (machine.IsRoot) return;
-        throw new CliException(ExitCode.Refused, ErrorCode.NeedsRoot,
-            $"'service {command}' requires root: run 'sudo weightswarm service {command}'");
+        throw new CommandException(
+            ErrorCode.NeedsRoot, $"'service {command}' requires root: run 'sudo weightswarm service {command}'");
     }
 
     private async Task RunSystemctlAsync(params string[] arguments)

@@ -6,12 +6,12 @@ namespace WeightSwarm.Cli.Service;
 internal static class SystemdPathQuoting
 {
     /// <summary>Quotes a value as a single word.</summary>
-    /// <exception cref="CliException">The value contains a control character.</exception>
+    /// <exception cref="CommandException">The value contains a control character.</exception>
     public static string Quote(string value)
     {
         if (value.Any(char.IsControl))
         {
-            throw new CliException(ExitCode.Usage, ErrorCode.PathNotRepresentable,
+            throw new CommandException(ErrorCode.PathNotRepresentable,
                 $"the path '{value}' contains a control character, which a systemd unit cannot represent: rename the " +
                 "folder");
         }

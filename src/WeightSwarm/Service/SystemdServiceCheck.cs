@@ -33,7 +33,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
             : [];
 
     /// <summary>Determines from the connection error why the daemon is unreachable.</summary>
-    public async Task<Diagnostic> DiagnoseUnreachableAsync(CliException error)
+    public async Task<Diagnostic> DiagnoseUnreachableAsync(CommandException error)
     {
         if (ContainerEnvironment.IsCurrent) return DiagnoseContainer(error);
         if (error.Code == ErrorCode.DaemonNotPermitted)
@@ -68,7 +68,7 @@ internal sealed class SystemdServiceCheck(HostMachine machine, string folder, Ca
         }
     }
 
-    private Diagnostic DiagnoseContainer(CliException error)
+    private Diagnostic DiagnoseContainer(CommandException error)
     {
         if (error.Code == ErrorCode.DaemonNotPermitted)
             return new Diagnostic(

@@ -14,7 +14,7 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
     // The last disk or folder that was entered. If the question returns, Enter must not choose another disk.
     private string? _folderAnswer;
 
-    /// <exception cref="CliException">The value of <c>--donate</c> is not a size.</exception>
+    /// <exception cref="CommandException">The value of <c>--donate</c> is not a size.</exception>
     public static void Validate(SetupOptions options)
     {
         if (options.Donate is { } size) ParseSize(size);
@@ -99,7 +99,7 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
     {
         if (text.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
         var size = DonateArguments.Parse(text, null, null, out var problem);
-        if (problem.Length > 0) throw CliException.Usage(problem);
+        if (problem.Length > 0) throw CommandException.Usage(problem);
         return size.Bytes == 0 ? null : size;
     }
 
@@ -125,9 +125,9 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
                 _folderAnswer ?? $"{disks.Index().MaxBy(disk => disk.Item.FreeBytes).Index + 1}");
         if (answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) return null;
         if (Path.IsPathRooted(answer)) return _folderAnswer = Path.GetFullPath(answer);
-        if (disks.Count == 0) throw CliException.Usage($"'{answer}' is not a path that starts with /");
+        if (disks.Count == 0) throw CommandException.Usage($"'{answer}' is not a path that starts with /");
         if (!int.TryParse(answer, CultureInfo.InvariantCulture, out var number) || number < 1 || number > disks.Count)
-            throw CliException.Usage($"'{answer}' is neither a number in the list nor a path that starts with /");
+            throw CommandException.Usage($"'{answer}' is neither a number in the list nor a path that starts with /");
         _folderAnswer = answer;
         return disks[number - 1] is { HoldsState: false } chosen
             ? Path.Combine(chosen.MountPoint, ServiceSandbox.Subfolder) : "";

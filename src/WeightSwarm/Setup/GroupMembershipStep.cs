@@ -12,18 +12,18 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
 
     private bool IsService => session.DaemonFolder == StateFolder.SystemPath;
 
-    /// <exception cref="CliException">The value of <c>--user</c> cannot be given access.</exception>
+    /// <exception cref="CommandException">The value of <c>--user</c> cannot be given access.</exception>
     public async Task ValidateAsync(string? user)
     {
         if (user is null or SetupOptions.None) return;
         if (!IsService)
-            throw CliException.Usage(
+            throw CommandException.Usage(
                 $"--user applies only to the system service, not to the daemon for {session.DaemonFolder}");
-        var groups = await ListGroupsAsync(user) ?? throw new CliException(
-            ExitCode.NotFound, ErrorCode.NoSuchUser, $"there is no user '{user}' on this machine: check --user");
+        var groups = await ListGroupsAsync(user) ?? throw new CommandException(
+            ErrorCode.NoSuchUser, $"there is no user '{user}' on this machine: check --user");
         if (!machine.IsRoot && !groups.Contains(Group))
-            throw new CliException(
-                ExitCode.Refused, ErrorCode.NeedsRoot,
+            throw new CommandException(
+                ErrorCode.NeedsRoot,
                 $"giving a user access requires root: run `sudo weightswarm setup --user {ShellQuoting.Quote(user)}`");
     }
 
@@ -40,8 +40,8 @@ internal sealed class GroupMembershipStep(CliSession session, HostMachine machin
         if (named is null && !await ConfirmAsync(user)) return null;
         // Unlike usermod, gpasswd also takes accounts from a directory service.
         var result = await machine.Run("gpasswd", ["--add", user, Group], session.Cancellation);
-        return result.Code == 0 ? user : throw new CliException(
-            ExitCode.Failure, ErrorCode.ProgramFailed, $"cannot add '{user}' to the group '{Group}': {result.Output}");
+        return result.Code == 0 ? user : throw new CommandException(
+            ErrorCode.ProgramFailed, $"cannot add '{user}' to the group '{Group}': {result.Output}");
     }
 
     private async Task<bool> ConfirmAsync(string user)

@@ -13,7 +13,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     /// Joins or creates a network during setup. Returns the result of contacting the network's members, or null if no
     /// invite was used.
     /// </summary>
-    /// <exception cref="CliException">The options describe a network other than the current one.</exception>
+    /// <exception cref="CommandException">The options describe a network other than the current one.</exception>
     public async Task<JoinOutcome?> RunAsync(SetupOptions options, NetworkInfo? current)
     {
         if (options.Invite is { } invite) return await JoinAsync(invite, options.At, current);
@@ -25,7 +25,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         }
         if (options is { Create: null, Private: false } && await AskToJoinAsync(options.At) is { } outcome)
             return outcome;
-        if (options.At.Count > 0) throw CliException.Usage("--at requires --invite, because this node has no network");
+        if (options.At.Count > 0) throw CommandException.Usage("--at requires --invite, because this node has no network");
         if (options.Create is { } name) await CreateAsync(name, options.Private);
         else await AskToCreateAsync(options.Private ? true : null);
         return null;
@@ -77,7 +77,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     private async Task<JoinOutcome?> JoinAsync(string text, IReadOnlyList<string> at, NetworkInfo? current)
     {
         var invite = NetworkInvite.Parse(text, out var problem)
-            ?? throw new CliException(ExitCode.Usage, ErrorCode.BadInvite, problem);
+            ?? throw new CommandException(ErrorCode.BadInvite, problem);
         if (current is not null && current.NetworkId != invite.Network.ToString())
             throw CreateHasNetworkError(current, $"to switch, run `weightswarm network join {invite}`");
         using var daemon = await session.ConnectAsync();
@@ -106,8 +106,8 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
             $"{name}{(options.Private ? " --private" : "")}`");
     }
 
-    private static CliException CreateHasNetworkError(NetworkInfo current, string remedy) => new(
-        ExitCode.Refused, ErrorCode.HasNetwork,
+    private static CommandException CreateHasNetworkError(NetworkInfo current, string remedy) => new(
+        ErrorCode.HasNetwork,
         "this node already belongs to the " + (current.CharterKnown
             ? $"{(current.Private ? "private" : "public")} network '{current.Name}'" : $"network {current.NetworkId}") +
         $", so nothing was changed; {remedy}");

@@ -51,10 +51,10 @@ internal sealed class RecoveryOfferStep(CliSession session, SetupPrompt prompt)
         {
             await new NodeRecovery(session).RunAsync(BackupFile.Read(path), path, replace: true);
         }
-        catch (Exception e) when (e is FileNotFoundException or CommandException)
+        catch (FileNotFoundException e)
         {
             // The question is asked again.
-            throw CliException.Usage(e.Message);
+            throw CommandException.Usage(e.Message);
         }
     }
 }

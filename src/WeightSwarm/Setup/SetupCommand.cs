@@ -117,7 +117,7 @@ internal static class SetupCommand
             { Name: { } name } => NodeName.Validate(name.Trim()),
             _ => null,
         };
-        if (conflict is not null) throw CliException.Usage(conflict);
+        if (conflict is not null) throw CommandException.Usage(conflict);
     }
 
     private static void RequireAnswers(SetupOptions options, StatusReply status)
@@ -128,8 +128,8 @@ internal static class SetupCommand
         if (options.Donate is null && (status.Donations.Count == 0 || options.Folder is not null))
             missing.Add("--donate SIZE or --donate none");
         if (missing.Count == 0) return;
-        throw new CliException(
-            ExitCode.Usage, ErrorCode.Usage,
+        throw new CommandException(
+            ErrorCode.Usage,
             "setup can ask questions only on a terminal and without --json, so nothing was changed; add --yes to " +
             "take the defaults, or specify:")
         {

@@ -23,12 +23,12 @@ internal sealed class SetupPrompt(CliSession session, bool yes)
     }
 
     /// <summary>Returns the trimmed answer, or <paramref name="fallback"/> for an empty one.</summary>
-    /// <exception cref="CliException">The input has ended.</exception>
+    /// <exception cref="CommandException">The input has ended.</exception>
     public async Task<string> AskAsync(string question, string fallback = "") =>
         await ReadAsync(fallback.Length == 0 ? $"{question}: " : $"{question} [{fallback}]: ") is { Length: > 0 } answer
             ? answer : fallback;
 
-    /// <exception cref="CliException">The input has ended.</exception>
+    /// <exception cref="CommandException">The input has ended.</exception>
     public async Task<bool> ConfirmAsync(string question, bool fallback)
     {
         while (true)
@@ -72,6 +72,6 @@ internal sealed class SetupPrompt(CliSession session, bool yes)
         if (await Task.Run(session.Terminal.In.ReadLine).WaitAsync(session.Cancellation) is { } line)
             return line.Trim();
         await session.Terminal.Error.WriteLineAsync();
-        throw new CliException(ExitCode.Interrupted, ErrorCode.Interrupted, $"interrupted: {AfterInterrupt}");
+        throw new CommandException(ErrorCode.Interrupted, $"interrupted: {AfterInterrupt}");
     }
 }

@@ -1,6 +1,6 @@
-using WeightSwarm.Cli;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
 using WeightSwarm.Tests.Support;
 
@@ -66,7 +66,7 @@ public sealed class RestoredFileOwnerChangerTests : IDisposable
     [Fact]
     public void InvokingUser_NotNumeric_IsRejected() =>
         Assert.Equal(
-            ExitCode.Usage, Assert.Throws<CliException>(() => InvokingSudoUser.Find(_ => "me", isRoot: true)).ExitCode);
+            ExitCode.Usage, Assert.Throws<CommandException>(() => InvokingSudoUser.Find(_ => "me", isRoot: true)).ExitCode);
 
     private string CreateFile(string path)
     {

@@ -64,7 +64,7 @@ public class StateFolderResolverTests
     [Fact]
     public void Resolve_WithoutHome_RequiresStateOption()
     {
-        var error = Assert.Throws<CliException>(() => StateFolderResolver.Resolve(null, _ => null, isRoot: false));
+        var error = Assert.Throws<CommandException>(() => StateFolderResolver.Resolve(null, _ => null, isRoot: false));
         Assert.Equal(ExitCode.Usage, error.ExitCode);
         Assert.Contains("--state", error.Message, StringComparison.Ordinal);
     }

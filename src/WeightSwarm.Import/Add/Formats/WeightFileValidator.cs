@@ -23,7 +23,7 @@ internal static class WeightFileValidator
         var missing = inspection.WeightMetadata.ShardsExpected - inspection.WeightMetadata.ShardsPresent;
         if (missing > 0)
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.IncompleteUpload,
+                ErrorCode.IncompleteUpload,
                 $"the upload is incomplete: it lacks {Plural.Format(missing, "file")}"
                 + (inspection.MissingShards is [var first, ..] ? $", such as '{first}'" : ""));
     }
@@ -34,7 +34,6 @@ internal static class WeightFileValidator
         var listed = string.Join("; ", inspection.Errors.Take(MaxListed));
         var more = inspection.Errors.Length > MaxListed ? $"; and {inspection.Errors.Length - MaxListed} more" : "";
         throw new CommandException(
-            CommandExitCode.VerificationFailed, ErrorCode.BrokenWeights,
-            $"{listed}{more}; download it again, or preserve it as is with --force");
+            ErrorCode.BrokenWeights, $"{listed}{more}; download it again, or preserve it as is with --force");
     }
 }

@@ -205,7 +205,7 @@ internal sealed class ModelHashPipeline
         }
         catch (Exception e) when (Disk.IsError(e) && e is not VolumeNotRespondingException)
         {
-            throw CommandException.NotReadable($"'{file.File.FullPath}' cannot be read: {e.Message}");
+            throw new CommandException(ErrorCode.Unreadable, $"'{file.File.FullPath}' cannot be read: {e.Message}");
         }
         OnPieceRead(file, piece, length);
 
@@ -284,8 +284,7 @@ internal sealed class ModelHashPipeline
     }
 
     private static CommandException CreateChangedError(FileHashState file, string change) => new(
-        CommandExitCode.VerificationFailed, ErrorCode.Changed,
-        $"'{file.File.FullPath}' {change}; wait until it stops changing, then add it again");
+        ErrorCode.Changed, $"'{file.File.FullPath}' {change}; wait until it stops changing, then add it again");
 
     private void Stop()
     {

@@ -82,7 +82,7 @@ internal sealed class ModelHasher
     {
         var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
-        if (built.Metainfo is null) throw CommandException.Usage(ErrorCode.Unsuitable, built.Reason);
+        if (built.Metainfo is null) throw new CommandException(ErrorCode.Unsuitable, built.Reason);
         var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
         return new HashedModel(bytes, built.Metainfo, manifest, files)
         {

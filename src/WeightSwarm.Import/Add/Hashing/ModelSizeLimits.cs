@@ -17,12 +17,12 @@ internal static class ModelSizeLimits
         var total = files.Sum(file => file.Bytes);
         var length = PieceLength.Choose(total);
         if (files.Sum(file => PieceLength.CountPieces(file.Bytes, length)) is > Metainfo.MaxPieces and var pieces)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Unsuitable,
                 $"{subject} is too large: its {ByteSize.Format(total)} need {pieces} pieces, and the limit is " +
                 $"{Metainfo.MaxPieces} ({ByteSize.Format(Metainfo.MaxPieces * length)}); {remedy}");
         if (files.Sum(file => EstimateMetainfoBytes(file, length)) is > Metainfo.MaxBytes and var bytes)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Unsuitable,
                 $"{subject} has {files.Count} files, so its .torrent would be about {bytes} bytes; the limit is " +
                 $"{Metainfo.MaxBytes}; {remedy}");

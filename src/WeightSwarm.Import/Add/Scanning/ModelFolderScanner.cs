@@ -89,7 +89,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             if (folder.IsLeftOut) return [];
-            throw CommandException.NotReadable($"the folder '{full}' cannot be read: {e.Message}");
+            throw new CommandException(ErrorCode.Unreadable, $"the folder '{full}' cannot be read: {e.Message}");
         }
     }
 
@@ -121,7 +121,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
     {
         if (_links.FindForeignTarget(path) is not { } target) return;
         if (_links.GetRejection(path) is { } reason)
-            throw new CommandException(CommandExitCode.Refused, ErrorCode.OutsideLink, reason);
+            throw new CommandException(ErrorCode.OutsideLink, reason);
         _namedLinks.Add((path, target));
     }
 
@@ -194,7 +194,8 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                throw CommandException.NotReadable($"the file '{file.FullPath}' cannot be read: {e.Message}");
+                throw new CommandException(
+                    ErrorCode.Unreadable, $"the file '{file.FullPath}' cannot be read: {e.Message}");
             }
         }
         _files.RemoveRange(kept, _files.Count - kept);
@@ -218,9 +219,9 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         _files.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _spare.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
-        if (_files.Count == 0) throw CommandException.Usage(ErrorCode.Empty, DescribeEmpty());
+        if (_files.Count == 0) throw new CommandException(ErrorCode.Empty, DescribeEmpty());
         if (_files.All(file => file.Bytes == 0))
-            throw CommandException.Usage(ErrorCode.Empty, $"every file in '{root}' is empty");
+            throw new CommandException(ErrorCode.Empty, $"every file in '{root}' is empty");
         var paths = new PathCollisionDetector();
         foreach (var file in _files)
             if (paths.Add(file.Path) is { } collision)
@@ -232,19 +233,21 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         ? $"there are no files in '{root}'"
         : $"there are no model files in '{root}': {string.Join("; ", ExcludedFileMessages.Format(_leftOut))}";
 
-    private static CommandException Unsuitable(string reason) => CommandException.Usage(ErrorCode.Unsuitable, reason);
+    private static CommandException Unsuitable(string reason) => new CommandException(ErrorCode.Unsuitable, reason);
 
     // In the service's sandbox, a target in a home folder only seems to be missing.
     private static CommandException CreateBrokenLinkError(string full) =>
         File.ResolveLinkTarget(full, returnFinalTarget: false) is { } target
         && ServiceSandbox.Detect().ExplainNotReadable(ToPrintable(target.FullName)) is { } reason
-            ? CommandException.NotReadable($"'{full}' is a symbolic link that is broken or out of reach; {reason}")
+            ? new CommandException(
+                ErrorCode.Unreadable, $"'{full}' is a symbolic link that is broken or out of reach; {reason}")
             : Unsuitable($"'{full}' is a broken symbolic link; restore its target or delete it");
 
     private static CommandException CreateStatError(int error, string full) =>
         error == LinuxFileSyscalls.NotFound
-            ? new(CommandExitCode.NotFound, ErrorCode.NoSuchPath, $"'{full}' does not exist; check the path")
-            : CommandException.NotReadable($"'{full}' cannot be read: {LinuxFileSyscalls.Describe(error)}");
+            ? new(ErrorCode.NoSuchPath, $"'{full}' does not exist; check the path")
+            : new CommandException(
+                ErrorCode.Unreadable, $"'{full}' cannot be read: {LinuxFileSyscalls.Describe(error)}");
 
     private static string ToPrintable(string path) =>
         new([.. path.Select(c => char.IsControl(c) ? '?' : c)]);

@@ -24,16 +24,16 @@ internal static class CommitErrors
             return error;
         if (offers.Any(offer => offer.IsUseful))
             return new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NoSeeder,
+                ErrorCode.NoSeeder,
                 $"no holder of {query.Repository} is sending data; run the same command again later to resume");
         return new CommandException(
-            CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+            ErrorCode.VerificationFailed,
             $"every copy of {query.Repository} that was found differs from the commit {query.Commit}, and was " +
             "deleted; try again later, when another holder may be online");
     }
 
     // Only the size of a Git LFS file is proved before it arrives.
     private static bool MayHaveInflatedSizes(CopyOffer offer) =>
-        offer.Error?.Exit == CommandExitCode.NoSpace && offer.ClaimedBytes > MaxPlausibleBytes
+        offer.Error?.ExitCode == ExitCode.NoSpace && offer.ClaimedBytes > MaxPlausibleBytes
         && offer.ClaimedBytes > offer.Pending.Values.Where(match => match.IsPointer).Sum(match => match.File.Bytes);
 }

@@ -84,10 +84,10 @@ internal sealed class CopyAttempt : IAsyncDisposable
         catch (Exception e) when (!_isKeeping && Disk.IsError(e))
         {
             if (Disk.Classify(e) != DiskError.Full)
-                return new CommandException(CommandExitCode.Failure, ErrorCode.Disk, e.Message);
+                return new CommandException(ErrorCode.Disk, e.Message);
             // A liar's unfinished file would otherwise fill the disk in every run. The copy gets another turn.
             return StagedFiles.DiscardOtherVersions(request.StagingFolder, request.Files) ? null
-                : new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, e.Message);
+                : new CommandException(ErrorCode.NoSpace, e.Message);
         }
     }
 

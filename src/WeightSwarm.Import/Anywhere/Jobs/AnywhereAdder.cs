@@ -37,7 +37,7 @@ public sealed class AnywhereAdder(
             copies = await searches.ListAsync(query, cancellation);
         }
         catch (CommandException e)
-            when (canDoWithoutHolders && (e.Exit is CommandExitCode.NotFound or CommandExitCode.Incomplete))
+            when (canDoWithoutHolders && (e.ExitCode is ExitCode.NotFound or ExitCode.Incomplete))
         {
             copies = [];
         }

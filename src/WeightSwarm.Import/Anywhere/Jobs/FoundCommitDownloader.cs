@@ -56,7 +56,7 @@ internal sealed class FoundCommitDownloader(
         {
             offers.Clear();
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.Incomplete,
+                ErrorCode.Incomplete,
                 $"no weights of {query.Repository} have arrived in full, so nothing was published: the download " +
                 $"{MissingFiles.DescribeLack(query, collected.Coverage)}. Run the same command later to resume");
         }

@@ -46,7 +46,7 @@ internal static class HolderSearch
                 asking.Add(ask(address));
         }
         return endsAfter is not null ? queue.Asked : throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.NoPeer,
+            ErrorCode.NoPeer,
             $"{repository} was not searched for: no DHT node answered within {_joinTimeout.TotalSeconds:0} s. Allow " +
             $"outgoing UDP, or name a bootstrap node in {SettingTable.DhtNodes.Variable}");
     }

@@ -56,12 +56,12 @@ public static class MissingFiles
     {
         if (found.MissingWanted.IsEmpty)
             return new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchFile,
+                ErrorCode.NoSuchFile,
                 $"no file of {query} matches {string.Join(" or ", query.Globs.Select(glob => $"'{glob.Pattern}'"))}; " +
                 $"the copies have {PlainText.Sanitise(SentenceFormatter.JoinFirst(found.Paths, MaxNamed))}");
         var missing = PlainText.Sanitise(SentenceFormatter.JoinFirst(found.MissingWanted));
         return new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.Incomplete,
+            ErrorCode.Incomplete,
             $"only part of {query} was found: every copy lacks {missing}. " +
             $"Try again later; `{query.FindCommand}` prints the command that gets the other files");
     }

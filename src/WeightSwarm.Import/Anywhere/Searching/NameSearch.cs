@@ -97,7 +97,7 @@ public sealed class NameSearch(
                 ?? throw Fail("did not send the metadata");
 
         CommandException Fail(string what) => new(
-            CommandExitCode.Incomplete, ErrorCode.NoMetainfo, $"{query}: {copy.Holder} {what}; try again later");
+            ErrorCode.NoMetainfo, $"{query}: {copy.Holder} {what}; try again later");
     }
 
     /// <summary>Reads a file that is not in a copy's torrent.</summary>
@@ -111,8 +111,7 @@ public sealed class NameSearch(
         }
         var bytes = await _client.ReadAsync(_files!.Value.Channel, query.Repository, query.Commit, file, cancellation);
         return bytes ?? throw new CommandException(
-            CommandExitCode.Incomplete, ErrorCode.NoMetainfo,
-            $"{query}: {address} did not send a small file of this commit; try again later");
+            ErrorCode.NoMetainfo, $"{query}: {address} did not send a small file of this commit; try again later");
     }
 
     /// <inheritdoc/>
@@ -135,7 +134,7 @@ public sealed class NameSearch(
         var network = engines.Network;
         if (network.IsLoopbackOnly)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.AddressRefused,
+                ErrorCode.AddressRefused,
                 $"--anywhere needs the internet, but {SettingTable.Listen.Name} confines this machine to " +
                 $"{network.Listen}; set it to ::");
         return await HolderSearch.RunAsync(
@@ -171,7 +170,7 @@ public sealed class NameSearch(
         var others = asked > 0 && query.Commit.Length > 0
             ? $"; `{(query with { Commit = "" }).FindCommand}` lists other commits" : "";
         return new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NotFound,
+            ErrorCode.NotFound,
             $"{query} was not found anywhere: {reason}. A holder must be online with open ports or a gateway, so " +
             $"check the name and try again later{others}");
     }

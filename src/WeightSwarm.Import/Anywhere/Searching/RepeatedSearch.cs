@@ -60,7 +60,7 @@ internal sealed class RepeatedSearch(ICopySearch search, TimeProvider time) : IA
             {
                 // Without a line, even the start of an engine can fail.
                 Error = new CommandException(
-                    CommandExitCode.Incomplete, ErrorCode.NoPeer,
+                    ErrorCode.NoPeer,
                     $"{search.Query} was not searched for: {e.Message}; check the connection and try again");
             }
         }

@@ -127,8 +127,7 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
     }
 
     public static CommandException CreateInvalidTorrentError(string reason) => new(
-        CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
-        $"the torrent of this copy is invalid: {PlainText.Sanitise(reason)}");
+        ErrorCode.VerificationFailed, $"the torrent of this copy is invalid: {PlainText.Sanitise(reason)}");
 
     private bool[] FindStagedPieces(CancellationToken cancellation)
     {

@@ -207,7 +207,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
                 var after = change(before);
                 if (pages.Max(after.Count) > MemberList.MaxPerPage)
                     throw new CommandException(
-                        CommandExitCode.Refused, ErrorCode.TooManyMembers,
+                        ErrorCode.TooManyMembers,
                         $"this key's list of {before.Approved.Count + before.Blocked.Count} nodes is full: " +
                         "unblock or unapprove some that have left; `weightswarm network members` lists them");
                 return after.Write(page);
@@ -319,7 +319,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         var isFounder = key.Curator is null;
         if (!isFounder && !authors.ContainsKey(key.Author.Id))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotYours,
+                ErrorCode.NotYours,
                 $"{entry.Model} was catalogued by another node: only that node or the founder can withdraw it");
         return isFounder ? 0 : authors.Count - 1;
     }
@@ -372,7 +372,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         var used = budgets.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0;
         if (bytes <= curator.BudgetBytes - used) return;
         throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.OverBudget,
+            ErrorCode.OverBudget,
             $"{model} is {ByteSize.Format(bytes)}, and this node has already used " +
             $"{ByteSize.Format((ulong)used)} of its {ByteSize.Format(curator.BudgetBytes)} budget: ask the founder " +
             "for a larger budget, or withdraw a model");
@@ -384,8 +384,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         using var key = keys.RequireForModel(entry.Model);
         if ((await swarm.ListWithdrawnAsync(cancellation)).Any(withdrawn => withdrawn.ModelId == entry.ModelId
             || withdrawn.Model.Equals(entry.Model, StringComparison.OrdinalIgnoreCase)))
-            throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
+            throw new CommandException(ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
 
     /// <summary>Whether the key that this node would sign with has an entry that lists the model.</summary>
@@ -427,7 +426,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
         var open = await CountOpenProposalsAsync(cancellation);
         if (open >= CatalogueProposal.MaxPerProposer)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.TooManyProposals,
+                ErrorCode.TooManyProposals,
                 $"this node has {open} models awaiting approval for the catalogue, and the limit is " +
                 $"{CatalogueProposal.MaxPerProposer}: wait until some are accepted " +
                 "(`weightswarm proposals` lists them)");
@@ -449,7 +448,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
 
     /// <summary>Creates the error for a new model whose licence is unknown.</summary>
     public static CommandException CreateNoLicenceError(string name, string cardProblem) => new(
-        CommandExitCode.Usage, ErrorCode.NoLicence,
+        ErrorCode.NoLicence,
         $"{name} is not catalogued yet: look up its licence in its model card or licence file, and give it with " +
             "--licence SPDX-ID, or --licence LicenseRef-NAME for custom terms"
             + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));

@@ -48,7 +48,7 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
             key, entry.ModelId, current => current.Attach([commit]) with { Aliases = current.Aliases.Add(seen) },
             cancellation);
         return updated?.FindCommit(commit.Model, commit.Revision) ?? throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
+            ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
 
     /// <summary>Withdraws one attached commit. The model's other commits stay.</summary>
@@ -67,7 +67,7 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
         var withdrawal = commit.Attachment!.Withdraw();
         if (!await TakesEffectAsync(key, commit.Entry, withdrawal, cancellation))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotYours,
+                ErrorCode.NotYours,
                 $"{commit.ShortName} was catalogued by another node: ask the founder to withdraw it");
     }
 
@@ -78,8 +78,7 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
 
     /// <summary>Creates the error for a withdrawn commit that this node may not list again.</summary>
     public static CommandException CreateWithdrawnCommitError(ModelCommit commit) => new(
-        CommandExitCode.Refused, ErrorCode.Withdrawn,
-        $"{commit.ShortName} was withdrawn from the catalogue; ask the founder to add it again");
+        ErrorCode.Withdrawn, $"{commit.ShortName} was withdrawn from the catalogue; ask the founder to add it again");
 
     private Task<bool> TakesEffectAsync(
         CatalogueSigningKey key, CatalogueEntry entry, CommitAttachment statement, CancellationToken cancellation) =>

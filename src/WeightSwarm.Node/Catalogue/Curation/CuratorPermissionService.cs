@@ -29,12 +29,12 @@ public sealed class CuratorPermissionService(SigningKeySelector keys, RuleSigner
             ?? await swarm.QueryNetworkAsync(core => core.GetPublicKey(id), cancellation);
         if (key.IsEmpty)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchNode,
+                ErrorCode.NoSuchNode,
                 $"{swarm.Current!.Describe(id)} has been offline for too long: repeat the command when it is back");
         var others = charter.Curators.Where(c => c.Key != id).ToList();
         if (others.Count >= RecordBodyCodec.MaxCurators)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.TooManyCurators,
+                ErrorCode.TooManyCurators,
                 $"the network already has {others.Count} curators, and the limit is {RecordBodyCodec.MaxCurators}: " +
                 "remove one with `weightswarm network curator remove NODE`");
         var change = new V1.CuratorChange

@@ -34,7 +34,7 @@ public sealed class ModelDeclineRuleService(
     /// <exception cref="CommandException">The rule is empty, can never match, or exceeds the limit on
     /// rules.</exception>
     public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new CommandException(
-        CommandExitCode.Refused, ErrorCode.TooManyRules,
+        ExitCode.Refused, ErrorCode.TooManyRules,
         $"there are already {Rules.Count(stored => stored.Hash is null)} rules for declining models; " +
         $"the limit is {ModelDeclineRule.MaxRules} rules " +
         $"and {ModelDeclineRule.MaxBytes} bytes in total: remove rule N with `weightswarm accept N`");
@@ -61,11 +61,10 @@ public sealed class ModelDeclineRuleService(
         var (hex, isFile) = (hash.InfoHash + hash.FileHash, hash.FileHash.Length > 0);
         var hasBothHashes = isFile && hash.InfoHash.Length > 0;
         if (!rule.IsEmpty || hasBothHashes)
-            throw CommandException.Usage(
-                ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
+            throw new CommandException(ErrorCode.BadHash, "a hash must be a rule's only condition: add separate rules");
         var hasValidLength = isFile ? hex.Length == 64 : hex.Length is 40 or 64;
         if (!hex.All(char.IsAsciiHexDigitLower) || !hasValidLength)
-            throw CommandException.Usage(ErrorCode.BadHash, isFile
+            throw new CommandException(ErrorCode.BadHash, isFile
                 ? $"--file-hash '{hex}' is not a SHA-256 of 64 hex digits; `sha256sum FILE` prints one"
                 : $"--info-hash '{hex}' does not have 40 or 64 hex digits; `weightswarm show MODEL` prints it as ID");
         CheckText("reason", ErrorCode.BadReason, rule.Reason, ModelDeclineRule.MaxReasonLength);
@@ -86,8 +85,7 @@ public sealed class ModelDeclineRuleService(
         {
             if (!store.Declines.Remove(number))
                 throw new CommandException(
-                    CommandExitCode.NotFound, ErrorCode.NoSuchRule,
-                    $"there is no rule {number}; `weightswarm declined` lists them");
+                    ErrorCode.NoSuchRule, $"there is no rule {number}; `weightswarm declined` lists them");
             hashes.Reload();
             description.Refresh();
         }
@@ -114,19 +112,19 @@ public sealed class ModelDeclineRuleService(
     private static void Check(ModelDeclineRule rule)
     {
         if (rule.IsEmpty)
-            throw CommandException.Usage(ErrorCode.NoCriterion,
+            throw new CommandException(ErrorCode.NoCriterion,
                 "specify which models to decline with --licence, --larger-than, --name, --hazard or a hash");
         CheckText("licence", ErrorCode.BadLicence, rule.Licence, ModelDeclineRule.MaxLicenceLength);
         CheckText("name", ErrorCode.BadName, rule.Name, ModelDeclineRule.MaxNameLength);
         CheckText("reason", ErrorCode.BadReason, rule.Reason, ModelDeclineRule.MaxReasonLength);
         if (rule.LargerThan is < 0 or > 1L << 60)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadSize, $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
         if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
-            throw CommandException.Usage(ErrorCode.BadName,
+            throw new CommandException(ErrorCode.BadName,
                 $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
         if (rule.Hazard.Length > 0 && !_hazards.Contains(rule.Hazard))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadHazard, $"--hazard '{rule.Hazard}' is unknown: use one of {string.Join(", ", _hazards)}");
         CheckLicence(rule.Licence);
     }
@@ -137,18 +135,18 @@ public sealed class ModelDeclineRuleService(
         if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
         var known = SpdxLicenceValidator.Check(licence);
         if (known.Licence is null)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadLicence, $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
         if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
             licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadLicence, $"'{licence}' combines several licences: decline each one separately");
     }
 
     private static void CheckText(string option, ErrorCode code, string text, int maxLength)
     {
         if (text.Length > maxLength || text.Any(char.IsControl))
-            throw CommandException.Usage(code,
-                $"--{option} must be at most {maxLength} printable characters (it has {text.Length})");
+            throw new CommandException(
+                code, $"--{option} must be at most {maxLength} printable characters (it has {text.Length})");
     }
 }

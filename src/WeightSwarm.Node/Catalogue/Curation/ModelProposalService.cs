@@ -81,7 +81,7 @@ public sealed class ModelProposalService(
         var proof = await proofs.VerifyAsync(content, sources, store.Attachments.FindPath, false, cancellation);
         if (proof.IsRejected)
             throw new CommandException(
-                CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed,
+                ErrorCode.VerificationFailed,
                 $"cannot accept {commit.ShortName}: {PlainText.Sanitise(proof.Problem)}; refuse it with " +
                 $"`weightswarm proposals refuse {entry.ModelId} --reason 'contradicts its proof'`");
     }
@@ -94,7 +94,7 @@ public sealed class ModelProposalService(
     ];
 
     private static CommandException CreateUnavailableError(CatalogueEntry entry, string problem) => new(
-        CommandExitCode.Incomplete, ErrorCode.NoContent,
+        ErrorCode.NoContent,
         $"cannot accept the proposal for {entry.Model}: {problem}; is the node that proposed it online?");
 
     /// <summary>Rejects all proposals for a model, and publishes the reason.</summary>

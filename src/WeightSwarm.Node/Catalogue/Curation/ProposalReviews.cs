@@ -27,7 +27,7 @@ public sealed class ProposalReviews(
             model, [.. (await swarm.ListProposalsAsync(cancellation)).Select(p => p.Entry)]);
         if (name.Revision is null)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchProposal,
+                ErrorCode.NoSuchProposal,
                 $"there is no proposal for '{model}'; {NameSuggestions.FormatQuestion(near)}`weightswarm proposals` " +
                 "lists the proposed models");
 

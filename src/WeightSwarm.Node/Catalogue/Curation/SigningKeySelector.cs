@@ -46,7 +46,7 @@ public sealed class SigningKeySelector(
 
     /// <summary>Creates the error for a missing key. If an imported one is waiting, it says that instead.</summary>
     public CommandException CreateRefusal(ErrorCode code, string message) => new(
-        CommandExitCode.Refused, code,
+        code,
         network.HasWaitingKey
             ? "this node does not use the imported founder's key until it has caught up: try again a few minutes " +
                 "after `weightswarm status` shows another node online"

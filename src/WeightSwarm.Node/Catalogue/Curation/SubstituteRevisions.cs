@@ -24,7 +24,7 @@ public static class SubstituteRevisions
         this SwarmHandle swarm, string model, string revision, CancellationToken cancellation)
     {
         if (await swarm.IsSubstituteAsync(revision, cancellation))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Unsuitable,
                 $"{model}@{revision} is a WeightSwarm node's substitute ID, not a commit: add a real commit, or " +
                 "download the files and add their folder");

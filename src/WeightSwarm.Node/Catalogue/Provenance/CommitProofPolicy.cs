@@ -46,5 +46,5 @@ public sealed record CommitProofPolicy(string Reference = "")
     }
 
     private static CommandException CreateError(string message) =>
-        new(CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed, message);
+        new(ErrorCode.VerificationFailed, message);
 }

@@ -37,13 +37,13 @@ public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? 
     public static BackupFile Read(string path, string text)
     {
         if (FounderKeyFile.Parse(text) is not null)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadBackup, $"{path} has only a founder's key, not a node: use the node's own backup");
         if (Parse(text) is { } backup) return backup;
         var problem = $"{path} is damaged, or is not a file from `weightswarm keys backup`: use another copy";
         if (Parse(text.Split(NodeStart, 2)[0]) is not null)
             problem += $". Its keys are intact. To restore only them, delete everything from the line '{NodeStart}' on";
-        throw CommandException.Usage(ErrorCode.BadBackup, problem);
+        throw new CommandException(ErrorCode.BadBackup, problem);
     }
 
     /// <summary>Returns null unless the path is a readable file with an intact backup.</summary>
@@ -60,7 +60,7 @@ public sealed record BackupFile(IReadOnlyList<BackedUpKey> Keys, V1.NodeBackup? 
         var exists = FileMetadata.Read(path) is not null;
         if (exists && ExplainNotReplaceable(path) is { } reason)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Exists,
+                ErrorCode.Exists,
                 $"{path} exists and was kept, because {reason}. To use another name: " +
                 $"`weightswarm keys backup {ShellQuoting.Quote(FindOtherName(path))}`");
         WritePrivate(path, Format(), owner, replace: exists);

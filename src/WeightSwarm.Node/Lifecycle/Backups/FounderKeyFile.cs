@@ -28,15 +28,14 @@ public static class FounderKeyFile
             var stored = StateFolder.GetFounderKeyPath(stateFolder, ReadNetwork(stateFolder));
             if (!File.Exists(stored))
                 throw new CommandException(
-                    CommandExitCode.Refused, ErrorCode.NoFounder,
+                    ErrorCode.NoFounder,
                     "this node does not hold the founder's key of its network: run this on the founder's node");
             key = NodeBackupBuilder.ReadKey(stored);
         }
         var exists = FileMetadata.Read(path) is not null;
         if (exists && Parse(Encoding.ASCII.GetString(BoundedFileReader.TryRead(path, MaxBytes) ?? [])) != key)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Exists,
-                $"{path} exists and was kept, because it has other contents: choose another name");
+                ErrorCode.Exists, $"{path} exists and was kept, because it has other contents: choose another name");
         BackupFile.WritePrivate(path, $"{Header}\n{key.Pem}\n", owner, replace: exists);
         return key;
     }
@@ -52,7 +51,7 @@ public static class FounderKeyFile
         var network = ReadNetwork(stateFolder);
         if (network.Hash != key.Id.Hash)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.HasNetwork,
+                ErrorCode.HasNetwork,
                 $"{path} has the founder's key of another network: restore it on a node of that network, or first " +
                 "run `weightswarm network join INVITE`");
         var pem = $"{key.Pem}\n";
@@ -72,7 +71,7 @@ public static class FounderKeyFile
         var own = Path.Combine(stateFolder, StateFolder.NodeKeyName);
         if (FileAccessCheck.IsReadDenied(own))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.PermissionDenied,
+                ErrorCode.PermissionDenied,
                 $"only the daemon's user can access its keys: `sudo weightswarm keys {command}`");
         if (!File.Exists(own)) throw CreateNoNetworkError();
         return UnixUserImpersonation.Become(FileOwner.FindWriter(own));
@@ -82,7 +81,7 @@ public static class FounderKeyFile
         PortableDatabase.ReadNetwork(Path.Combine(stateFolder, NodeStore.DatabaseName)) ?? throw CreateNoNetworkError();
 
     private static CommandException CreateNoNetworkError() => new(
-        CommandExitCode.Refused, ErrorCode.NoNetwork,
+        ErrorCode.NoNetwork,
         "a founder's key passes only between nodes of its network, and this node is in none: first run " +
         "`weightswarm network join INVITE`");
 }

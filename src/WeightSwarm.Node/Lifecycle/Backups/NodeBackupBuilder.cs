@@ -24,7 +24,7 @@ public sealed class NodeBackupBuilder(string stateFolder, TimeProvider time, Act
         var own = Path.Combine(stateFolder, StateFolder.NodeKeyName);
         if (FileAccessCheck.IsReadDenied(own))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.PermissionDenied,
+                ErrorCode.PermissionDenied,
                 $"only the daemon's user can read its keys: `sudo weightswarm keys backup {ShellQuoting.Quote(file)}`");
         List<BackedUpKey> keys = [ReadKey(own), .. Directory.GetFiles(stateFolder, "founder-*.key").Select(ReadKey)];
         // SQLite creates files beside the database, and the daemon's user must not make root read anything else.

@@ -63,7 +63,7 @@ public sealed class NetworkMembershipManager(
         string text, IReadOnlyList<string> at, bool leaveCurrent, OfferSelection? offer, CancellationToken cancellation)
     {
         var invite = NetworkInvite.Parse(text, out var problem)
-            ?? throw CommandException.Usage(ErrorCode.BadInvite, problem);
+            ?? throw new CommandException(ErrorCode.BadInvite, problem);
         var hosts = ParseHosts(at);
         var targets = new BootstrapTargets(
             invite.Network, [.. hosts.Select(host => host.EndPoint).OfType<IPEndPoint>().Union(invite.Addresses)],
@@ -132,11 +132,11 @@ public sealed class NetworkMembershipManager(
     private static List<HostAndPort> ParseHosts(IReadOnlyList<string> texts)
     {
         if (texts.Count > HostNameResolver.MaxNames)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadAddress,
                 $"--at is given {texts.Count} times; give it at most {HostNameResolver.MaxNames} times");
         return [.. texts.Select(text => HostAndPort.ParseNode(text)
-            ?? throw CommandException.Usage(
+            ?? throw new CommandException(
                 ErrorCode.BadAddress,
                 $"--at '{text}' is not a node's address: write HOST:PORT with a port from 1 to 65535, such as " +
                 "nas.example.org:6890, 203.0.113.7:6890 or [2001:db8::7]:6890")).Distinct()];
@@ -148,14 +148,14 @@ public sealed class NetworkMembershipManager(
         // An entry's dates cannot be later than its signature, so a clock that is behind would change them.
         if (core.PeersAheadMs != 0 || core.ClockBehindStoreMs > 0)
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.ClockWrong,
+                ErrorCode.ClockWrong,
                 "this machine's clock differs from the other nodes', so the new catalogue would get wrong dates; "
                     + "set the clock and try again");
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 
     private static CommandException CreateHasNetworkError(NetworkId current, string remedy) => new(
-        CommandExitCode.Refused, ErrorCode.HasNetwork,
+        ErrorCode.HasNetwork,
         $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
         "--state to be in both");
 }

@@ -48,7 +48,7 @@ public sealed class NetworkRuleEditor(
         var entries = await swarm.GetEntriesByAuthorAsync(model.Entry.ModelId, cancellation);
         if (entries.TryGetValue(author, out var own) && !model.IsFounderEntry) return own;
         throw new CommandException(
-            CommandExitCode.Refused, ErrorCode.NotYours,
+            ErrorCode.NotYours,
             model.IsFounderEntry
                 ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +
                     "copies"

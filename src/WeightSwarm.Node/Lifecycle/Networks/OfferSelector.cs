@@ -86,7 +86,7 @@ public static class OfferSelector
         var entries = models.Select(model => model.Entry).ToList();
         if (name.Revision is null)
             throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel,
+                ErrorCode.NoSuchModel,
                 $"this node holds no model '{name.Text}'; " +
                 $"{NameSuggestions.FormatQuestion(ModelNameHints.Suggest(name.Text, entries))}"
                     + "`weightswarm ls` lists its models");
@@ -94,11 +94,11 @@ public static class OfferSelector
         return models.First(model => model.Entry.ModelId == found.ModelId) switch
         {
             { IsUnshared: true } => throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.Unshared,
+                ErrorCode.Unshared,
                 $"{found.Model} was unshared, so a rule now declines it; find the rule's number with "
                     + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
             { Slices: 0 } => throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.NotHeld,
+                ExitCode.Incomplete, ErrorCode.NotHeld,
                 $"this node has no verified part of {found.Model}; try again once `weightswarm ls` shows one"),
             var model => model,
         };

@@ -43,14 +43,13 @@ public sealed class DonatedDiskModelFinder
     private static string Resolve(string disk) => LinuxFileSyscalls.Stat(disk, followLinks: true, out var error) switch
     {
         { Kind: FileKind.Folder } => SymlinkPathResolver.Resolve(disk),
-        not null => throw CommandException.Usage(
+        not null => throw new CommandException(
             ErrorCode.NotAFolder,
             $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
         null when error == LinuxFileSyscalls.NotFound => throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchPath,
-            $"there is no folder {disk}; check the path, or mount the disk"),
-        null => throw CommandException.NotReadable(
-            $"{disk} cannot be read: {LinuxFileSyscalls.Describe(error)}; try with sudo"),
+            ErrorCode.NoSuchPath, $"there is no folder {disk}; check the path, or mount the disk"),
+        null => throw new CommandException(
+            ErrorCode.Unreadable, $"{disk} cannot be read: {LinuxFileSyscalls.Describe(error)}; try with sudo"),
     };
 
     private void Run(string disk, CancellationToken cancellation)
@@ -100,9 +99,9 @@ public sealed class DonatedDiskModelFinder
     }
 
     private CommandException ExplainEmpty(string disk) => _unreadable.Count > 0
-        ? CommandException.NotReadable(DescribeUnreadable())
+        ? new CommandException(ErrorCode.Unreadable, DescribeUnreadable())
         : new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchDonation,
+            ErrorCode.NoSuchDonation,
             $"no donated folder was found in {disk} or {MaxDepth} levels below it; check that the disk is mounted, " +
             "or specify the folder that contains models/");
 

@@ -58,7 +58,7 @@ public sealed class OrphanedDonationImporter(
             if (found.Marker.Node == $"{key.Id}" && ledger.GetStatus(found.Marker.Donation) is null
                 && await found.IsInUseAsync(clock.Time, cancellation))
                 throw new CommandException(
-                    CommandExitCode.Refused, ErrorCode.InUse,
+                    ErrorCode.InUse,
                     $"{found.Path} is in use by another daemon with this node's key; stop that daemon, and run this " +
                     "command again");
     }
@@ -71,7 +71,7 @@ public sealed class OrphanedDonationImporter(
         if (await DonationInUseCheck.IsAnsweredAsync(folder.Path, clock.Time, cancellation)
             || streams.Peers.Any(peer => peer.ToString() == marker.Node))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.InUse,
+                ErrorCode.InUse,
                 $"{folder.Path} belongs to the node {marker.Node}, which is still running; stop that daemon, and " +
                 "run this command again");
     }

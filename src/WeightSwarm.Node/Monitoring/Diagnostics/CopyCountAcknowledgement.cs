@@ -67,7 +67,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
     {
         var (id, reach) = await ReadAsync(cancellation);
         if (reach?.Others.Any() != false)
-            throw Refuse(
+            throw new CommandException(
                 ErrorCode.NotAlone,
                 "this network has other nodes, which could hold more copies: `weightswarm status` shows why they do " +
                 $"not, and `{FewCopiesCommand}` accepts the copies that they can hold");
@@ -82,15 +82,15 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
     {
         var (id, reach) = await ReadAsync(cancellation);
         if (reach is null)
-            throw Refuse(
+            throw new CommandException(
                 ErrorCode.NotJoined, "this node has not reached its network yet: `weightswarm status` shows why");
         if (NetworkDiagnostics.HasSpareNode(reach.View, reach.Now))
-            throw Refuse(
+            throw new CommandException(
                 ErrorCode.HasSpareNode,
                 "this network has more nodes than copies, so there is nothing to acknowledge: `weightswarm health` " +
                 "shows what a model lacks");
         if (DescribeFailedCopy(reach) is { } failure)
-            throw Refuse(ErrorCode.CopyFailed, char.ToLowerInvariant(failure[0]) + failure[1..]);
+            throw new CommandException(ErrorCode.CopyFailed, char.ToLowerInvariant(failure[0]) + failure[1..]);
         lock (_lock)
         {
             if (Find(reach) is not { IsLapsed: false }) ForgetNotifications();
@@ -152,9 +152,6 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
 
     private static int CountSingleCopyModels(PeerReachability reach) =>
         ModelHealthReport.Compute(reach).Models.Count(model => model.Counted < model.Needed);
-
-    private static CommandException Refuse(ErrorCode code, string message) =>
-        new(CommandExitCode.Refused, code, message);
 
     private async Task<(NetworkId, PeerReachability?)> ReadAsync(CancellationToken cancellation)
     {

@@ -52,13 +52,13 @@ public sealed class NetworkMembershipService(
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     internal static CommandException NoCharter() => new(
-        CommandExitCode.Refused, ErrorCode.NoCharter,
+        ExitCode.Refused, ErrorCode.NoCharter,
         "this node has not received the network rules yet: see `weightswarm status`, and try again once it has " +
         "connected to another node");
 
     /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
     public static CommandException NetworkChanged(string model) => new(
-        CommandExitCode.Incomplete, ErrorCode.NetworkChanged,
+        ErrorCode.NetworkChanged,
         $"this node left its network while {model} was being added; to publish it in another network, join that " +
         "network and run the same 'add' again, which resumes the work");
 }

@@ -51,13 +51,13 @@ public static class NameLookup
         if (!name.Rivals.IsEmpty) throw CreateAmbiguousError(name.Text, name.Rivals);
         if (name.Commit is { } commit) return commit;
         if (name.Unread.Length > 0)
-            throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, name.Unread);
+            throw new CommandException(ErrorCode.NoMetainfo, name.Unread);
         var best = name.Revision!.Best;
         var patterns = name.Files.Select(glob => glob.Pattern).DefaultIfEmpty(name.Text);
         var problem = name.Tag.Length > 0 ? $"the catalogue has no tag or quantisation '{name.Tag}' of {best.Model}"
             : $"no file of {best.Model} matches '{string.Join("' or '", patterns)}'";
         hint ??= $"`weightswarm show {ShellQuoting.Quote(best.ShortName)}` lists its files";
-        throw new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchFile, $"{problem}; {hint}");
+        throw new CommandException(ErrorCode.NoSuchFile, $"{problem}; {hint}");
     }
 
     /// <summary>Like <see cref="RequireCommit"/>, but returns every entry that the name covers.</summary>
@@ -72,7 +72,7 @@ public static class NameLookup
         var entries = name.Matches.ListEntries().DistinctBy(entry => entry.ModelId).ListFirstCommits();
         if (entries.Length > 1) throw CreateAmbiguousError(name.Text, entries);
         var entry = (entries.FirstOrDefault() ?? name.RequireCommit()).Entry;
-        return !name.IsPart ? entry : throw CommandException.Usage(
+        return !name.IsPart ? entry : throw new CommandException(
             ErrorCode.Ambiguous,
             $"'{name.Text}' is only a part of {entry.ShortName}, whose files are stored as one model; to act on " +
             $"all of them, specify {$"{entry.ModelId}"[..12]}");
@@ -80,7 +80,7 @@ public static class NameLookup
 
     /// <summary>Creates the error that lists the models that a name could mean.</summary>
     public static CommandException CreateAmbiguousError(string name, ImmutableArray<ModelCommit> found) =>
-        CommandException.Usage(
+        new CommandException(
             ErrorCode.Ambiguous,
             $"'{name}' is ambiguous and matches {string.Join(", ", ModelNameHints.FormatDistinctNames(found))}; " +
             "specify one of these");

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>Thrown when a file cannot be fetched until this node or its holder resumes.</summary>
 public sealed class TransferPausedException(string message)
-    : CommandException(CommandExitCode.Incomplete, ErrorCode.Unavailable, message);
+    : CommandException(ErrorCode.Unavailable, message);
 
 /// <summary>
 /// Applies the pause, and so the monthly cap, to the files of attached commits. A paused node still exchanges a few

@@ -46,11 +46,12 @@ public sealed class ConfigFileEdit : IDisposable
         string path, string sharedFile, Setting setting, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (path.Length == 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.Configuration, "there is no configuration file: name one with --config");
         if (FileOwner.CurrentUserId == 0 && SymlinkPathResolver.ListParents(path).Prepend(path)
             .Any(at => FileMetadata.Read(at) is { Kind: FileKind.Link } && FileOwner.GetUserId(at) != 0))
-            throw CommandException.NotWritable(
+            throw new CommandException(
+                ErrorCode.NotWritable,
                 $"{path} leads through another user's symbolic link: run the command as that user");
         var edit = new ConfigFileEdit(path, setting);
         try
@@ -82,7 +83,7 @@ public sealed class ConfigFileEdit : IDisposable
     private void Draft(string sharedFile, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (FileAccessCheck.IsWriteDenied(_path) || FileAccessCheck.IsWriteDenied(Path.GetDirectoryName(_path)!))
-            throw CommandException.NotWritable($"this user may not change {_path}: " + (ContainerEnvironment.IsCurrent
+            throw new CommandException(ErrorCode.NotWritable, $"this user may not change {_path}: " + (ContainerEnvironment.IsCurrent
                 ? "edit it on the host" : "run the same command with sudo"));
         var file = ConfigFile.Read(_path, isRequired: false);
         Reject(file.Errors.Select(error => $"{error}"));
@@ -110,7 +111,7 @@ public sealed class ConfigFileEdit : IDisposable
     private static void Reject(IEnumerable<string> problems)
     {
         if (problems.FirstOrDefault() is { } problem)
-            throw CommandException.Usage(ErrorCode.Configuration, $"nothing was changed: {problem}");
+            throw new CommandException(ErrorCode.Configuration, $"nothing was changed: {problem}");
     }
 
     private void Write(string text, Func<UnixFileMode, UnixFileMode> changeMode)
@@ -131,13 +132,14 @@ public sealed class ConfigFileEdit : IDisposable
                 var closed = acl.ConvertAll(entry => entry.Tag == PosixAcl.Other ? entry with { Rights = 0 } : entry);
                 if (LinuxFileSyscalls.ChangeOwner(file, user, group) != 0
                     || (acl.Count > 0 && !PosixAcl.TryWriteEntries(LinuxFileSyscalls.GetProcPath(file), closed)))
-                    throw CommandException.NotWritable($"the owner of {_path} cannot be kept: use sudo");
+                    throw new CommandException(ErrorCode.NotWritable, $"the owner of {_path} cannot be kept: use sudo");
                 SecretFiles.TrySetMode(LinuxFileSyscalls.GetProcPath(file), changeMode(mode));
             });
         }
         catch (IOException e)
         {
-            throw CommandException.NotWritable(
+            throw new CommandException(
+                ErrorCode.NotWritable,
                 $"{_path} cannot be replaced ({e.Message}): check the free space, and if the file is mounted into a " +
                 "container, mount its folder instead");
         }

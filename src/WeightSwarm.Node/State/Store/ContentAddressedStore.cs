@@ -82,7 +82,7 @@ public sealed class ContentAddressedStore
         var (total, free) = Posix.GetSpace(folder);
         if (free - bytes < Math.Min(1L << 30, total / 50))
             throw new CommandException(
-                CommandExitCode.NoSpace, ErrorCode.NoSpace,
+                ErrorCode.NoSpace,
                 $"the disk of '{folder}' has only {ByteSize.Format(free)} free for {purpose}; free some space");
     }
 

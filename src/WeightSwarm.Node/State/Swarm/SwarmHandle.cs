@@ -77,7 +77,7 @@ public sealed class SwarmHandle(DaemonOptions? options = null)
 
     /// <summary>Creates the error for a command that needs a network.</summary>
     public static CommandException NoNetwork() => new(
-        CommandExitCode.Refused, ErrorCode.NoNetwork,
+        ErrorCode.NoNetwork,
         "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
         "`weightswarm network join INVITE`");
 

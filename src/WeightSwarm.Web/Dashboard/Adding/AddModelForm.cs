@@ -38,7 +38,7 @@ internal static class AddModelForm
         if ((model.Contains("://", StringComparison.Ordinal) && !_publicPages.Append(hub.AbsoluteUri)
                 .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase)))
             || !HuggingFaceReferenceDetector.IsModelReference(model))
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadName,
                 $"'{UrlPasswordRedactor.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste " +
                 "the address of its page. Folders, torrents and other servers can be added only with " +

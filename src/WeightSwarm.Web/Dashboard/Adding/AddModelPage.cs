@@ -73,7 +73,7 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
             return DashboardActionResult.Show(page with
             {
                 Problem = new CommandException(
-                    CommandExitCode.Failure, ErrorCode.Changed,
+                    ExitCode.Failure, ErrorCode.Changed,
                     "nothing was added, because the model has changed since you looked it up, or the network has "
                         + "changed between public and private: check again"),
             });
@@ -108,7 +108,6 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
             await downloads.CancelAsync(new CancelJobRequest { Job = form["job"] });
             return DashboardActionResult.Redirect(Path);
         }
-        throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchJob, $"the download of {form["model"]} has already ended");
+        throw new CommandException(ErrorCode.NoSuchJob, $"the download of {form["model"]} has already ended");
     }
 }

@@ -44,7 +44,7 @@ internal sealed class AddRemedyPage(
         var hub = form[RemedyMarkup.ValueField].TrimEnd('/');
         if (hub.Length > 0 && hub != lookup.Hub.AbsoluteUri.TrimEnd('/'))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.BadName,
+                ExitCode.Refused, ErrorCode.BadName,
                 $"this model is on another server, and the dashboard downloads only from {lookup.Hub.Authority}: " +
                 $"run `{action?.Command ?? "weightswarm add"}` on the node");
         var fields = new Dictionary<string, StringValues>
@@ -82,8 +82,7 @@ internal sealed class AddRemedyPage(
         var (magnet, view) = (form[Subject], await swarm.GetViewAsync(cancellation));
         var entry = view?.Models.Select(model => model.Entry)
             .FirstOrDefault(one => magnet == $"{LostModelRemedy.MagnetPrefix}{one.ModelId}")
-            ?? throw new CommandException(
-                CommandExitCode.NotFound, ErrorCode.NoSuchModel, "that model is not in the catalogue");
+            ?? throw new CommandException(ErrorCode.NoSuchModel, "that model is not in the catalogue");
         using var timeout = new CancellationTokenSource(_timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
@@ -94,8 +93,7 @@ internal sealed class AddRemedyPage(
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.Timeout,
-                $"nobody who shares {entry.Model} has answered: try again later");
+                ErrorCode.Timeout, $"nobody who shares {entry.Model} has answered: try again later");
         }
     }
 }

@@ -105,7 +105,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         var rules = (await handler.ListAsync(new FollowRulesRequest(), cancellation)).Rules;
         if (rules.Any(rule => !rule.Once && rule.Source == form["source"]))
             return await FollowAsync(form, isSaved: true, cancellation);
-        throw new CommandException(CommandExitCode.NotFound, ErrorCode.Changed, "that rule has been removed");
+        throw new CommandException(ExitCode.NotFound, ErrorCode.Changed, "that rule has been removed");
     }
 
     /// <summary>Shows a preview, unless the form confirms one that was made in this network.</summary>
@@ -146,17 +146,16 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.Timeout, $"still {progress}: press Preview again to continue");
+            throw new CommandException(ErrorCode.Timeout, $"still {progress}: press Preview again to continue");
         }
     }
 
     private FollowRequest ToRequest(FormValues form, bool isSaved, bool isPreview)
     {
         ulong ReadSize(string name) => ByteSize.TryParseUnsigned(form[name], out var bytes) ? bytes
-            : throw CommandException.Usage(ErrorCode.BadSize, $"'{form[name]}' is not a size: write one such as 500GB");
+            : throw new CommandException(ErrorCode.BadSize, $"'{form[name]}' is not a size: write one such as 500GB");
         uint ReadCount(string name) => uint.TryParse(form[name], CultureInfo.InvariantCulture, out var count) ? count
-            : throw CommandException.Usage(
+            : throw new CommandException(
                 ErrorCode.BadNumber, $"'{form[name]}' is not a whole number: write one such as 3");
 
         var options = new FollowOptions { Licences = { form["licence"] }, Exclude = { form["exclude"] } };

@@ -42,14 +42,14 @@ internal sealed class RepositoryLookup(
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             throw new CommandException(
-                CommandExitCode.Incomplete, ErrorCode.Timeout,
+                ErrorCode.Timeout,
                 $"{Hub.Host} is not responding, or its rate limit was reached: try again in a few minutes");
         }
         catch (CommandException e) when (e.Code == ErrorCode.Gated)
         {
             // The message ends with "and add it again".
             throw new CommandException(
-                e.Exit, e.Code, $"{e.Message} with {command}. The dashboard does not handle access tokens");
+                e, $"{e.Message} with {command}. The dashboard does not handle access tokens");
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class RepositoryLookup(
     {
         var (model, ticked, request) = selection;
         ticked.UnionWith(model.Files.Where((_, index) => positions.Contains($"{index}")).Select(file => file.Path));
-        if (ticked.Count == 0) throw CommandException.Usage(ErrorCode.Empty, "no file is selected: tick at least one");
+        if (ticked.Count == 0) throw new CommandException(ErrorCode.Empty, "no file is selected: tick at least one");
         (request.FromHub.Model, request.Revision) = (choice.Model, Uri.EscapeDataString(choice.Revision));
         request.FromHub.Files.Clear();
         if (ticked.Count < model.Files.Length) request.FromHub.Files.Add(ticked.Select(path => $"/{path}"));

@@ -94,7 +94,7 @@ internal sealed class DonatePage(
             return DashboardActionResult.Show(DonationReviewPage.RenderTakeOver(path, form["size"]) with
             {
                 Problem = new CommandException(
-                    e.Exit, e.Code, "this folder was donated before, and may hold the last copy of a model"),
+                    e, "this folder was donated before, and may hold the last copy of a model"),
             });
         }
     }
@@ -139,8 +139,7 @@ internal sealed class DonatePage(
         var path = form.GetExact("path");
         return IsAway(path) ? ChangeAsync(form, new DonateRequest { Path = path }, cancellation)
             : throw new CommandException(
-                CommandExitCode.Failure, ErrorCode.NotConfirmed,
-                "nothing was changed, because that disk is back or has already been forgotten");
+                ErrorCode.NotConfirmed, "nothing was changed, because that disk is back or has already been forgotten");
     }
 
     private bool IsAway(string path) =>
@@ -149,7 +148,7 @@ internal sealed class DonatePage(
     private static DonateRequest ReadRequest(FormValues form)
     {
         if (DonationSize.Parse(form["size"], out _) is not { Bytes: > 0 } size)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadSize, $"'{form["size"]}' is not a valid size: use a value such as 500 GB, 1.5 TB or 50%");
         var path = form.IsFromLocalScript ? form["path"] : form.GetExact("path");
         return new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = path };
@@ -164,7 +163,7 @@ internal sealed class DonatePage(
     {
         if (!form.IsFromLocalScript && !await IsOfferedAsync(request.Path, cancellation))
             throw new CommandException(
-                CommandExitCode.Refused, ErrorCode.NotPermitted,
+                ErrorCode.NotPermitted,
                 $"'{request.Path}' is not one of the folders that the dashboard may donate: choose a listed one, or " +
                 "run `weightswarm donate SIZE FOLDER` on the node");
         var reply = await donations.DonateAsync(request, cancellation);

@@ -61,8 +61,7 @@ internal sealed class HandoverActions(
             return DashboardActionResult.Show(RenderReview(handover, effects) with
             {
                 Problem = new CommandException(
-                    CommandExitCode.Failure, ErrorCode.NotConfirmed,
-                    "nothing was deleted, because that could lose a last copy"),
+                    ErrorCode.NotConfirmed, "nothing was deleted, because that could lose a last copy"),
             });
 
         if (handover == Handover.Drain)
@@ -113,5 +112,5 @@ internal sealed class HandoverActions(
     private static string FormatId(Hash256 model) => model.ToString()[..16];
 
     private static CommandException CreateEndedError() => new(
-        CommandExitCode.NotFound, ErrorCode.NoSuchDonation, "that handover is no longer running; nothing was changed");
+        ErrorCode.NoSuchDonation, "that handover is no longer running; nothing was changed");
 }

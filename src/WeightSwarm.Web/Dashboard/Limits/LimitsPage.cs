@@ -147,7 +147,7 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
         if (form["up"].Length > 0) request.Up = Parse(SettingValueType.Rate, form["up"]);
         if (form["down"].Length > 0) request.Down = Parse(SettingValueType.Rate, form["down"]);
         if (!request.HasUp && !request.HasDown)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.NoRate, "a schedule rule needs an upload rate, a download rate or both");
         await limits.SetLimitsAsync(request, cancellation);
         return _done;
@@ -165,7 +165,7 @@ internal sealed partial class LimitsPage(BandwidthLimitHandler limits, Clock clo
     private static ulong Parse(SettingValueType type, string text) =>
         text.Length == 0 || text.Equals(Unlimited, StringComparison.OrdinalIgnoreCase) ? 0
         : Convert.ToUInt64(
-            type.Read(text) ?? throw CommandException.Usage(ErrorCode.BadLimit, type.FormatError(text)),
+            type.Read(text) ?? throw new CommandException(ErrorCode.BadLimit, type.FormatError(text)),
             CultureInfo.InvariantCulture);
 
     [LoggerMessage(2972, LogLevel.Warning, "A script has submitted a limit: {Warning}")]

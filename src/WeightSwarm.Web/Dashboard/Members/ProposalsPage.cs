@@ -128,7 +128,7 @@ internal sealed class ProposalsPage(
     private async Task<DashboardActionResult> AcceptAsync(FormValues form, CancellationToken cancellation)
     {
         if (!(uint.TryParse(form["copies"], out var copies) && copies is >= 1 and <= 64) && form["copies"].Length > 0)
-            throw CommandException.Usage(
+            throw new CommandException(
                 ErrorCode.BadCopies, $"'{form["copies"]}' is not a number of copies from 1 to 64");
         await proposals.AcceptAsync(new() { Model = form["model"], Copies = copies }, form["digest"], cancellation);
         return DashboardActionResult.Redirect($"/models/{Uri.EscapeDataString(form["model"])}");

@@ -48,9 +48,7 @@ internal sealed class ModelDownloadEndpoint(
         try
         {
             if (!isOwner)
-                throw new CommandException(
-                    CommandExitCode.Refused, ErrorCode.NotLetIn,
-                    "you must sign in to download: run `weightswarm open`");
+                throw new CommandException(ErrorCode.NotLetIn, "you must sign in to download: run `weightswarm open`");
             DashboardPageSender.SetSecurityHeaders(context.Response);
             context.Response.Headers.CacheControl = "no-store";
             var model = $"{context.Request.RouteValues["model"]}";
@@ -64,7 +62,7 @@ internal sealed class ModelDownloadEndpoint(
             {
                 context.Response.Clear();
                 // The message may quote a file name, which whoever added the model chose.
-                if (isOwner) error = new CommandException(error.Exit, error.Code, PlainText.Sanitise(error.Message));
+                if (isOwner) error = new CommandException(error, PlainText.Sanitise(error.Message));
                 await DashboardPageSender.SendAsync(context, DashboardPage.FromError(error, isOwner));
             }
         }
@@ -73,8 +71,8 @@ internal sealed class ModelDownloadEndpoint(
     private static CommandException? ToExpectedError(Exception e) => e switch
     {
         ModelEndpointException { IsMismatch: true } =>
-            new(CommandExitCode.VerificationFailed, ErrorCode.VerificationFailed, e.Message),
-        ModelEndpointException => new(CommandExitCode.Incomplete, ErrorCode.Unavailable, e.Message),
+            new(ErrorCode.VerificationFailed, e.Message),
+        ModelEndpointException => new(ErrorCode.Unavailable, e.Message),
         _ => ControlService.ToExpectedError(e),
     };
 
@@ -83,7 +81,7 @@ internal sealed class ModelDownloadEndpoint(
         var (name, commit) = await FindAsync(lookup, model, cancellation);
         var holders = await swarm.GetHoldersAsync(commit.ModelId, cancellation);
         var (content, problem) = await metadata.GetAsync(commit, holders, cancellation);
-        return content is null ? throw new CommandException(CommandExitCode.Incomplete, ErrorCode.NoMetainfo, problem)
+        return content is null ? throw new CommandException(ErrorCode.NoMetainfo, problem)
             : [.. (await library.GetFilesAsync(content, holders, cancellation))
                 .Where(file => name.Files.IsEmpty || name.Files.Any(glob => glob.Matches(file.File.Path)))];
     }
@@ -92,8 +90,7 @@ internal sealed class ModelDownloadEndpoint(
     {
         var path = context.Request.Query["path"].ToString();
         var file = all.Find(file => file.File.Path == path) ?? throw new CommandException(
-            CommandExitCode.NotFound, ErrorCode.NoSuchFile,
-            $"this model has no file '{path}': its page lists the files");
+            ErrorCode.NoSuchFile, $"this model has no file '{path}': its page lists the files");
         SetFileName(context.Response, path.Split('/')[^1]);
         return files.SendAsync(context, file);
     }

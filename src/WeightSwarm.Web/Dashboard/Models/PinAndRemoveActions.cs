@@ -68,8 +68,7 @@ internal sealed class PinAndRemoveActions(
             if (accepted.Contains(id) || (ids.Count == 1 && accepted is ["yes"])) return null;
             var preview = await PreviewAsync(id, now, cancellation);
             return !StopSharingMessages.MayLoseData(preview) ? null : new CommandException(
-                CommandExitCode.Failure, ErrorCode.NotConfirmed,
-                $"nothing was deleted of {preview.Name}, because this may be the last copy");
+                ErrorCode.NotConfirmed, $"nothing was deleted of {preview.Name}, because this may be the last copy");
         }
     }
 
@@ -100,8 +99,8 @@ internal sealed class PinAndRemoveActions(
     private static List<string> GetIds(FormValues form)
     {
         var ids = form.GetAll("model");
-        if (ids.Count == 0) throw CommandException.Usage(ErrorCode.BadModel, "no model is selected: tick at least one");
+        if (ids.Count == 0) throw new CommandException(ErrorCode.BadModel, "no model is selected: tick at least one");
         return ids.Find(id => !Hash256.TryParseHex(id, out _)) is not { } bad ? ids
-            : throw CommandException.Usage(ErrorCode.BadModel, $"'{bad}' is not a model's info-hash: reload the page");
+            : throw new CommandException(ErrorCode.BadModel, $"'{bad}' is not a model's info-hash: reload the page");
     }
 }

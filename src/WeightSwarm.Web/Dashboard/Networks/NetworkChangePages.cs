@@ -57,7 +57,7 @@ internal static class NetworkChangePages
             Html.Of($"{fields}{DashboardActionControls.Hidden(ConsentField, GetDigest(preview))}"));
         if (!form.Has(ConsentField)) return page;
         var outdated = new CommandException(
-            CommandExitCode.Failure, ErrorCode.NotConfirmed,
+            ErrorCode.NotConfirmed,
             "this node has not left, because its network or the copies have changed: read the effects again");
         return page with { Problem = outdated };
     }

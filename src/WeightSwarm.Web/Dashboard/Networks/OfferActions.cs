@@ -48,7 +48,7 @@ internal sealed class OfferActions(OfferHandler offers) : IHttpRouteProvider
             .FirstOrDefault(model => model.Restriction.Length > 0 && subjects.Contains(model.InfoHashV2));
         if (restricted is not null && !form.Has("publish"))
             throw new CommandException(
-                CommandExitCode.Failure, ErrorCode.NotConfirmed,
+                ErrorCode.NotConfirmed,
                 $"nothing was offered, because {restricted.Name} was {restricted.Restriction}: confirm that on the " +
                 "Network page");
         var reply = await offers.OfferAsync(new OfferSelection { Models = { subjects } }, cancellation);

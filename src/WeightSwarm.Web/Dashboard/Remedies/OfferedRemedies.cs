@@ -24,5 +24,5 @@ internal sealed class OfferedRemedies(DiagnosticCollector diagnostics)
     public async Task<RemedyAction> RequireAsync(
         RemedyActionKind kind, FormValues form, CancellationToken cancellation) =>
         await FindAsync(kind, form, cancellation) ?? throw new CommandException(
-            CommandExitCode.Failure, ErrorCode.Changed, "nothing was done, because that problem has changed or gone");
+            ExitCode.Failure, ErrorCode.Changed, "nothing was done, because that problem has changed or gone");
 }

@@ -28,7 +28,6 @@ internal sealed class RemedyActions(OfferedRemedies offered, SettingsReloader co
     {
         await offered.RequireAsync(RemedyActionKind.ReloadSettings, form, cancellation);
         if (await config.ReloadAsync(cancellation)) return DashboardActionResult.Overview;
-        throw new CommandException(
-            CommandExitCode.Failure, ErrorCode.Failure, "the configuration still has errors, which the overview shows");
+        throw new CommandException(ErrorCode.Failure, "the configuration still has errors, which the overview shows");
     }
 }

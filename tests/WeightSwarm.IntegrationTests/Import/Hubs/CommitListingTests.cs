@@ -1,5 +1,5 @@
-using WeightSwarm.Cli;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;

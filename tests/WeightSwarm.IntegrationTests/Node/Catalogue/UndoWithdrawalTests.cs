@@ -29,9 +29,9 @@ public sealed class UndoWithdrawalTests
         await founder.AskAsync("withdraw", Model);
         var problem = await swarm.WaitForProblemAsync(curator, Problem, "attention");
         Assert.Null(await founder.FindProblemAsync(Problem));
-        (await curator.RunAsync("network", "offer", Model)).Failed((int)CommandExitCode.Refused, "withdrawn");
+        (await curator.RunAsync("network", "offer", Model)).Failed((int)ExitCode.Refused, "withdrawn");
         (await curator.RunAsync("network", "offer", "--withdrawn-since", "1d"))
-            .Failed((int)CommandExitCode.Refused, "no-founder");
+            .Failed((int)ExitCode.Refused, "no-founder");
         await founder.AskAsync("network", "offer", "--all");
         Assert.Equal([$"{Model} withdrawn"], await founder.ListAsync("state"));
 

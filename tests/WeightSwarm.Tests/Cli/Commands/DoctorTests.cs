@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Grpc.Core;
-using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
@@ -113,7 +112,7 @@ public sealed class DoctorTests
         machine.Results["journalctl"] = new ExternalProgramResult(0, "weightswarm: port 6890 is taken");
         var check = new SystemdServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
         var diagnostic =
-            await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable, ""));
+            await check.DiagnoseUnreachableAsync(new(ErrorCode.DaemonUnreachable, ""));
         Assert.StartsWith(text, diagnostic.Text);
         Assert.StartsWith("sudo systemctl restart", diagnostic.Command);
         Assert.Equal("not-enabled", Assert.Single(await check.CheckEnabledAsync()).Kind.Name);
@@ -132,7 +131,7 @@ public sealed class DoctorTests
         machine.Results["journalctl _SYSTEMD_UNIT="] = new ExternalProgramResult(0, "weightswarm: the disk is full");
         var check = new SystemdServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
         var diagnostic =
-            await check.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable, ""));
+            await check.DiagnoseUnreachableAsync(new(ErrorCode.DaemonUnreachable, ""));
         Assert.StartsWith(text, diagnostic.Text);
     }
 

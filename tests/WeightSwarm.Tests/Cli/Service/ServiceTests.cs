@@ -1,4 +1,3 @@
-using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Platform.Runtime;
 
@@ -85,7 +84,7 @@ public class ServiceTests
             "sudo runuser -u weightswarm -- /usr/local/bin/weightswarm --state /var/lib/weightswarm daemon";
         using var machine = new FakeMachine(hasSystemd: false);
         var check = new SystemdServiceCheck(machine.Machine, SystemdServiceUnit.StateFolder, CancellationToken.None);
-        var error = new CliException(ExitCode.DaemonUnreachable, ErrorCode.DaemonUnreachable, "");
+        var error = new CommandException(ErrorCode.DaemonUnreachable, "");
         Assert.Equal(
             $"sudo weightswarm service install && {start}", (await check.DiagnoseUnreachableAsync(error)).Command);
 

@@ -2,6 +2,7 @@ using WeightSwarm.Cli;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Cli.Setup;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Cli.Setup;
 
@@ -36,7 +37,7 @@ public sealed class GroupMembershipStepTests
         using var machine = new FakeMachine(isRoot: isRoot);
         using var terminal = new RecordingTerminal();
         machine.Results["id "] = new ExternalProgramResult(lookupCode, "anna");
-        var error = await Assert.ThrowsAsync<CliException>(
+        var error = await Assert.ThrowsAsync<CommandException>(
             () => CreateStep(terminal, machine, yes: false).ValidateAsync("anna"));
         Assert.Equal(code, error.CodeName);
     }

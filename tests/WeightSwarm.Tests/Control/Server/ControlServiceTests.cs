@@ -78,7 +78,7 @@ public sealed class ControlServiceTests : IDisposable
     [InlineData("Transfer")]
     public async Task OnlyExpectedFailures_ReachTheClient(string name)
     {
-        Exception failure = CommandException.Usage(ErrorCode.BadName, "no such name");
+        Exception failure = new CommandException(ErrorCode.BadName, "no such name");
         Replace("Ping", (CancellationToken _) => Task.FromException<PingReply>(failure));
         Replace("Verify", (VerifyRequest _, IServerStreamWriter<VerifyEvent> _, CancellationToken _) =>
             Task.FromException(failure));
@@ -91,7 +91,7 @@ public sealed class ControlServiceTests : IDisposable
 
         var error = await Assert.ThrowsAsync<RpcException>(() => call(null));
         Assert.Equal((StatusCode.InvalidArgument, "no such name"), (error.StatusCode, error.Status.Detail));
-        Assert.Equal($"{(int)CommandExitCode.Usage}", error.Trailers.GetValue("weightswarm-exit"));
+        Assert.Equal($"{(int)ExitCode.Usage}", error.Trailers.GetValue("weightswarm-exit"));
         Assert.Equal("bad-name", error.Trailers.GetValue("weightswarm-code"));
 
         // gRPC hides the message of any exception but its own.

@@ -193,7 +193,7 @@ public sealed class RestoreVerifyAndPublishTests : IDisposable
     private void AssertCollision(string expected)
     {
         var error = FailToPublish(Target);
-        Assert.Equal((CommandExitCode.Refused, "exists"), (error.Exit, error.Code.ToName()));
+        Assert.Equal((ExitCode.Refused, "exists"), (error.ExitCode, error.Code.ToName()));
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         AssertStagingIntact();
     }

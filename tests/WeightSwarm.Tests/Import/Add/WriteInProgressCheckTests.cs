@@ -29,7 +29,7 @@ public sealed class WriteInProgressCheckTests : IDisposable
             WriteInProgressCheck.CheckWriters(scan);
         using var writer = File.Open(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
         var error = Assert.Throws<CommandException>(() => WriteInProgressCheck.CheckWriters(scan));
-        Assert.Equal(CommandExitCode.VerificationFailed, error.Exit);
+        Assert.Equal(ExitCode.VerificationFailed, error.ExitCode);
         Assert.Contains($"'{path}' is being written", error.Message, StringComparison.Ordinal);
     }
 

@@ -116,7 +116,7 @@ internal sealed class ScriptedHolders(NameQuery query)
 
     public Task ReserveAsync(ImmutableArray<ManifestFile> files, CancellationToken cancellation) =>
         files.Sum(file => file.Bytes) < 1_000_000 ? Task.CompletedTask
-            : Task.FromException(new CommandException(CommandExitCode.NoSpace, ErrorCode.NoSpace, "full"));
+            : Task.FromException(new CommandException(ErrorCode.NoSpace, "full"));
 
     public Task KeepAsync(ManifestFile file, string root, CancellationToken cancellation)
     {
@@ -137,7 +137,7 @@ internal sealed class ScriptedHolders(NameQuery query)
         File.WriteAllBytes(Path.Combine(root, path), bytes);
     }
 
-    private static CommandException CreateError(ErrorCode code) => new(CommandExitCode.Failure, code, $"{code}");
+    private static CommandException CreateError(ErrorCode code) => new(ExitCode.Failure, code, $"{code}");
 
     private ScriptedHolder Find(FoundCopy copy) => _holders.Single(holder => holder.Copy.Holder.Equals(copy.Holder));
 }

@@ -118,7 +118,7 @@ internal sealed class GeneratedLab : IRepositoryLister
 
     public void CheckReachable()
     {
-        if (!IsReachable) throw new CommandException(CommandExitCode.Incomplete, ErrorCode.HubUnreachable, "outage");
+        if (!IsReachable) throw new CommandException(ErrorCode.HubUnreachable, "outage");
     }
 
     private static ListedRepository Describe(LabRepository one) =>

@@ -106,7 +106,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
             return true;
         if (_downloads.Find(one => one.Job.EndedMs == 0 && !Plan.Wants(one.Job.Model)) is { } unwanted)
         {
-            End(unwanted, new(CommandExitCode.Refused, ErrorCode.Unwanted, "unwanted"));
+            End(unwanted, new(ErrorCode.Unwanted, "unwanted"));
             return true;
         }
         var next = Plan.ListNext(isNew: true, mayDownload: true)
@@ -117,7 +117,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
         {
             lab.CheckReachable();
             var found = lab.Find(next.Repository.Name)
-                ?? throw new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchModel, "not public");
+                ?? throw new CommandException(ErrorCode.NoSuchModel, "not public");
             if (next.Code == FollowCode.Unchecked) await InspectAsync(next.Repository, found, context);
             else await StartAsync(next.Repository, found, context);
         }
@@ -131,7 +131,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
     private async Task InspectAsync(FollowedRepository repository, LabRepository found, FollowContext context)
     {
         var commit = found.Heads.Select(head => head.Commit).FirstOrDefault(one => one.Id == repository.Listed.Commit)
-            ?? throw new CommandException(CommandExitCode.NotFound, ErrorCode.NoSuchRevision, "no such commit");
+            ?? throw new CommandException(ErrorCode.NoSuchRevision, "no such commit");
         var reader = new CommitReader(found, commit, Published);
         _follower.Update(
             repository, await CommitInspector.InspectAsync(reader, repository, context, CancellationToken.None));
@@ -142,7 +142,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
         if ((found.Name, found.Head.Id) != (repository.Name, repository.Listed.Commit))
         {
             await CheckAsync();
-            throw new CommandException(CommandExitCode.Incomplete, ErrorCode.Changed, "changed");
+            throw new CommandException(ExitCode.Incomplete, ErrorCode.Changed, "changed");
         }
         if (repository.Head?.SameAs is { } same)
         {
@@ -194,9 +194,9 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
         var isServed = isReachable && download.Commit.Id != download.Repository.BrokenCommit;
         download.FailingMs = isServed ? 0 : download.FailingMs + elapsedMs;
         if (isServed) download.DoneBytes += elapsedMs * BytesPerMs;
-        if (!download.Repository.IsPublic) End(download, new(CommandExitCode.NotFound, ErrorCode.Gone, "gone"));
+        if (!download.Repository.IsPublic) End(download, new(ErrorCode.Gone, "gone"));
         else if (download.FailingMs > 2 * _checkMs)
-            End(download, new(CommandExitCode.Incomplete, ErrorCode.HubUnreachable, "keeps failing"));
+            End(download, new(ErrorCode.HubUnreachable, "keeps failing"));
         else if (download.DoneBytes >= download.Job.Bytes) Publish(download);
     }
 

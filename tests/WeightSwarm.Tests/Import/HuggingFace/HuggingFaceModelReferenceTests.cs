@@ -72,7 +72,7 @@ public class HuggingFaceModelReferenceTests
     {
         var error = Assert.Throws<CommandException>(
             () => HuggingFaceModelReference.Parse("org/m", hub, "", _loopback, OwnPort));
-        Assert.Equal((CommandExitCode.Refused, "stays-on-loopback"), (error.Exit, error.Code.ToName()));
+        Assert.Equal((ExitCode.Refused, "stays-on-loopback"), (error.ExitCode, error.Code.ToName()));
         const string local = "http://127.0.0.1:81";
         Assert.Equal(local, HuggingFaceModelReference.Parse("org/m", local, "", _loopback, OwnPort).Hub.ToString());
     }

@@ -23,7 +23,7 @@ public sealed class NodeIdPrefixResolverTests
     public void Find_AmbiguousPrefix_ListsDistinguishableCandidates()
     {
         var error = Assert.Throws<CommandException>(() => Find(_one.ToString()[..10]));
-        Assert.Equal((CommandExitCode.Usage, "ambiguous"), (error.Exit, error.Code.ToName()));
+        Assert.Equal((ExitCode.Usage, "ambiguous"), (error.ExitCode, error.Code.ToName()));
         var candidates = error.Message.Split(" ambiguous and matches ")[1].Split(';')[0].Split(", ");
         Assert.Equal(new[] { _one, _similar }.Order(), candidates.Select(Find).Order());
     }
@@ -34,7 +34,7 @@ public sealed class NodeIdPrefixResolverTests
     public void Find_NearMatch_SuggestsNode(int start, int length, string added)
     {
         var error = Assert.Throws<CommandException>(() => Find(_other.ToString()[start..length] + added));
-        Assert.Equal((CommandExitCode.NotFound, "no-such-node"), (error.Exit, error.Code.ToName()));
+        Assert.Equal((ExitCode.NotFound, "no-such-node"), (error.ExitCode, error.Code.ToName()));
         Assert.Contains($"did you mean {_other.ShortId}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
     }
 

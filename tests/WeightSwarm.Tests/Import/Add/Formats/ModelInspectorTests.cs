@@ -50,7 +50,7 @@ public sealed class ModelInspectorTests : IDisposable
         var complete = WeightBytes.SmallSafetensors();
         WriteFile("d/model.safetensors", complete[..^1]);
         var error = Assert.Throws<CommandException>(() => WeightFileValidator.Run(Scan(), force: false));
-        Assert.Equal((CommandExitCode.VerificationFailed, "broken-weights"), (error.Exit, error.Code.ToName()));
+        Assert.Equal((ExitCode.VerificationFailed, "broken-weights"), (error.ExitCode, error.Code.ToName()));
         Assert.Contains(
             $"'d/model.safetensors', offset {complete.Length - 1}: the file is truncated", error.Message,
             StringComparison.Ordinal);

@@ -186,7 +186,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
     {
         var error = await Assert.ThrowsAsync<CommandException>(
             () => new ModelHasher(1).HashAsync(scan, "n", progress, K));
-        Assert.Equal((CommandExitCode.VerificationFailed, "changed"), (error.Exit, error.Code.ToName()));
+        Assert.Equal((ExitCode.VerificationFailed, "changed"), (error.ExitCode, error.Code.ToName()));
         Assert.Contains($"'{path}' changed", error.Message, StringComparison.Ordinal);
     }
 
