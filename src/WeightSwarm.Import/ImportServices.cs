@@ -6,7 +6,7 @@ using WeightSwarm.Import.Diagnostics;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.History;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.OriginChecks;
 using WeightSwarm.Import.Upgrades;
 using WeightSwarm.Node.Lifecycle.Networks;
@@ -55,10 +55,10 @@ public static class ImportServices
             .AddSingleton<HistoryWalker>()
             .AddSingleton<ChosenHubs>()
             .AddSingleton<MirroredCommits>()
-            .AddSingleton<HuggingFaceClientFactory>()
+            .AddSingleton<HubClientFactory>()
             .AddSingleton<LocalHubFiles>()
-            .AddSingleton<HuggingFaceAddPlanner>()
-            .AddSingleton<HuggingFaceAdder>()
+            .AddSingleton<HubAddPlanner>()
+            .AddSingleton<HubAdder>()
             .AddSingleton<TorrentAddPlanner>()
             .AddSingleton<FollowStore>()
             .AddSingleton<FollowPlanner>()
@@ -69,7 +69,7 @@ public static class ImportServices
             .AddSingleton<LostModelTracker>()
             .AddSingleton<FollowDownloads>()
             .AddSingleton<FollowService>()
-            .AddSingleton<IDownloadSource, HuggingFaceDownloader>()
+            .AddSingleton<IDownloadSource, HubDownloader>()
             .AddSingleton<IDownloadSource, TorrentDownloader>()
             .AddSingleton<IDownloadSource, CataloguedModelDownloader>()
             .AddSingleton<IDownloadSource, FoundCommitDownloader>()
@@ -89,7 +89,7 @@ public static class ImportServices
             .AddSingleton<IDiagnosticSource, FollowDiagnostics>()
             .AddSingleton<IDiagnosticSource, MissingDependencyDiagnostics>()
             .AddSingleton<OriginProbe>()
-            .AddSingleton<HuggingFaceOriginProbe>()
+            .AddSingleton<HubOriginProbe>()
             .AddSingleton<DownloadUrlChecker>()
             .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)
             .AddHosted<DownloadCleaner>(StartupOrder.Jobs)

@@ -9,7 +9,7 @@ using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
@@ -20,7 +20,7 @@ namespace WeightSwarm.Control.Adding;
 
 /// <summary>Handles <c>add</c> and its preview, for a folder, a hub, a torrent or a search by name.</summary>
 public sealed class AddHandler(
-    ModelAdder adder, AddModelPlanner planner, HuggingFaceAdder huggingFace, TorrentAddPlanner torrents,
+    ModelAdder adder, AddModelPlanner planner, HubAdder huggingFace, TorrentAddPlanner torrents,
     FollowSiteReader sites, DownloadJobManager jobs, AddReplyWriter replies, CatalogueService catalogue,
     DonationLedger ledger, FollowStore rules, AnywhereAdder anywhere, PublicOriginAdder origins) : IControlHandler
 {
@@ -208,15 +208,15 @@ public sealed class AddHandler(
     }
 
     // The problem that a rule reports tells the curator to accept a new owner with a plain `add`.
-    private HuggingFaceAddRequest MapHubRequest(AddRequest request) =>
+    private HubAddRequest MapHubRequest(AddRequest request) =>
         ToHubRequest(request) with { ReportedOwners = rules.ListNewOwners() };
 
     /// <summary>Converts a request that has a <c>FromHub</c> source.</summary>
-    public static HuggingFaceAddRequest ToHubRequest(AddRequest request)
+    public static HubAddRequest ToHubRequest(AddRequest request)
     {
         var source = request.FromHub;
         // A clone URL may contain a token. It is never used, and must not reach a stored job.
-        return new HuggingFaceAddRequest(UrlPasswordRedactor.Mask(source.Model), ToOptions(request))
+        return new HubAddRequest(UrlPasswordRedactor.Mask(source.Model), ToOptions(request))
         {
             Hub = source.Hub,
             Endpoint = source.Endpoint,

@@ -16,7 +16,7 @@ public static class AddModelPreviewMapper
     private const int MaxFiles = 100, MaxLeftOut = 1000;
 
     /// <summary>Describes a planned download from a hub.</summary>
-    public static PreviewInfo Map(HuggingFaceAddPlan plan) => new()
+    public static PreviewInfo Map(HubAddPlan plan) => new()
     {
         Path = plan.Choice.Hub.GetPageUrl($"{plan.Model.Name}/tree/{plan.Model.Commit}"),
         Name = plan.Name.ToString(),

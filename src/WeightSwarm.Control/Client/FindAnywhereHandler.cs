@@ -3,7 +3,7 @@ using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;
 

@@ -3,7 +3,7 @@ using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Export.Endpoint;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -49,7 +49,7 @@ public sealed class ModelLookup(
     }
 
     /// <summary>Finds the catalogued or local model that <c>unshare</c> names.</summary>
-    internal async Task<RemovalTarget> FindRemovableAsync(string text, CancellationToken cancellation)
+    internal async Task<DeletionTarget> FindRemovableAsync(string text, CancellationToken cancellation)
     {
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         return new(await RequireAsync(text, snapshot, ListAll(snapshot, store), cancellation), store.Entries.Get);
@@ -89,7 +89,7 @@ public sealed class ModelLookup(
     /// Finds the model that <c>withdraw</c> names. If no catalogued model matches, also searches those that only a
     /// curator has withdrawn: they are still seeded until the founder withdraws them too.
     /// </summary>
-    internal async Task<RemovalTarget> FindWithdrawableAsync(string text, CancellationToken cancellation)
+    internal async Task<DeletionTarget> FindWithdrawableAsync(string text, CancellationToken cancellation)
     {
         var entries = await ListCataloguedAsync(cancellation);
         if ((await contents.MatchAsync(text, new(entries.ListCommits()), cancellation)).Matches.IsEmpty)

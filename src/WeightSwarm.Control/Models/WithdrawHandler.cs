@@ -37,7 +37,7 @@ public sealed class WithdrawHandler(
         try
         {
             var name = await lookup.FindCataloguedAsync(model, cancellation);
-            await CheckAsync(new RemovalTarget(name, findLocal: _ => null), cancellation);
+            await CheckAsync(new DeletionTarget(name, findLocal: _ => null), cancellation);
             return true;
         }
         catch (Exception e) when (ControlService.ToExpectedError(e) is not null)
@@ -69,7 +69,7 @@ public sealed class WithdrawHandler(
         return refusal is null ? reply : throw refusal;
     }
 
-    private async Task<WithdrawReply> CheckAsync(RemovalTarget target, CancellationToken cancellation)
+    private async Task<WithdrawReply> CheckAsync(DeletionTarget target, CancellationToken cancellation)
     {
         if (target.AttachedCommit is { Entry.Active: true } commit)
         {
@@ -80,7 +80,7 @@ public sealed class WithdrawHandler(
         return Describe(target, entry, await catalogue.CheckWithdrawalAsync(entry, cancellation));
     }
 
-    private static WithdrawReply Describe(RemovalTarget target, CatalogueEntry entry, int others) => new()
+    private static WithdrawReply Describe(DeletionTarget target, CatalogueEntry entry, int others) => new()
     {
         Name = entry.Model,
         Revision = entry.Revision,

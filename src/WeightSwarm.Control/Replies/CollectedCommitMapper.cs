@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Control.Replies;

@@ -29,7 +29,7 @@ internal sealed class HubDownloadDescriber(ServedModelLibrary library, ChosenHub
         if (revision.Commit != real.Commit)
         {
             requested = await HubSnapshotReader.ReadAsync(library, revision, cancellation);
-            var weights = located.Files.Where(file => ReleaseFiles.IsWeights(file.Path, (long)file.Bytes))
+            var weights = located.Files.Where(file => WeightFiles.IsWeights(file.Path, (long)file.Bytes))
                 .Where(file => name.Files.IsEmpty || name.Files.Any(glob => glob.Matches(file.Path)));
             if (weights.Any(HubCacheLayoutBuilder.CreateMatcher(requested))) download.Snapshots.Add(requested);
             else if (revision.BaseCommit == real.Commit) requested = real;

@@ -223,7 +223,7 @@ internal sealed partial class DonationConfigApplier(
         if (marker is null || marker.Node != $"{key.Id}" || ledger.GetStatus(marker.Donation) is not null) return;
 
         var quota = marker.QuotaBytes > 0 ? marker.QuotaBytes : Measure(section);
-        if (!marker.IsRetiring)
+        if (!marker.IsHandingOver)
             await donations.DonateAsync(new DonateRequest { Bytes = (ulong)quota, Path = path }, stopping);
         RecordAsApplied(marker.Donation, quota);
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;
 
@@ -35,7 +35,7 @@ public sealed class InferenceTaskMetadataReader(VerifiedFileStreamer streamer, C
         var bytes = await ReadStartAsync(revision, "config.json", 1 << 20, mayFetch, context);
         try
         {
-            using var json = HuggingFaceJsonParser.Parse(bytes);
+            using var json = HubJsonParser.Parse(bytes);
             return json.RootElement.ValueKind == JsonValueKind.Object ? json.RootElement.Clone() : null;
         }
         catch (JsonException)

@@ -11,7 +11,7 @@ public sealed class ModelFileRequestHandler(VerifiedFileStreamer streamer)
     internal string Disposition { get; init; } = "inline";
 
     /// <summary>Handles file downloads on Hugging Face's <c>resolve</c> and <c>raw</c> routes.</summary>
-    internal Task HandleAsync(HttpContext context, ServedModelRevision revision, HuggingFaceRequestPath target)
+    internal Task HandleAsync(HttpContext context, ServedModelRevision revision, HubRequestPath target)
     {
         var file = revision.GetFile(target.Path);
         context.Response.Headers["X-Repo-Commit"] = revision.Revision.Commit;

@@ -10,7 +10,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// /v2/ORG/MODEL/blobs/sha256:HASH.
 /// </summary>
 public sealed class OllamaRegistryHandler(
-    ServedModelLibrary library, ModelFileRequestHandler files, HuggingFaceFallbackProxy fallback, StateFolder state)
+    ServedModelLibrary library, ModelFileRequestHandler files, HubFallbackProxy fallback, StateFolder state)
 {
     internal static bool IsRoute(string[] parts) => parts is ["v2", _, _, "manifests" or "blobs", _];
 
@@ -76,14 +76,14 @@ public sealed class OllamaRegistryHandler(
     {
         // Older versions of llama.cpp use this route to find a file name, and then download its other shards by name.
         if (context.Request.Headers.UserAgent.ToString().StartsWith("llama-cpp", StringComparison.Ordinal))
-            return HuggingFaceResponseWriter.WriteJsonAsync(context, json => HuggingFaceApiJsonWriter.WriteGgufFiles(
+            return HubResponseWriter.WriteJsonAsync(context, json => HubApiJsonWriter.WriteGgufFiles(
                 json, revision.Files[weights], OllamaImage.FindProjector(revision, weights)));
         if (ServedModelRevision.IsGguf(weights) && ShardFileName.Parse(weights) is { Total: > 1 } shard)
             throw new ModelEndpointException(
                 StatusCodes.Status400BadRequest, "",
                 $"{weights} is one of the {shard.Total} shards of a split GGUF, which Ollama cannot pull; choose " +
                 "another quantisation, or merge the shards with `llama-gguf-split --merge` and use `ollama create`");
-        return HuggingFaceResponseWriter.WriteBytesAsync(
+        return HubResponseWriter.WriteBytesAsync(
             context, "application/vnd.docker.distribution.manifest.v2+json",
             OllamaImage.Create(revision, weights, state).Manifest);
     }
@@ -133,7 +133,7 @@ public sealed class OllamaRegistryHandler(
     private static void SetLocationOnSuccess(HttpContext context, string[] parts) => context.Response.OnStarting(() =>
     {
         if (context.Response.StatusCode == StatusCodes.Status200OK)
-            context.Response.Headers.Location = $"/{ProxiedHuggingFaceRoutes.FormatPath(parts)}";
+            context.Response.Headers.Location = $"/{ProxiedHubRoutes.FormatPath(parts)}";
         return Task.CompletedTask;
     });
 

@@ -19,7 +19,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// </summary>
 public sealed class ServedModelLibrary(
     SwarmHandle swarm, IReadOnlyReplicaTable table, ModelContentProvider contents, CommitProofProvider proofs,
-    AttachmentFetcher attachments, HuggingFaceFallbackProxy fallback, ContentAddressedStore store, Clock clock)
+    AttachmentFetcher attachments, HubFallbackProxy fallback, ContentAddressedStore store, Clock clock)
 {
     private const int MaxCached = 16, MaxCombined = 256, FileListRetryMs = 30_000;
 

@@ -80,7 +80,7 @@ public sealed class VerifiedFileStreamer(
                 StatusCodes.Status409Conflict, "",
                 new CommitProofPolicy().DescribeRefusal(file.Commit, expected.DescribeMismatch()));
         if (status == CommitFileStatus.LfsPointer && !response.HasStarted)
-            HuggingFaceResponseWriter.SetWarning(response, GitCommitFileVerifier.DescribeLfsPointer(file.File));
+            HubResponseWriter.SetWarning(response, GitCommitFileVerifier.DescribeLfsPointer(file.File));
     }
 
     /// <summary>Reads a range, for a client, into a buffer for the whole file, or only to compare it.</summary>

@@ -23,8 +23,8 @@ public sealed class GatewayEndpoint : IDisposable
 
     // A listing is built in memory, and can take megabytes.
     private readonly ConcurrencyLimiter _listings = new(new() { PermitLimit = 16, QueueLimit = 64 });
-    private readonly HuggingFaceFallbackProxy _noFallback;
-    private readonly HuggingFaceApiEndpoint _api;
+    private readonly HubFallbackProxy _noFallback;
+    private readonly HubApiEndpoint _api;
     private readonly WebSeedHandler _seeds;
     private readonly GatewayPolicy _policy;
     private readonly GatewayTraffic _traffic;
@@ -39,7 +39,7 @@ public sealed class GatewayEndpoint : IDisposable
         Clock clock)
     {
         (_policy, _traffic, _visitors) = (policy, traffic, visitors);
-        _noFallback = new HuggingFaceFallbackProxy(settings, options, clock) { IsForbidden = true };
+        _noFallback = new HubFallbackProxy(settings, options, clock) { IsForbidden = true };
         var library = new ServedModelLibrary(swarm, table, contents, proofs, attachments, _noFallback, store, clock)
         {
             SelectModels = policy.SelectModels,
@@ -50,7 +50,7 @@ public sealed class GatewayEndpoint : IDisposable
         };
         var files = new ModelFileRequestHandler(streamer) { Disposition = "attachment" };
         var tasks = new InferenceTaskMetadataReader(streamer, clock);
-        _api = new HuggingFaceApiEndpoint(library, files, tasks, ollama: null, _noFallback);
+        _api = new HubApiEndpoint(library, files, tasks, ollama: null, _noFallback);
         _seeds = new WebSeedHandler(policy, library, files, streamer);
     }
 
@@ -60,11 +60,11 @@ public sealed class GatewayEndpoint : IDisposable
         var isAdmitted = false;
         try
         {
-            var parts = HuggingFaceRequestPath.GetSegments(context.Request);
+            var parts = HubRequestPath.GetSegments(context.Request);
             // Crawlers take a refusal of this file for permission.
             if (parts is ["robots.txt"])
             {
-                await HuggingFaceResponseWriter.WriteBytesAsync(context, "text/plain", _robots);
+                await HubResponseWriter.WriteBytesAsync(context, "text/plain", _robots);
                 return;
             }
             _policy.CheckOpen();
@@ -85,7 +85,7 @@ public sealed class GatewayEndpoint : IDisposable
             var (error, isOurs) = (ToPublicError(e), e is ModelEndpointException || !context.Response.HasStarted);
             if (isOurs && error.IsUnavailable)
                 Interlocked.Increment(ref isAdmitted && _policy.IsOpen ? ref _refusedWithoutData : ref _refusedAtLimit);
-            await HuggingFaceResponseWriter.WriteErrorAsync(context, error);
+            await HubResponseWriter.WriteErrorAsync(context, error);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

@@ -25,7 +25,7 @@ internal sealed class WebSeedHandler(
         context.Response.Headers.ETag = tag;
         if (ModelFileRequestHandler.MatchesETag(context.Request.Headers.IfNoneMatch, tag))
             context.Response.StatusCode = StatusCodes.Status304NotModified;
-        else await HuggingFaceResponseWriter.WriteBytesAsync(context, "text/plain", body);
+        else await HubResponseWriter.WriteBytesAsync(context, "text/plain", body);
     }
 
     /// <summary>Answers a request. <paramref name="parts"/> are the path's segments after the model's id.</summary>
@@ -59,7 +59,7 @@ internal sealed class WebSeedHandler(
     private static void CheckMethod(string method)
     {
         if (!HttpMethods.IsGet(method) && !HttpMethods.IsHead(method))
-            throw HuggingFaceApiEndpoint.CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
+            throw HubApiEndpoint.CreateReadOnlyError(StatusCodes.Status405MethodNotAllowed);
     }
 
     /// <summary>Returns the size of the padding file named SIZE or SIZE-NUMBER; null if there is none.</summary>

@@ -1,4 +1,4 @@
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Restore;

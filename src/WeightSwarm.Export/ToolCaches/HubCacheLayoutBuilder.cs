@@ -17,11 +17,11 @@ public static class HubCacheLayoutBuilder
         var requested = download.Snapshots[^1];
         var isRequested = CreateMatcher(requested);
         var placed = files.Select(file => new ToolCacheFile(
-            file, HuggingFaceCache.GetBlobPath(file.Blob),
-            HuggingFaceCache.GetSnapshotPath(isRequested(file) ? requested.Commit : model.Commit, file.Path)));
+            file, HubCache.GetBlobPath(file.Blob),
+            HubCache.GetSnapshotPath(isRequested(file) ? requested.Commit : model.Commit, file.Path)));
         return new ToolCacheLayout([.. placed], [], DatasetName.GetId(typed))
         {
-            Repositories = [.. new[] { catalogued, typed }.Distinct().Select(HuggingFaceCache.GetRepositoryName)],
+            Repositories = [.. new[] { catalogued, typed }.Distinct().Select(HubCache.GetRepositoryName)],
             Download = download,
         };
     }
@@ -31,7 +31,7 @@ public static class HubCacheLayoutBuilder
     {
         var bare = layout.Name.Split('/')[^1];
         if (bare == layout.Name || LegacyModelNames.Resolve(bare) != layout.Name) return layout;
-        return layout with { Repositories = layout.Repositories.Add(HuggingFaceCache.GetRepositoryName(bare)) };
+        return layout with { Repositories = layout.Repositories.Add(HubCache.GetRepositoryName(bare)) };
     }
 
     /// <summary>Returns a test of whether a snapshot has a file, with the same path and content.</summary>

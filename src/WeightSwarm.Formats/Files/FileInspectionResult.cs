@@ -46,7 +46,7 @@ public sealed record FileInspectionResult
     public ImmutableArray<string> Components { get; init; } = [];
 
     /// <summary>Whether the file is known to be in the publisher's commit.</summary>
-    public bool IsReleased { get; init; }
+    public bool IsFromPublisher { get; init; }
 
     /// <summary>Safety warnings about the file.</summary>
     public ImmutableArray<FileSafetyWarning> Hazards { get; init; } = [];

@@ -7,7 +7,8 @@ namespace WeightSwarm.Formats.Files;
 /// <summary>
 /// Decides whether a model has all the files that it needs, whichever source they come from. What the model's own files
 /// declare counts: shard indexes, checksum lists, pipeline components and external tensor data. Numbers in file names
-/// count only for shards that no index names, because some releases have fewer shards than their names say. Immutable.
+/// count only for shards that no index names, because some publications have fewer shards than their names say.
+/// Immutable.
 /// </summary>
 internal sealed partial class ModelCompleteness
 {
@@ -63,13 +64,15 @@ internal sealed partial class ModelCompleteness
     /// <summary>Shards that have the same number as another in their set.</summary>
     public ImmutableArray<string> Duplicates { get; }
 
-    /// <summary>Released shards of an incomplete set that complete safetensors beside them have replaced.</summary>
+    /// <summary>
+    /// The publisher's shards of an incomplete set that complete safetensors beside them have replaced.
+    /// </summary>
     public ImmutableArray<string> Leftovers { get; }
 
     private ImmutableArray<string> FindLeftovers(IReadOnlyList<FileInspectionResult> files)
     {
         var indexed = ToSet(files.SelectMany(index => index.Shards).Select(shard => shard.File));
-        var sets = files.Where(file => file.IsReleased && _weights.Contains(file.Path))
+        var sets = files.Where(file => file.IsFromPublisher && _weights.Contains(file.Path))
             .GroupBy(file => ModelFileNames.GetSetKey(file.Path))
             .ToLookup(set => WeightShardFileInventory.FromPaths(set.Select(file => file.Path)).MissingCount == 0);
         // A small file, such as an encoder's, does not replace the shards of a large model that are still arriving.

@@ -25,10 +25,11 @@ public sealed record ModelInspectionResult(
     {
         List<string> excludedPaths = [.. excluded ?? []];
         var completeness = new ModelCompleteness(
-            files, excludedPaths.Select(HuggingFacePartialDownload.GetTargetPath).OfType<string>());
+            files, excludedPaths.Select(HubPartialDownload.GetTargetPath).OfType<string>());
         var needed = files.SelectMany(f => f.RequiredFiles).ToList();
         // A publisher may name a file "notes.part", but "model.gguf.part" was uploaded before it was complete.
-        var paths = files.Where(f => !f.IsReleased || PartialDownloadFile.Parse(f.Path, _ => true) is not { } partial
+        var paths = files
+            .Where(f => !f.IsFromPublisher || PartialDownloadFile.Parse(f.Path, _ => true) is not { } partial
             || (f.Path[0] != '.' && ModelFileNames.IsWeightsName(partial.TargetPath ?? ""))).Select(f => f.Path);
         var tensors = TensorTotals.Sum(WeightFileSelector.SelectCountedFiles(files).Select(f => f.Tensors));
         var hazards = CollectHazards(files, needed);

@@ -54,7 +54,7 @@ internal sealed record PartialDownloadFile(string? TargetPath)
         foreach (var path in paths)
         {
             // The Hugging Face client leaves these behind even if the file was completed later.
-            if (HuggingFacePartialDownload.IsMatch(path)) continue;
+            if (HubPartialDownload.IsMatch(path)) continue;
             if (Parse(path, known.Contains) is not { } partial) continue;
             yield return partial.TargetPath is { } target && known.Contains(target)
                 ? FormatError.ForFile(
@@ -124,7 +124,7 @@ internal sealed record PartialDownloadFile(string? TargetPath)
 /// Recognises the Hugging Face client's partial downloads: .cache/huggingface/download/NAME.ETAG.incomplete. They
 /// remain after a later download succeeds, so they matter only if the target file is missing.
 /// </summary>
-internal static class HuggingFacePartialDownload
+internal static class HubPartialDownload
 {
     private const string Folder = ".cache/huggingface/download/";
     private const string Suffix = ".incomplete";

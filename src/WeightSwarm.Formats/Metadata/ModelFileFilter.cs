@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Formats.Metadata;
 
 /// <summary>
-/// Decides which files of a folder, cache, download or torrent belong to a model: those that its publisher released,
+/// Decides which files of a folder, cache, download or torrent belong to a model: those that came from its publisher,
 /// and all others except junk and secrets. The user's patterns override both. A pattern without '/' matches at any
 /// depth; one with '/' matches from the root (see <see cref="FileGlob"/>). Matching a folder covers its contents.
 /// Exclusion overrides inclusion. Included files are published, so inclusion is conservative: as in a shell, only a
@@ -44,20 +44,22 @@ public sealed record ModelFileFilter
     /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 
-    // The released files and their parent folders.
-    private ImmutableSortedSet<string> Released { get; init; } = [];
+    // The publisher's files and their parent folders.
+    private ImmutableSortedSet<string> PublisherPaths { get; init; } = [];
 
     /// <summary>Returns a filter that accepts the files of a publisher's commit whatever their names are.</summary>
-    public ModelFileFilter WithReleased(IEnumerable<string> paths) => this with
+    public ModelFileFilter WithPublisherFiles(IEnumerable<string> paths) => this with
     {
         // Git allows no ".git" in a commit, and restoring one would plant hooks in the user's folder.
-        Released = paths.Where(path => ModelPath.Validate(path) is null
+        PublisherPaths = paths.Where(path => ModelPath.Validate(path) is null
                 && !path.Split('/').Contains(".git", StringComparer.OrdinalIgnoreCase))
             .SelectMany(GetPathAndParents).ToImmutableSortedSet(StringComparer.Ordinal),
     };
 
-    /// <summary>Whether a path was passed to <see cref="WithReleased"/>, or is a folder that contains one.</summary>
-    public bool IsReleased(string path) => Released.Contains(path);
+    /// <summary>
+    /// Whether a path was passed to <see cref="WithPublisherFiles"/>, or is a folder that contains one.
+    /// </summary>
+    public bool IsFromPublisher(string path) => PublisherPaths.Contains(path);
 
     /// <summary>
     /// Returns why a file or folder is skipped, or null if it is included. The path is relative and '/'-separated.
@@ -65,7 +67,7 @@ public sealed record ModelFileFilter
     /// </summary>
     public FileSkipReason? GetSkipReason(string path, long? bytes = 0) =>
         IsExcluded(path) ? FileSkipReason.Excluded
-        : IsReleased(path) || IsIncluded(path) ? null
+        : IsFromPublisher(path) || IsIncluded(path) ? null
         : GetDefaultReason(path, bytes) ?? (IsInPartlyIncludedFolder(path) ? FileSkipReason.Junk : null);
 
     // Whoever includes ".notes/*.json" does not want the rest of that hidden folder published.
@@ -77,8 +79,8 @@ public sealed record ModelFileFilter
     /// copy of a commit. They would turn it into a different model.
     /// </summary>
     public IEnumerable<string> ListStray(IReadOnlyCollection<string> paths) =>
-        paths.Any(IsReleased) && paths.All(path => IsReleased(path) || IsHidden(path))
-            ? paths.Where(path => !IsReleased(path) && !IsIncluded(path)) : [];
+        paths.Any(IsFromPublisher) && paths.All(path => IsFromPublisher(path) || IsHidden(path))
+            ? paths.Where(path => !IsFromPublisher(path) && !IsIncluded(path)) : [];
 
     /// <summary>Whether the name of the file or of a parent folder suggests a secret.</summary>
     public static bool IsSecret(string path, long bytes = 0) => GetDefaultReason(path, bytes) == FileSkipReason.Secret;

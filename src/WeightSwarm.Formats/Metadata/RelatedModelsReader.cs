@@ -223,7 +223,7 @@ internal sealed class RelatedModelsBuilder(string self)
     /// </summary>
     public void AddRequired(string text, string part, string revision = "")
     {
-        if (HuggingFaceNameParser.Parse(text) is not { } model) return;
+        if (HubNameParser.Parse(text) is not { } model) return;
         if (revision.Length == 0) revision = ModelReference.Parse(text).Revision;
         _needed.Add((new RequiredModel(model, []) { Revision = GitRef.Shorten(revision) }, part));
     }
@@ -233,7 +233,7 @@ internal sealed class RelatedModelsBuilder(string self)
     /// </summary>
     public void AddDerivedFrom(string text)
     {
-        if (HuggingFaceNameParser.Parse(text) is { } model) _madeFrom.Add(model);
+        if (HubNameParser.Parse(text) is { } model) _madeFrom.Add(model);
     }
 
     /// <summary>Returns the distinct models in order of first mention.</summary>

@@ -77,8 +77,8 @@ public sealed record AddModelPlan(
         var sources = ModelLocation.FindAll(request.Path, request.Options.Revision);
         if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
-        var released = request.Released ?? ReleasedFiles.Read(source.Path);
-        var filter = released.ApplyTo(CreateFilter(request.Include, request.Options.Exclude)) with
+        var publisher = request.Publisher ?? PublisherFiles.Read(source.Path);
+        var filter = publisher.ApplyTo(CreateFilter(request.Include, request.Options.Exclude)) with
         {
             IsPublished = request.HubModel is not null || request.IsFoundByName,
             FollowsAllLinks = request.FollowsAllLinks,
@@ -102,16 +102,16 @@ public sealed record AddModelPlan(
             licence = request.FallbackLicence;
             notes.Add($"the files name no licence; {licence} is what the node that sent them says");
         }
-        var (revision, extent) = ChooseRevision(request, source, scan, released);
+        var (revision, extent) = ChooseRevision(request, source, scan, publisher);
         // Edited files are not the commit, and edited weights are not the publisher's model.
         var (isCommit, isSameName) = (GitCommitProofVerifier.GetCommitId(revision) != null, $"{name}" == source.Name);
         scan = RecordedChecksums.AddTo(
-            scan, released, filter, path => isCommit || (isSameName && ModelFileNames.IsWeightsName(path)));
+            scan, publisher, filter, path => isCommit || (isSameName && ModelFileNames.IsWeightsName(path)));
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
             Aliases = request.HubModel?.Aliases ?? (extent == ModelFileSetCompleteness.Unknown
-                ? ModelAliases.None : HuggingFaceCache.ReadRefs(source.Path, source.Commit)),
+                ? ModelAliases.None : HubCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Filter = filter,
             Declared = found,
@@ -131,8 +131,8 @@ public sealed record AddModelPlan(
     internal void CheckFinished(bool force)
     {
         if (force || Match is not null) return;
-        HuggingFaceCache.CheckComplete(Path);
-        if (!Paths.Any(ModelFileNames.MayBeWeights)) HuggingFaceCache.CheckNoSnapshotHasWeights(Path);
+        HubCache.CheckComplete(Path);
+        if (!Paths.Any(ModelFileNames.MayBeWeights)) HubCache.CheckNoSnapshotHasWeights(Path);
     }
 
     internal RelatedModels ReadRelated()
@@ -185,9 +185,9 @@ public sealed record AddModelPlan(
     /// if the model's name was also detected and the files are unchanged.
     /// </summary>
     private static (string Revision, ModelFileSetCompleteness Extent) ChooseRevision(
-        AddModelRequest request, ModelLocation source, FolderScanResult scan, ReleasedFiles released)
+        AddModelRequest request, ModelLocation source, FolderScanResult scan, PublisherFiles publisher)
     {
-        var detected = DetectRevision(source, scan, released, request.Options.Force);
+        var detected = DetectRevision(source, scan, publisher, request.Options.Force);
         if (request.Options.Revision.Length > 0 && !source.IsChosen)
             return detected.Revision == request.Options.Revision && request.Donation is null
                 ? detected : (request.Options.Revision, ModelFileSetCompleteness.Unknown);
@@ -196,16 +196,16 @@ public sealed record AddModelPlan(
     }
 
     private static (string Revision, ModelFileSetCompleteness Extent) DetectRevision(
-        ModelLocation source, FolderScanResult scan, ReleasedFiles released, bool force)
+        ModelLocation source, FolderScanResult scan, PublisherFiles publisher, bool force)
     {
-        var commit = source.Commit.Length > 0 ? source.Commit : released.FindCommit(scan);
+        var commit = source.Commit.Length > 0 ? source.Commit : publisher.FindCommit(scan);
         // A forced add accepts weights that fail their checksums.
-        if (!force) commit ??= CopiedCloneDetector.FindCommit(scan, released);
+        if (!force) commit ??= CopiedCloneDetector.FindCommit(scan, publisher);
         if (commit is null) return ("", ModelFileSetCompleteness.Unknown);
-        if (HuggingFaceCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
+        if (HubCommitFileList.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
             return (revision,
                 revision == commit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
-        return (commit, released.CommitPaths is not { } paths ? ModelFileSetCompleteness.Unconfirmed
+        return (commit, publisher.CommitPaths is not { } paths ? ModelFileSetCompleteness.Unconfirmed
             : scan.HasAll(paths) ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
     }
 

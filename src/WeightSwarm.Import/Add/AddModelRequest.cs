@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
@@ -28,7 +28,7 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
     internal ModelFileSetCompleteness Extent { get; init; }
 
     /// <summary>The model's metadata from Hugging Face or a mirror; null if it was not downloaded from one.</summary>
-    internal HuggingFaceModel? HubModel { get; init; }
+    internal HubModel? HubModel { get; init; }
 
     /// <summary>Whether the files are a public commit from nodes of any network, and match its proof.</summary>
     internal bool IsFoundByName { get; init; }
@@ -46,7 +46,7 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
     internal ImmutableArray<V1.OllamaLayer> OllamaLayers { get; init; } = [];
 
     /// <summary>The publisher's files, if they cannot be read from <see cref="Path"/> itself; otherwise null.</summary>
-    internal ReleasedFiles? Released { get; init; }
+    internal PublisherFiles? Publisher { get; init; }
 
     /// <inheritdoc cref="ModelFileFilter.FollowsAllLinks"/>
     internal bool FollowsAllLinks { get; init; }

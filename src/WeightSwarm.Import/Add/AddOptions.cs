@@ -9,8 +9,8 @@ public enum AddTrigger
     /// <summary>A user asked for this model.</summary>
     Command,
 
-    /// <summary>A <c>follow</c> rule found a model that was released after the rule was created.</summary>
-    NewRelease,
+    /// <summary>A <c>follow</c> rule found a model that was published after the rule was created.</summary>
+    NewPublication,
 
     /// <summary>A <c>follow</c> rule found an older model.</summary>
     Backfill,

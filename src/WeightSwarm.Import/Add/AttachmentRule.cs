@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 
 namespace WeightSwarm.Import.Add;
 
@@ -13,10 +13,10 @@ public readonly record struct CommitFile(string Path, long Bytes, string Sha256)
         [.. files.Select(file => new CommitFile(file.Path, file.Bytes, $"{file.Sha256}"))];
 
     /// <summary>Describes the files that a hub lists.</summary>
-    public static List<CommitFile> From(IEnumerable<HuggingFaceFile> files) =>
+    public static List<CommitFile> From(IEnumerable<HubFile> files) =>
         [.. files.Select(file => new CommitFile(file.Path, file.Bytes, file.Sha256))];
 
-    internal bool IsWeights => ReleaseFiles.IsWeights(Path, Bytes);
+    internal bool IsWeights => WeightFiles.IsWeights(Path, Bytes);
 
     internal bool MayBe(ManifestFile? other) =>
         other?.Bytes == Bytes && (Sha256.Length == 0 || Sha256 == $"{other.Sha256}");
@@ -45,7 +45,7 @@ public static class AttachmentRule
     /// <summary>Whether a commit lacks some of an earlier one's weights, and has no others instead.</summary>
     public static bool OnlyRemovesWeights(IReadOnlyList<CommitFile> commit, IReadOnlyList<ManifestFile> earlier) =>
         !ListChanged(commit, earlier).Exists(file => file.IsWeights)
-        && commit.Count(file => file.IsWeights) < earlier.Count(file => ReleaseFiles.IsWeights(file.Path, file.Bytes));
+        && commit.Count(file => file.IsWeights) < earlier.Count(file => WeightFiles.IsWeights(file.Path, file.Bytes));
 
     /// <summary>Whether a commit only removes weights, and some of them remain in no other format.</summary>
     internal static bool LosesWeights(IReadOnlyList<CommitFile> commit, IReadOnlyList<ManifestFile> earlier)

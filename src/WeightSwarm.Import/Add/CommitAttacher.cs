@@ -75,7 +75,7 @@ public sealed class CommitAttacher(
     }
 
     /// <summary>
-    /// Returns the stored size of an entry's attachments without its history, which must not take a release's room.
+    /// Returns the stored size of an entry's attachments without its history, which must not take a publication's room.
     /// </summary>
     internal long CountAddedBytes(CatalogueEntry entry) =>
         store.Attachments.CountBytes(entry with { Attachments = entry.Attachments.RemoveAll(one => one.IsHistory) });

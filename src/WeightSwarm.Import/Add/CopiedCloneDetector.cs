@@ -17,15 +17,15 @@ internal static class CopiedCloneDetector
     /// Returns the commit if all files but the weights match it; otherwise null. The caller must reject weights that
     /// fail their checksums when they are hashed.
     /// </summary>
-    public static string? FindCommit(FolderScanResult scan, ReleasedFiles released)
+    public static string? FindCommit(FolderScanResult scan, PublisherFiles publisher)
     {
-        var commits = scan.Files.Select(file => released.Find(file.Path)?.IndexedCommit).Distinct().ToList();
+        var commits = scan.Files.Select(file => publisher.Find(file.Path)?.IndexedCommit).Distinct().ToList();
         if (commits is not [{ Length: > 0 } commit]) return null;
         var doubtful = scan.Files
-            .Where(file => released.Find(file.Path)!.Commit != commit && !ModelFileNames.IsWeightsName(file.Path))
+            .Where(file => publisher.Find(file.Path)!.Commit != commit && !ModelFileNames.IsWeightsName(file.Path))
             .ToList();
         if (doubtful.Sum(file => file.Bytes) > MaxComparedBytes) return null;
-        return doubtful.TrueForAll(file => HasGitId(file, released.Find(file.Path)!.Checksum?.Hex)) ? commit : null;
+        return doubtful.TrueForAll(file => HasGitId(file, publisher.Find(file.Path)!.Checksum?.Hex)) ? commit : null;
     }
 
     private static bool HasGitId(ScannedFile file, string? id)

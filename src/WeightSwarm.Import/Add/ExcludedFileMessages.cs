@@ -30,7 +30,7 @@ public static class ExcludedFileMessages
     /// <summary>Warns if a catalogued model has files that look like secrets, which <c>add</c> excludes.</summary>
     internal static IEnumerable<string> WarnOfPublishedSecrets(CatalogueEntry entry, FolderScanResult scan)
     {
-        var secrets = Select(scan, file => !file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes));
+        var secrets = Select(scan, file => !file.IsFromPublisher && ModelFileFilter.IsSecret(file.Path, file.Bytes));
         if (secrets.Count > 0)
             yield return $"warning: {entry.Model}@{entry.Revision} was catalogued with files that look like keys or " +
                 $"access tokens: {FormatNames(secrets, MaxSecretsListed)}; revoke them, because others have copies";
@@ -51,10 +51,11 @@ public static class ExcludedFileMessages
     {
         foreach (var (path, target) in scan.NamedLinks)
             yield return $"includes {ShellQuoting.Quote(target)}, which '{path}' links to";
-        if (Select(scan, file => file.IsReleased && ModelFileFilter.IsSecret(file.Path, file.Bytes)) is [_, ..] named)
+        var named = Select(scan, file => file.IsFromPublisher && ModelFileFilter.IsSecret(file.Path, file.Bytes));
+        if (named is [_, ..])
             yield return "warning: kept files that are named like secrets, because they are in the publisher's " +
                 $"commit: {FormatNames(named, MaxSecretsListed)}; use --exclude GLOB to leave them out";
-        if (Select(scan, file => !file.IsReleased && !file.IsIncluded && ModelFileFilter.IsHidden(file.Path))
+        if (Select(scan, file => !file.IsFromPublisher && !file.IsIncluded && ModelFileFilter.IsHidden(file.Path))
             is [_, ..] hidden)
             yield return $"includes hidden files: {FormatNames(hidden, MaxSecretsListed)}; use --exclude GLOB to " +
                 "leave them out";

@@ -41,22 +41,22 @@ internal static class GitCloneReader
     }
 
     /// <summary>Lists the files in the index and the commit, present or not; null if there is no clone.</summary>
-    public static List<ReleasedFile>? ListFiles(string folder)
+    public static List<PublisherFile>? ListFiles(string folder)
     {
         if (FindGitFolder(folder) is not { } git || ReadHead(git) is not { } commit
             || ParseIndex(BoundedFileReader.ReadStart(Path.Combine(git, "index"))) is not { } index) return null;
         // The index also has staged changes.
         var listing = ReadListing(GetCommonFolder(git), commit, [.. index.Keys]);
         var isPublished = listing is not null && IsFromHub(folder, GetCommonFolder(git), commit);
-        var removed = listing?.ListOthers(index.Keys).Select(path => new ReleasedFile(path) { MayBePrivate = true });
+        var removed = listing?.ListOthers(index.Keys).Select(path => new PublisherFile(path) { MayBePrivate = true });
         return [.. index.Select(file => Describe(file.Key, file.Value)), .. removed ?? []];
 
-        ReleasedFile Describe(string path, IndexEntry entry)
+        PublisherFile Describe(string path, IndexEntry entry)
         {
             var isUnchanged = listing?.Has(path, entry.Id) != false
                 && FileChangeStamp.Read(Path.Combine(folder, path)) is { } stamp && entry.Bytes == (uint)stamp.Bytes
                 && entry.ModifiedSeconds == (uint)(stamp.ModifiedNs / 1_000_000_000);
-            return new ReleasedFile(path, isUnchanged ? commit : "")
+            return new PublisherFile(path, isUnchanged ? commit : "")
             {
                 MayBePrivate = !isPublished || !isUnchanged,
                 IndexedCommit = listing?.Has(path, entry.Id) == true && (entry.IsFile || isUnchanged) ? commit : "",

@@ -34,7 +34,7 @@ public sealed class ModelLinkPolicy(string root, ModelFileFilter filter)
         var isOwn = SymlinkPathResolver.ListParents(link).Take(path.Count('/') + 1).Select(ModelLocation.Resolve)
             .Where(folder => !folder.StartsWith(_root + "/", StringComparison.Ordinal))
             .Any(folder => IsSelected(Path.GetRelativePath(folder, target), target)
-                || HuggingFaceCache.IsOwnBlob(folder, blob, target));
+                || HubCache.IsOwnBlob(folder, blob, target));
         return isOwn ? null : target;
     }
 

@@ -23,11 +23,11 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
     public static ImmutableArray<ModelLocation> FindAll(string path, string revision)
     {
         var real = Resolve(path);
-        if (HuggingFaceCache.Find(real, revision) is { } snapshot) return [snapshot];
-        var repositories = HuggingFaceCache.ListRepositories(real);
+        if (HubCache.Find(real, revision) is { } snapshot) return [snapshot];
+        var repositories = HubCache.ListRepositories(real);
         return repositories.IsEmpty
             ? [Detect(real, path)]
-            : [.. repositories.Select(repository => HuggingFaceCache.Find(repository, revision)!)];
+            : [.. repositories.Select(repository => HubCache.Find(repository, revision)!)];
     }
 
     /// <summary>

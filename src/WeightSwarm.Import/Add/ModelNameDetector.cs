@@ -53,7 +53,7 @@ internal static partial class ModelNameDetector
         var byLocal = BoundedFileReader.ReadLines(card, MaxCardBytes)
             .SelectMany(line => mention.Matches(line).Select(match => (match.Value, IsLocal:
                 LocalPathRegex().IsMatch(line.AsSpan(0, match.Index))
-                || HuggingFaceNameParser.Parse(match.Value) is null)))
+                || HubNameParser.Parse(match.Value) is null)))
             .ToLookup(found => found.IsLocal, found => ValidateName(found.Value));
         var names = byLocal[false].Except(byLocal[true], StringComparer.OrdinalIgnoreCase).OfType<string>().ToList();
         return names is [var only] ? only : null;

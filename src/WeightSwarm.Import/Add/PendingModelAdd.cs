@@ -16,7 +16,7 @@ public sealed record PendingModelAdd(
 
     internal AddOptions Options => Request.Options;
 
-    /// <summary>Whether broken files are only noted. Those that match a hub's hashes were released that way.</summary>
+    /// <summary>Whether broken files are only noted. Those that match a hub's hashes were published that way.</summary>
     internal bool AcceptsBrokenFiles => Options.Force || Request.IsFoundByName
         || Request.HubModel?.Files.All(file => file.Sha256.Length + file.GitId.Length > 0) == true;
 

@@ -21,7 +21,7 @@ internal static class RecordedChecksums
     /// has to match even if the user seems to have edited it.
     /// </summary>
     public static FolderScanResult AddTo(
-        FolderScanResult scan, ReleasedFiles released, ModelFileFilter filter, Func<string, bool> mustBeOriginal)
+        FolderScanResult scan, PublisherFiles publisher, ModelFileFilter filter, Func<string, bool> mustBeOriginal)
     {
         // A list beside a single file is not in the scan.
         var listed = FolderLister.ListOrEmpty(() => new DirectoryInfo(scan.Root).GetFiles().Select(f => f.Name))
@@ -35,9 +35,9 @@ internal static class RecordedChecksums
         IEnumerable<FileChecksum> Collect(ScannedFile file)
         {
             var inLists = listed[file.Path].DistinctBy(checksum => checksum.Hex);
-            var own = FromBlobName(file.FullPath) ?? released.Find(file.Path)?.Checksum;
+            var own = FromBlobName(file.FullPath) ?? publisher.Find(file.Path)?.Checksum;
             if (own is null) return inLists;
-            // A file that matches its commit is what was released, even if the publisher did not update a list. Such a
+            // A file that matches its commit is what was published, even if the publisher did not update a list. Such a
             // list is compared only if that needs no further hash.
             return inLists.Where(checksum => checksum.Hex.Length == 2 * Hash256.Size)
                 .Select(checksum => checksum with { IsAdvisory = true })
@@ -55,7 +55,7 @@ internal static class RecordedChecksums
         {
             var name = Path.GetFileName(path);
             var etag = name.Split('-', ':') is ["sha256", { Length: 2 * Hash256.Size } digest] ? digest
-                : Path.GetFileName(folder) == "blobs" && HuggingFaceCache.IsRepository(Path.GetDirectoryName(folder)!)
+                : Path.GetFileName(folder) == "blobs" && HubCache.IsRepository(Path.GetDirectoryName(folder)!)
                     ? name : "";
             if (FileChecksum.FromEtag(etag, $"the name of its blob '{path}'") is { } checksum) return checksum;
             if (new FileInfo(path).LinkTarget is not { } target) break;

@@ -97,11 +97,12 @@ public sealed class DiscoveredModelSharer(
         AddModelProgress progress, CancellationToken cancellation)
     {
         // These files have already been chosen, and their checksums are recorded beside the originals.
-        var original = await Task.Run(() => ReleasedFiles.Read(request.Path), cancellation);
+        var original = await Task.Run(() => PublisherFiles.Read(request.Path), cancellation);
         request = request with
         {
             FollowsAllLinks = true,
-            Released = new(files.Keys.Select(path => new ReleasedFile(path, Checksum: original.Find(path)?.Checksum))),
+            Publisher = new(
+                files.Keys.Select(path => new PublisherFile(path, Checksum: original.Find(path)?.Checksum))),
         };
         return await links.RunAsync(
             files, folder => adder.AddAsync(request with { Path = folder }, progress, cancellation));

@@ -50,14 +50,14 @@ internal static class ModelFolderReader
                 Files = [.. plan.Scan.Files.Select(Describe)],
                 Missing =
                     [.. inspection.MissingShards.Union(
-                        HuggingFaceCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
+                        HubCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
                 HasWeights = inspection.WeightMetadata.ShardsExpected > 0,
                 Problem = inspection.Errors.IsEmpty ? "" : $"broken: {inspection.Errors[0]}",
             };
 
             string DescribeUnfinished(string unfinished) =>
-                HuggingFaceCommitFileList.Load(source.Path, source.Commit)?.FindPath(
-                    HuggingFaceCache.GetBlobName(unfinished))
+                HubCommitFileList.Load(source.Path, source.Commit)?.FindPath(
+                    HubCache.GetBlobName(unfinished))
                 ?? "one of its files";
         }
         catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
@@ -94,7 +94,7 @@ internal static class ModelFolderReader
             var links = files.Count(file => new FileInfo(file.FullPath).LinkTarget is not null);
             return links > 0 && links < files.Length ? "has files that were added or changed after the download" : "";
         }
-        if (GitCloneReader.FindObjectsFolder(root) is not null || HuggingFaceDownloadMetadata.ExistsIn(root))
+        if (GitCloneReader.FindObjectsFolder(root) is not null || HubDownloadMetadata.ExistsIn(root))
             return "differs from what was downloaded";
         if (files.Any(file => _trainingFiles.Contains(Path.GetFileName(file.Path)))) return "was trained here";
         return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";

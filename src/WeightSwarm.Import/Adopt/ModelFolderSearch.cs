@@ -81,17 +81,17 @@ internal static class ModelFolderSearch
 
         // The weights may be in subfolders, or have an unusual format. A program's folder or a download folder can
         // contain other models too, so all weights must belong to the same commit.
-        var isDownload = HuggingFaceDownloadMetadata.ExistsIn(folder);
+        var isDownload = HubDownloadMetadata.ExistsIn(folder);
         var isSnapshot = Path.GetDirectoryName(Path.GetDirectoryName(folder)) is { } repository
-            && HuggingFaceCache.IsRepository(repository) && ModelName.IsCommit(Path.GetFileName(folder));
+            && HubCache.IsRepository(repository) && ModelName.IsCommit(Path.GetFileName(folder));
         var isMarked = isNamed || isSnapshot || ModelCardReader.Read(folder) is { Licences.IsEmpty: false };
         if (!isMarked && !isDownload && !names.Contains(".git")) return false;
         var below = FolderLister.ListTree(folder).FindAll(path =>
             (IsWeightFile(path) || ((isMarked || isDownload) && HasWeightFormat(path)))
             && ModelFileFilter.Default.GetSkipReason(path) is null);
         if (below.Count == 0 || (!isDownload && !names.Contains(".git"))) return below.Count > 0;
-        var released = ReleasedFiles.Read(folder);
-        return below.Select(path => released.Find(path)?.Commit).Distinct().ToList() is [not null];
+        var publisher = PublisherFiles.Read(folder);
+        return below.Select(path => publisher.Find(path)?.Commit).Distinct().ToList() is [not null];
     }
 
     private static bool IsPartOfCache(string name) =>
@@ -100,9 +100,9 @@ internal static class ModelFolderSearch
     private static IEnumerable<DiscoveredModel> ReadProgramStore(
         ToolCacheFolder store, string folder, CancellationToken cancellation)
     {
-        var models = HuggingFaceCache.ListRepositories(folder)
+        var models = HubCache.ListRepositories(folder)
             .Where(repository => Path.GetDirectoryName(repository) == folder)
-            .SelectMany(repository => HuggingFaceCache.ListSnapshots(repository))
+            .SelectMany(repository => HubCache.ListSnapshots(repository))
             .Select(snapshot => ModelFolderReader.Read(store, snapshot, cancellation));
         if (OllamaCacheReader.IsStore(folder)) models = models.Concat(OllamaCacheReader.Read(store, folder));
         return LlamaCppCacheReader.IsCache(folder) ? models.Concat(LlamaCppCacheReader.Read(store, folder)) : models;

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
@@ -79,12 +79,12 @@ public sealed class ModelVisibilityChecker(
         var access = new ModelVisibilityAndLicence();
         try
         {
-            var choice = HuggingFaceModelReference.Parse(name, "", request.Endpoint, options, httpPorts.Loopback);
+            var choice = HubModelReference.Parse(name, "", request.Endpoint, options, httpPorts.Loopback);
             var network = request.Proxy is { } proxy
                 ? options.WithCallerProxy(new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy))
                 : options;
             using var client =
-                new HuggingFaceClient(choice, choice.FilterToken(request.Token), network, () => origins.Timings, clock)
+                new HubClient(choice, choice.FilterToken(request.Token), network, () => origins.Timings, clock)
                 {
                     MaxAttempts = 1,
                 };
@@ -101,10 +101,10 @@ public sealed class ModelVisibilityChecker(
             var card = LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
             return access with { Licence = card.Licence ?? "" };
 
-            async Task<HuggingFaceModel> ReadAsync(string revision)
+            async Task<HubModel> ReadAsync(string revision)
             {
                 using var info = (await client.GetJsonAsync(choice.Hub.GetInfoUrl(name, revision), linked.Token)).Json;
-                return HuggingFaceJsonParser.ReadModel(info.RootElement, choice, hasToken: true);
+                return HubJsonParser.ReadModel(info.RootElement, choice, hasToken: true);
             }
         }
         catch (CommandException e)

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 
@@ -58,7 +58,7 @@ internal sealed class MissingDependencyDiagnostics(ChosenHubs hubs, DownloadJobM
 
     private static RemedyList SuggestAdd(string reference, string hub)
     {
-        var option = hub.Length == 0 ? "" : HuggingFaceServerUrl.FormatOption(hub);
+        var option = hub.Length == 0 ? "" : HubServerUrl.FormatOption(hub);
         var action = new RemedyAction(
             RemedyActionKind.Add, $"add {ShellQuoting.Quote(reference)} --with-needed{option}",
             $"Add {ModelReference.Parse(reference).Name}")

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;
@@ -38,14 +38,14 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk error occurred, or the server's address is not allowed.</exception>
     internal Task<GitCommitProof> FetchAsync(
-        HuggingFaceConnection access, string model, string commit, IReadOnlyList<string> paths, string folder,
+        HubConnection access, string model, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> onRetry, CancellationToken cancellation) => RetryAsync(
         access, model, remote => _source.FetchAsync(remote, commit, paths, folder, StallTimeout, cancellation), onRetry,
         cancellation);
 
     /// <summary>Like <see cref="FetchAsync"/>, for a commit and its ancestors up to a depth, in one request.</summary>
     internal Task<FetchedCommits> FetchHistoryAsync(
-        HuggingFaceConnection access, string model, string commit, int depth, CancellationToken cancellation) =>
+        HubConnection access, string model, string commit, int depth, CancellationToken cancellation) =>
         RetryAsync(
             access, model,
             remote => _source.FetchHistoryAsync(
@@ -53,7 +53,7 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
             onRetry: _ => { }, cancellation);
 
     private async Task<T> RetryAsync<T>(
-        HuggingFaceConnection access, string model, Func<GitRemote, Task<T>> fetch, Action<string> onRetry,
+        HubConnection access, string model, Func<GitRemote, Task<T>> fetch, Action<string> onRetry,
         CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
@@ -84,11 +84,11 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
             ? MaxRateLimitedAttempts : MaxAttempts;
 
     private async Task<GitRemote> CreateRemoteAsync(
-        HuggingFaceConnection access, string model, CancellationToken cancellation)
+        HubConnection access, string model, CancellationToken cancellation)
     {
         var url = access.Server.GetGitUrl(model);
         var router = access.IsFromCatalogue ? origins.CreateRouter()
-            : HuggingFaceClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
+            : HubClient.CreateRouter(access.Server, options.WithCallerProxy(access.Proxy));
         var proxy = router.SelectProxy(url);
         var addresses = await (proxy is null
             ? router.ResolveAllowedAsync(url.DnsSafeHost, cancellation)

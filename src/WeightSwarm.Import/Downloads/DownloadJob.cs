@@ -7,13 +7,13 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>A running or finished job that downloads a model or its metadata. Readable from any thread.</summary>
-public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection? access, TimeProvider time)
+public sealed class DownloadJob(StoredDownloadJob stored, HubConnection? access, TimeProvider time)
     : IDisposable
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _cancelled = new();
     private volatile CancellationTokenSource _restarted = new();
-    private volatile HuggingFaceConnection? _access = access;
+    private volatile HubConnection? _access = access;
 
     /// <summary>The persisted state. It is replaced on each change.</summary>
     public StoredDownloadJob Stored { get; set; } = stored;
@@ -45,7 +45,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     internal bool SkipsAbsentHolders { get; set; }
 
     /// <summary>The result of a metadata lookup job; null until it succeeds.</summary>
-    internal HuggingFaceLookupResult? Found { get; set; }
+    internal HubLookupResult? Found { get; set; }
 
     /// <summary>The download that a lookup job has started; null if none.</summary>
     internal DownloadJob? Download { get; set; }
@@ -53,7 +53,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     internal CancellationToken Cancelled => _cancelled.Token;
 
     /// <summary>The server, token and proxy of a <see cref="HubJob"/>. A later <c>add</c> can replace them.</summary>
-    internal HuggingFaceConnection Access => _access ?? throw new InvalidOperationException("a torrent has no server");
+    internal HubConnection Access => _access ?? throw new InvalidOperationException("a torrent has no server");
 
     /// <summary>Cancelled by <see cref="Restart"/>. Read it before <see cref="Access"/>, to miss no change.</summary>
     internal CancellationToken Restarted => _restarted.Token;
@@ -101,7 +101,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     /// <summary>Recreates a job from its file. Its token and proxy password were not saved.</summary>
     internal static DownloadJob Restore(StoredDownloadJob stored, TimeProvider time)
     {
-        HuggingFaceConnection? access = null;
+        HubConnection? access = null;
         if (stored is HubJob hub)
             access = new(hub.Source, Token: "", hub.Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
         var job = new DownloadJob(stored, access, time);
@@ -139,7 +139,7 @@ public sealed class DownloadJob(StoredDownloadJob stored, HuggingFaceConnection?
     }
 
     /// <summary>Starts a new attempt, optionally with another server, token or proxy. Not thread-safe.</summary>
-    internal void Restart(HuggingFaceConnection? replacement = null)
+    internal void Restart(HubConnection? replacement = null)
     {
         var earlier = _restarted;
         _access = replacement ?? _access;

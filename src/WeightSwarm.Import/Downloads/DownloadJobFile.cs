@@ -10,7 +10,7 @@ namespace WeightSwarm.Import.Downloads;
 internal sealed record DownloadJobFile(
     int Number, string Model, string Revision, string Hub, string Licence, int Copies, bool Force, Guid Donation,
     long Bytes, long StartedMs, long EndedMs, string? Problem, string? Code, int Exit, ProxyEnvironmentVariables? Proxy,
-    StoredHuggingFaceLookup? Lookup,
+    StoredHubLookup? Lookup,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] AddTrigger Trigger,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ModelId,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Anywhere,

@@ -17,7 +17,7 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed partial class DownloadJobManager(
     DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, DownloadCleaner cleaner,
-    HuggingFaceAddPlanner planner, DonationLedger ledger, Clock clock, ILogger<DownloadJobManager> log)
+    HubAddPlanner planner, DonationLedger ledger, Clock clock, ILogger<DownloadJobManager> log)
     : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
 {
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
@@ -139,7 +139,7 @@ public sealed partial class DownloadJobManager(
     /// running. Unless it is a preview, the job then becomes the download, which keeps its number.
     /// </summary>
     internal async Task<DownloadJob> StartLookupAsync(
-        HuggingFaceAddRequest request, TimeSpan wait, bool isPreview, CancellationToken cancellation)
+        HubAddRequest request, TimeSpan wait, bool isPreview, CancellationToken cancellation)
     {
         var (wanted, access) = planner.PlanLookup(request);
         var stopping = await _started.Task.WaitAsync(cancellation);
@@ -246,7 +246,7 @@ public sealed partial class DownloadJobManager(
     /// <summary>
     /// Switches a running download to the server, token and proxy of a later <c>add</c> of the same model.
     /// </summary>
-    private void SwitchAccess(DownloadJob job, HuggingFaceConnection access)
+    private void SwitchAccess(DownloadJob job, HubConnection access)
     {
         var current = job.Access;
         // A token is kept only for the server that it was given for.
@@ -264,7 +264,7 @@ public sealed partial class DownloadJobManager(
     {
         if (job.Stored is not HubLookupJob { Lookup: var lookup })
             return StartJob(job, ended => DownloadAsync(job, ended), stopping);
-        var request = new HuggingFaceAddRequest(lookup.Model, job.Stored.GetOptions())
+        var request = new HubAddRequest(lookup.Model, job.Stored.GetOptions())
         {
             Hub = job.Access.Hub,
             Files = lookup.Files,
@@ -281,7 +281,7 @@ public sealed partial class DownloadJobManager(
     }
 
     private async Task LookUpAsync(
-        DownloadJob job, HuggingFaceAddRequest request, TimeSpan wait, CancellationToken cancellation)
+        DownloadJob job, HubAddRequest request, TimeSpan wait, CancellationToken cancellation)
     {
         var found = job.Found = await planner.LookUpAsync(job, request, wait, cancellation);
         if (!job.IsPreview && found.Download is { } plan) job.Download = await StartAsync(plan, job, cancellation);

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
@@ -55,6 +55,6 @@ public sealed partial class DownloadJobStore(StateFolder state, ILogger<Download
 
 /// <summary>JSON serialisation for the files that let a job resume after a restart.</summary>
 [JsonSerializable(typeof(DownloadJobFile))]
-[JsonSerializable(typeof(HuggingFaceModel))]
+[JsonSerializable(typeof(HubModel))]
 [JsonSerializable(typeof(SavedTorrentDownload))]
 internal sealed partial class DownloadJobJsonContext : JsonSerializerContext;

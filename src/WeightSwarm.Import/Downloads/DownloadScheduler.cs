@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.RateLimiting;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -76,7 +76,7 @@ public sealed class DownloadScheduler(
     /// <summary>Waits until the attempt has its space and a slot, and returns where its files go.</summary>
     /// <exception cref="CommandException">The job's folder is no longer donated.</exception>
     internal async Task<DownloadLayout> AdmitAsync(
-        DownloadAttempt attempt, IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation)
+        DownloadAttempt attempt, IReadOnlyList<HubFile> files, CancellationToken cancellation)
     {
         var job = attempt.Job;
         await InterruptBackfillAsync(job, cancellation);
@@ -111,7 +111,7 @@ public sealed class DownloadScheduler(
     }
 
     private async Task<DownloadLayout> WaitForSpaceAsync(
-        DownloadAttempt attempt, IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation)
+        DownloadAttempt attempt, IReadOnlyList<HubFile> files, CancellationToken cancellation)
     {
         var (job, started) = (attempt.Job, clock.Time.GetTimestamp());
         for (; ; await Task.Delay(space.RetryInterval, clock.Time, cancellation))
@@ -126,9 +126,9 @@ public sealed class DownloadScheduler(
             var current = space.ReadLayout(job.Stored, files, attempt.Folder);
             // A backfill that has data on disk must finish, because only then can that space be handed over.
             var isLast = job.IsBackfill && current.Files.All(file => file.MissingBytes == file.Bytes);
-            // Otherwise it leaves room for a new release.
+            // Otherwise it leaves room for a new publication.
             var spared = ledger.GetStatus().Where(_ => isLast)
-                .ToDictionary(d => d.Donation.Id, d => _intake.GetReleaseBytes(d.Donation));
+                .ToDictionary(d => d.Donation.Id, d => _intake.GetPublicationBytes(d.Donation));
             var layout = FindLayout(job.Stored, current, spared);
             if (layout is not null && TryReserve(attempt, layout, spared, isLast && IsBehindOthers(job))) return layout;
             if (layout is null) _intake.Requests.Remove(job.Number, out _);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -88,17 +88,17 @@ public sealed class DownloadSpace(
     internal long GetLargestDownloadBytes() => ledger.GetStatus().Where(d => d.AcceptsSlices)
         .Sum(d => Math.Max(0, GetBytesAfterHandover(d, except: 0) - SlackBytes));
 
-    /// <summary>Returns the donated bytes that a rule keeps free for new releases.</summary>
-    internal long GetReleaseBytes() =>
+    /// <summary>Returns the donated bytes that a rule keeps free for new publications.</summary>
+    internal long GetPublicationBytes() =>
         ledger.GetStatus().Where(d => d.AcceptsSlices).Sum(d => IntakeSpace.GetShare(d.Donation.QuotaBytes));
 
-    /// <summary>Keeps space free for downloads. Once a release has used it, older models are handed over.</summary>
-    internal void KeepHeadroom(bool isFollowing, bool expectsReleases, long nowMs)
+    /// <summary>Keeps space free for downloads. Once a publication has used it, older models are handed over.</summary>
+    internal void KeepHeadroom(bool isFollowing, bool expectsPublications, long nowMs)
     {
         var intake = ledger.Intake;
-        (intake.IsFollowing, intake.ExpectsReleases) = (isFollowing, expectsReleases);
-        if (expectsReleases && ledger.GetRecentStatus()
-            .Any(d => d.AcceptsSlices && d.AvailableBytes < intake.GetReleaseBytes(d.Donation)))
+        (intake.IsFollowing, intake.ExpectsPublications) = (isFollowing, expectsPublications);
+        if (expectsPublications && ledger.GetRecentStatus()
+            .Any(d => d.AcceptsSlices && d.AvailableBytes < intake.GetPublicationBytes(d.Donation)))
             intake.HandOverUntilMs = nowMs + swarm.Timings.IntentTtlMs;
     }
 
@@ -129,7 +129,7 @@ public sealed class DownloadSpace(
 
     /// <summary>Reads where a job's files are. A file on an unavailable disk counts as not started.</summary>
     internal DownloadLayout ReadLayout(
-        StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, ModelDownloadFolder folder)
+        StoredDownloadJob job, IReadOnlyList<HubFile> files, ModelDownloadFolder folder)
     {
         if (job is TorrentJob)
         {
@@ -225,7 +225,7 @@ public sealed class DownloadSpace(
     }
 
     /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
-    private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HuggingFaceFile> files, Donation donation)
+    private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HubFile> files, Donation donation)
     {
         if (files.Count == 0 && job is TorrentJob) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
         var held = operations.GetHeldFiles(donation.Id);

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Disks;
 
@@ -20,7 +20,7 @@ internal sealed class DownloadVerifier(ImportHashCache hashCache, ImportHashCach
     private readonly FileHashJournal _journal = new(hashCache, key);
 
     /// <summary>Returns null if the file matches its Hugging Face hash, otherwise describes the mismatch.</summary>
-    public async Task<string?> VerifyAsync(HuggingFaceFile file, string path, CancellationToken cancellation)
+    public async Task<string?> VerifyAsync(HubFile file, string path, CancellationToken cancellation)
     {
         var sha256 = await HashAsync(file, path, cancellation);
         if (file.Sha256.Length > 0)
@@ -33,7 +33,7 @@ internal sealed class DownloadVerifier(ImportHashCache hashCache, ImportHashCach
     /// <summary>Writes the torrent hashes computed so far to the hash cache on disk.</summary>
     public void Dispose() => _journal.Flush();
 
-    private async Task<Hash256> HashAsync(HuggingFaceFile file, string path, CancellationToken cancellation)
+    private async Task<Hash256> HashAsync(HubFile file, string path, CancellationToken cancellation)
     {
         var stamp = DiskFiles.ReadStamp(path) ?? throw new IOException($"'{path}' no longer exists");
         try

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
@@ -22,13 +22,13 @@ public sealed class GitCommitCatalogueMatcher(
     /// <summary>Refuses a repository other than the one that is catalogued under its name, unless accepted.</summary>
     /// <exception cref="CommandException">The name has a new owner, or this node has no network.</exception>
     internal async Task CheckOwnerAsync(
-        HuggingFaceAddRequest request, HuggingFaceAddPlan plan, CancellationToken cancellation)
+        HubAddRequest request, HubAddPlan plan, CancellationToken cancellation)
     {
         var (models, model) = ((await swarm.RequireSnapshotAsync(cancellation)).View?.Models ?? [], plan.Model);
         bool IsOther(string repository) => RepositoryIdentity.IsOther(
             models, DatasetName.ToCatalogueName(repository), model, swarm.Timings.ClockSkewMs);
 
-        var hub = HuggingFaceServerUrl.FormatOption($"{plan.Choice.Hub}");
+        var hub = HubServerUrl.FormatOption($"{plan.Choice.Hub}");
         if (!plan.Choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase) && IsOther(plan.Choice.Model))
             throw new CommandException(
                 ErrorCode.NameTaken,
@@ -46,8 +46,8 @@ public sealed class GitCommitCatalogueMatcher(
     /// <paramref name="allFiles"/> are those of the commit, whichever the plan selects.
     /// </summary>
     /// <exception cref="CommandException">This node has no network, or the name is taken.</exception>
-    internal async Task<HuggingFaceAddPlan> CompareAsync(
-        HuggingFaceAddPlan plan, ImmutableArray<HuggingFaceFile> allFiles, CancellationToken cancellation)
+    internal async Task<HubAddPlan> CompareAsync(
+        HubAddPlan plan, ImmutableArray<HubFile> allFiles, CancellationToken cancellation)
     {
         var snapshot = await swarm.RequireSnapshotAsync(cancellation);
         CheckNameIsFree(snapshot, plan);
@@ -86,7 +86,7 @@ public sealed class GitCommitCatalogueMatcher(
     /// Updates this node's own catalogue entries for a Git commit to say whether they have all of its files or only
     /// some. Also records the model's branches, tags and former names. Returns the plan with the updated entry.
     /// </summary>
-    internal async Task<HuggingFaceAddPlan> RecordAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    internal async Task<HubAddPlan> RecordAsync(HubAddPlan plan, CancellationToken cancellation)
     {
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
         if (plan is { IsPreserved: true, Known: { IsAttached: false, Entry: var known } }
@@ -105,7 +105,7 @@ public sealed class GitCommitCatalogueMatcher(
     }
 
     /// <summary>Records a downloaded model's branches, tags and former names in its catalogue entry.</summary>
-    internal async Task RecordAliasesAsync(HuggingFaceAddPlan plan, ModelCommit added, CancellationToken cancellation)
+    internal async Task RecordAliasesAsync(HubAddPlan plan, ModelCommit added, CancellationToken cancellation)
     {
         await RecordIdAsync(added.Entry, plan.Model, cancellation);
         if (plan.Model.Aliases is { } seen && added.Repository == plan.Model.Name)
@@ -122,14 +122,14 @@ public sealed class GitCommitCatalogueMatcher(
     }
 
     // The entry is from a folder or an older version, or the curator has just accepted a new owner.
-    private async Task RecordIdAsync(CatalogueEntry entry, HuggingFaceModel model, CancellationToken cancellation)
+    private async Task RecordIdAsync(CatalogueEntry entry, HubModel model, CancellationToken cancellation)
     {
         if (model.Id is { } id && entry.RepositoryId != id && entry.Repository == model.Name)
             await catalogue.TryAmendAsync(entry, current => current with { RepositoryId = id }, cancellation);
     }
 
     // A dataset NAME and a model NAME.dataset would be taken for revisions of each other.
-    private static void CheckNameIsFree(SwarmSnapshot snapshot, HuggingFaceAddPlan plan)
+    private static void CheckNameIsFree(SwarmSnapshot snapshot, HubAddPlan plan)
     {
         var name = plan.Name.ToString();
         if (snapshot.View?.Models.FirstOrDefault(model => model.Entry.IsDataset != plan.Choice.IsDataset
@@ -141,7 +141,7 @@ public sealed class GitCommitCatalogueMatcher(
     }
 
     // An entry from an older version has no recorded branch, and would lose `main` to the commit being added.
-    private async Task RecordMainAsync(HuggingFaceAddPlan plan, CancellationToken cancellation)
+    private async Task RecordMainAsync(HubAddPlan plan, CancellationToken cancellation)
     {
         if (plan.Model.MainCommit is not { } commit || commit == plan.Model.Commit || !ModelName.IsCommit(commit))
             return;
@@ -152,10 +152,10 @@ public sealed class GitCommitCatalogueMatcher(
         await RecordHeadAsync(entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), cancellation);
     }
 
-    private static long GetSeenMs(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
+    private static long GetSeenMs(SwarmSnapshot snapshot, HubAddPlan plan) =>
         MainHistory.GetNextSeenMs(ListCommits(snapshot, plan), snapshot.Now.UnixMs);
 
-    private static IEnumerable<ModelCommit> ListCommits(SwarmSnapshot snapshot, HuggingFaceAddPlan plan) =>
+    private static IEnumerable<ModelCommit> ListCommits(SwarmSnapshot snapshot, HubAddPlan plan) =>
         (snapshot.View?.Models ?? []).Select(model => model.Entry).ListCommitsOf($"{plan.Name}")
             .Where(commit => commit.Repository == plan.Model.Name);
 
@@ -172,10 +172,10 @@ public sealed class GitCommitCatalogueMatcher(
         return updated != entry && await catalogue.TryAmendAsync(entry, Change, cancellation) ? updated : entry;
     }
 
-    private static bool HasSameSize(CatalogueEntry entry, HuggingFaceModel model) =>
+    private static bool HasSameSize(CatalogueEntry entry, HubModel model) =>
         entry.Files == model.Files.Length && entry.Bytes == model.Bytes;
 
-    private static bool HasAll(Manifest manifest, ImmutableArray<HuggingFaceFile> wanted)
+    private static bool HasAll(Manifest manifest, ImmutableArray<HubFile> wanted)
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         return wanted.All(file => listed.TryGetValue(file.Path, out var other) && other.Bytes == file.Bytes

@@ -18,7 +18,7 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
         "earlier commits that differ only in cards, licences and files that loaders read are published too, with " +
         "their tags; the setting catalogue.earlier-commits turns that off";
 
-    private readonly ConcurrentDictionary<(string Model, string Revision), HuggingFaceConnection> _connections = new();
+    private readonly ConcurrentDictionary<(string Model, string Revision), HubConnection> _connections = new();
 
     /// <summary>Set when a head may have been catalogued.</summary>
     internal WakeSignal Changed { get; } = new();
@@ -27,7 +27,7 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
     public bool IsEnabled => settings.Latest.Get<bool>(SettingTable.EarlierCommits);
 
     /// <summary>Whether adding a plan's commit makes this node publish earlier ones.</summary>
-    internal bool LeadsToHistory(HuggingFaceAddPlan plan)
+    internal bool LeadsToHistory(HubAddPlan plan)
     {
         if (!IsEnabled || !IsHead(plan)) return false;
         using var key = keys.FindForModel($"{plan.Name}");
@@ -35,7 +35,7 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
     }
 
     /// <summary>Requests the history of a commit that is being added, if it is a head.</summary>
-    internal void Record(HuggingFaceLookupResult found)
+    internal void Record(HubLookupResult found)
     {
         var (plan, access, model) = (found.Plan, found.Access, $"{found.Plan.Name}");
         if (!IsHead(plan))
@@ -52,11 +52,11 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
     }
 
     /// <summary>Returns a request made since the daemon started, or null. Each request is a new instance.</summary>
-    internal HuggingFaceConnection? FindRecent(ModelCommit head) =>
+    internal HubConnection? FindRecent(ModelCommit head) =>
         _connections.GetValueOrDefault((head.Model, head.Revision));
 
     /// <summary>Returns the hub of any open request, or null. Reads the database.</summary>
-    internal HuggingFaceConnection? Find(ModelCommit head)
+    internal HubConnection? Find(ModelCommit head)
     {
         if (FindRecent(head) is { } recent) return recent;
         var saved = store.Values.HistoryHub(head.Model, head.Revision).Get();
@@ -70,6 +70,6 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
     }
 
     /// <summary>Whether a plan adds main, and not a revision at which main merely happens to be.</summary>
-    private static bool IsHead(HuggingFaceAddPlan plan) =>
+    private static bool IsHead(HubAddPlan plan) =>
         plan.Model.Aliases?.FindRef(GitRef.Main) is { IsIncidental: false };
 }

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Store;
@@ -21,13 +21,13 @@ public sealed class HubCommitAttacher(
     AttachedFileGate gate)
 {
     /// <summary>
-    /// Attaches the commit of a plan that has <see cref="HuggingFaceAddPlan.SharedWeights"/>, and returns the plan as
+    /// Attaches the commit of a plan that has <see cref="HubAddPlan.SharedWeights"/>, and returns the plan as
     /// preserved. If the files turn out to need an entry of their own, returns it as a download instead. For a commit
     /// that is attached already, gets what this node lacks.
     /// </summary>
     /// <exception cref="CommandException">The hub fails, the node is paused, or its state disk is full.</exception>
-    internal async Task<HuggingFaceAddPlan> AttachAsync(
-        HuggingFaceLookupResult found, HuggingFaceClient client, CancellationToken cancellation)
+    internal async Task<HubAddPlan> AttachAsync(
+        HubLookupResult found, HubClient client, CancellationToken cancellation)
     {
         var (plan, torrent) = (found.Plan, found.Plan.SharedWeights!);
         var download = plan with { SharedWeights = null, Known = null };
@@ -53,7 +53,7 @@ public sealed class HubCommitAttacher(
     /// than <paramref name="maxBytes"/>, or <paramref name="mayStore"/> rejects a path and its content.
     /// </summary>
     internal async Task<Manifest?> FetchFilesAsync(
-        HuggingFaceAddPlan plan, HuggingFaceClient client, long maxBytes, Func<string, byte[], bool> mayStore,
+        HubAddPlan plan, HubClient client, long maxBytes, Func<string, byte[], bool> mayStore,
         CancellationToken cancellation)
     {
         var (model, torrent) = (plan.Model, plan.SharedWeights!);
@@ -77,13 +77,13 @@ public sealed class HubCommitAttacher(
                 origin.GetFileUrl(file.Path), (int)file.Bytes, gate.OnReceivedAsync, cancellation);
             var verified = files[file] = Verify(file, bytes);
             if (torrent.Manifest.Files.Contains(verified)) continue;
-            if (ReleaseFiles.IsWeights(file.Path, file.Bytes) || !mayStore(file.Path, bytes)) return null;
+            if (WeightFiles.IsWeights(file.Path, file.Bytes) || !mayStore(file.Path, bytes)) return null;
             store.PutAttached(bytes);
         }
         return Manifest.FromFiles(files.Values.OfType<ManifestFile>());
     }
 
-    private static ManifestFile Verify(HuggingFaceFile file, byte[] bytes)
+    private static ManifestFile Verify(HubFile file, byte[] bytes)
     {
         var sha256 = Hash256.Compute(bytes);
         var (listed, actual) =
@@ -98,7 +98,7 @@ public sealed class HubCommitAttacher(
     }
 
     private async Task<(Hash256? Hash, string Note)> FetchProofAsync(
-        HuggingFaceLookupResult found, Manifest manifest, CancellationToken cancellation)
+        HubLookupResult found, Manifest manifest, CancellationToken cancellation)
     {
         var (model, folder) = (found.Plan.Model, GitCommitFetcher.CreateTemporaryFolder());
         using var cleanup = new DisposeAction(() => ScratchFiles.DeleteFolder(folder));
@@ -119,7 +119,7 @@ public sealed class HubCommitAttacher(
 
     /// <summary>Says how a serialised proof contradicts a commit's files; null if it does not.</summary>
     // This node may store none of the torrent, so the proof is compared with the Git ids that the files matched.
-    internal static string? FindMismatch(byte[] bytes, HuggingFaceAddPlan plan, Manifest manifest)
+    internal static string? FindMismatch(byte[] bytes, HubAddPlan plan, Manifest manifest)
     {
         var (proof, problem) = CommitProofProvider.Check(bytes, plan.Revision, manifest);
         if (proof is null) return problem;

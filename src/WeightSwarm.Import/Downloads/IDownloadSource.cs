@@ -1,5 +1,5 @@
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -35,7 +35,7 @@ public interface IDownloadSource
 /// <param name="Files">The files whose hashes are known; those that this node already has need no space.</param>
 /// <param name="Prepare">Saves in the download folder what the source needs to start or resume.</param>
 public sealed record DownloadPlan(
-    StoredDownloadJob Job, HuggingFaceConnection? Access, IReadOnlyList<HuggingFaceFile> Files,
+    StoredDownloadJob Job, HubConnection? Access, IReadOnlyList<HubFile> Files,
     Action<ModelDownloadFolder> Prepare)
 {
     /// <summary>Returns a plan that starts with the files that another download has already fetched.</summary>
@@ -77,7 +77,7 @@ public sealed class DownloadAttempt(
     /// file list and one reservation. Call <see cref="Release"/> before calling it again.
     /// </summary>
     internal async Task<Dictionary<string, SpaceReservation>> ReserveAsync(
-        IReadOnlyList<HuggingFaceFile> files, CancellationToken cancellation) =>
+        IReadOnlyList<HubFile> files, CancellationToken cancellation) =>
         (await scheduler.AdmitAsync(this, files, cancellation)).Files
             .ToDictionary(file => file.Path, file => Reservations.First(each => each.Donation == file.Donation));
 

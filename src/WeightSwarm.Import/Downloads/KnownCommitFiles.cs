@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -33,7 +33,7 @@ internal sealed class KnownCommitFiles
     }
 
     /// <summary>Describes a file that the torrent or the store has; null if it must be downloaded.</summary>
-    public ManifestFile? Find(HuggingFaceFile wanted)
+    public ManifestFile? Find(HubFile wanted)
     {
         foreach (var known in _bySize[wanted.Bytes])
         {

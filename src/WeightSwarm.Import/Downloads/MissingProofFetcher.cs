@@ -22,7 +22,7 @@ public sealed class MissingProofFetcher(
 
     /// <summary>Adds the proof if it is missing. Returns a note for the user, or an empty string.</summary>
     internal async Task<string> AddAsync(
-        ModelCommit commit, HuggingFaceConnection access, CancellationToken cancellation)
+        ModelCommit commit, HubConnection access, CancellationToken cancellation)
     {
         if (!await IsMissingAsync(commit, cancellation)) return "";
         var (content, problem) = await contents.GetAsync(commit, cancellation);

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -15,7 +15,7 @@ namespace WeightSwarm.Import.Downloads;
 /// resumes from its log of completed ranges and <see cref="DownloadJob.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
-    HuggingFaceModel model, DownloadAttempt attempt, HuggingFaceRangeFetcher source, LocalRepositoryFiles local,
+    HubModel model, DownloadAttempt attempt, HubRangeFetcher source, LocalRepositoryFiles local,
     DownloadedRangeLog log, DownloadVerifier verifier)
 {
     private const long RangeBytes = 16 << 20;

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Weights;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
@@ -30,8 +30,8 @@ public sealed record ModelDownloadFolder(string Path)
     /// <summary>Path of a torrent's saved progress.</summary>
     internal string Pieces => System.IO.Path.Combine(Path, "pieces");
 
-    /// <summary>Path of the list of files that strangers have offered.</summary>
-    internal string Offers => System.IO.Path.Combine(Path, "offers.json");
+    /// <summary>Path of the list of files that remote sources have.</summary>
+    internal string SourceJournal => System.IO.Path.Combine(Path, "offers.json");
 
     /// <summary>Scratch folder for git.</summary>
     internal string Git => System.IO.Path.Combine(Path, "git");
@@ -60,7 +60,7 @@ public sealed record ModelDownloadFolder(string Path)
     /// paths and sizes are compared, because the earlier download may have used a server with other metadata. The
     /// content is verified later.
     /// </summary>
-    internal void Prepare(HuggingFaceModel model)
+    internal void Prepare(HubModel model)
     {
         var wanted = model.Files.ToLookup(file => (file.Path, file.Bytes));
         if (DiskFiles.FolderExists(Files) && ReadModel() is { Files: { IsDefault: false } started }
@@ -68,7 +68,7 @@ public sealed record ModelDownloadFolder(string Path)
             // The range log refers to files by their position.
             model = model with { Files = [.. started.Select(file => wanted[(file.Path, file.Bytes)].First())] };
         else Delete();
-        Write(model, DownloadJobJsonContext.Default.HuggingFaceModel);
+        Write(model, DownloadJobJsonContext.Default.HubModel);
     }
 
     /// <summary>
@@ -83,7 +83,7 @@ public sealed record ModelDownloadFolder(string Path)
     }
 
     /// <summary>Reads the file list of a Hugging Face download; null if it is missing or unreadable.</summary>
-    internal HuggingFaceModel? ReadModel() => Read(DownloadJobJsonContext.Default.HuggingFaceModel);
+    internal HubModel? ReadModel() => Read(DownloadJobJsonContext.Default.HubModel);
 
     /// <summary>Reads the saved .torrent, trackers and peers; null if they are missing or unreadable.</summary>
     internal SavedTorrentDownload? ReadTorrent() => Read(DownloadJobJsonContext.Default.SavedTorrentDownload);
@@ -120,12 +120,12 @@ public sealed record ModelDownloadFolder(string Path)
 
     /// <summary>Lists the weight files of a Hugging Face download that have arrived in full.</summary>
     /// <exception cref="IOException">The folder has files, but its list of them cannot be read.</exception>
-    internal List<HuggingFaceFile> ListCompleteWeights()
+    internal List<HubFile> ListCompleteWeights()
     {
         if (ReadModel() is not { Files.IsDefault: false } model)
             return GetAllocatedBytes() == 0 ? [] : throw new IOException($"'{ListPath}' cannot be read");
         var ranges = new DownloadedRangeLog(Ranges).ListByFile();
-        List<HuggingFaceFile> complete = [];
+        List<HubFile> complete = [];
         foreach (var (index, file) in model.Files.Index())
         {
             if (file.Bytes == 0 || !ModelFileNames.IsWeightsName(file.Path)) continue;

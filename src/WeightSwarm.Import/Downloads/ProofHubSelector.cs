@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -46,31 +46,31 @@ public sealed class ProofHubSelector(
     }
 
     /// <summary>Lists the hubs to ask for a commit, best first; empty if none may be asked.</summary>
-    internal List<HuggingFaceConnection> List(ModelCommit commit, ReplicationPolicy policy)
+    internal List<HubConnection> List(ModelCommit commit, ReplicationPolicy policy)
     {
-        List<HuggingFaceConnection> hubs = [];
+        List<HubConnection> hubs = [];
         if (!settings.Latest.Get<bool>(SettingTable.WatchOrigins)) return hubs;
         var saved = store.Values.AdoptionHub.Get();
         var proxy = ToVariables(saved?.Proxy);
         if (!policy.IsPrivate && commit.Entry.Origin.Length == 0 && OriginLocation.NamesHubCommit(commit)
             && FindMirror(saved) is { } mirror)
-            hubs.Add(new HuggingFaceConnection($"{mirror}", Token: "", proxy));
+            hubs.Add(new HubConnection($"{mirror}", Token: "", proxy));
         if (OriginLocation.FromCommit(commit, policy)?.Hub is { } origin)
         {
-            var server = new HuggingFaceServerUrl(origin.Root);
-            hubs.Add(new($"{server}", Token: "", proxy) { IsFromCatalogue = server != HuggingFaceServerUrl.Public });
+            var server = new HubServerUrl(origin.Root);
+            hubs.Add(new($"{server}", Token: "", proxy) { IsFromCatalogue = server != HubServerUrl.Public });
         }
-        hubs.RemoveAll(hub => options.IsLoopbackOnly && !HuggingFaceModelReference.IsLoopback(hub.Server));
+        hubs.RemoveAll(hub => options.IsLoopbackOnly && !HubModelReference.IsLoopback(hub.Server));
         return hubs;
     }
 
     /// <summary>Lists the hubs to ask about an origin that the owner has given, best first.</summary>
-    internal IEnumerable<HuggingFaceConnection> List(PublicOrigin origin)
+    internal IEnumerable<HubConnection> List(PublicOrigin origin)
     {
         if (options.IsLoopbackOnly || !settings.Latest.Get<bool>(SettingTable.WatchOrigins)) yield break;
         var saved = store.Values.AdoptionHub.Get();
         var proxy = ToVariables(saved?.Proxy);
-        var isOtherHub = origin.Hub != $"{HuggingFaceServerUrl.Public}";
+        var isOtherHub = origin.Hub != $"{HubServerUrl.Public}";
         // A private network announces nothing, and the names in a test network are fictitious.
         var isRealAndPublic = !swarm.IsPrivate && swarm.Charter?.Policy.Timings == TimingProfile.Real;
         if (isOtherHub || isRealAndPublic)
@@ -78,8 +78,8 @@ public sealed class ProofHubSelector(
         if (!swarm.IsPrivate && FindMirror(saved) is { } mirror) yield return new($"{mirror}", Token: "", proxy);
     }
 
-    private HuggingFaceServerUrl? FindMirror(V1.HubEnvironment? saved) =>
-        HuggingFaceModelReference.FindMirror(saved?.Endpoint ?? options.HubEndpoint, httpPorts.Loopback);
+    private HubServerUrl? FindMirror(V1.HubEnvironment? saved) =>
+        HubModelReference.FindMirror(saved?.Endpoint ?? options.HubEndpoint, httpPorts.Loopback);
 
     /// <summary>Converts proxy variables for the database, without their credentials.</summary>
     internal static V1.ProxyEnvironment ToStored(ProxyEnvironmentVariables variables)

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.OriginChecks;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
@@ -13,18 +13,18 @@ namespace WeightSwarm.Import.Downloads;
 /// findable by name.
 /// </summary>
 public sealed class PublicCommitRecorder(
-    CatalogueService catalogue, HuggingFaceClientFactory clients, ProofHubSelector hubs, SwarmHandle swarm,
+    CatalogueService catalogue, HubClientFactory clients, ProofHubSelector hubs, SwarmHandle swarm,
     NodeStore store, Clock clock)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Whether the answer of this hub would count, and is still needed.</summary>
-    internal bool ShouldAsk(ModelCommit commit, HuggingFaceConnection access) =>
+    internal bool ShouldAsk(ModelCommit commit, HubConnection access) =>
         !swarm.IsPrivate && !commit.IsKnownPublic() && PublicCommits.IsPublicHost(access.Server.Root.IdnHost);
 
     /// <summary>Asks a hub for a commit without a token, and amends this node's entry if it is not gated.</summary>
     /// <exception cref="CommandException">The hub is unreachable, or does not show the commit.</exception>
-    internal async Task RecordAsync(ModelCommit commit, HuggingFaceConnection access, CancellationToken cancellation)
+    internal async Task RecordAsync(ModelCommit commit, HubConnection access, CancellationToken cancellation)
     {
         if (await AskAsync(commit.Repository, commit.Id, access, cancellation))
             await catalogue.TryAmendAsync(commit.Entry, entry => commit.Amend(entry, wasPublic: true), cancellation);
@@ -54,15 +54,15 @@ public sealed class PublicCommitRecorder(
 
     /// <summary>Returns whether a commit is public, and remembers a repository that is gated.</summary>
     private async Task<bool> AskAsync(
-        string repository, string id, HuggingFaceConnection access, CancellationToken cancellation)
+        string repository, string id, HubConnection access, CancellationToken cancellation)
     {
-        var target = new HuggingFaceModelReference(access.Server, repository, id);
+        var target = new HubModelReference(access.Server, repository, id);
         var http = clients.CreateHttpClient(access);
-        using var client = new HuggingFaceClient(target, "", http, () => swarm.Timings, clock) { MaxAttempts = 1 };
+        using var client = new HubClient(target, "", http, () => swarm.Timings, clock) { MaxAttempts = 1 };
         try
         {
             using var info = (await client.GetJsonAsync(target.Hub.GetInfoUrl(repository, id), cancellation)).Json;
-            return HuggingFaceJsonParser.ReadModel(info.RootElement, target, hasToken: false).Commit == id;
+            return HubJsonParser.ReadModel(info.RootElement, target, hasToken: false).Commit == id;
         }
         catch (CommandException e) when (e.Code is ErrorCode.Gated or ErrorCode.Private)
         {

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
@@ -129,7 +129,7 @@ internal sealed record HubDownloadJob(string Source, ProxyEnvironmentVariables? 
 }
 
 /// <summary>Waits out a rate limit to look a model up. It has no donated folder or size.</summary>
-internal sealed record HubLookupJob(string Source, ProxyEnvironmentVariables? Proxy, StoredHuggingFaceLookup Lookup)
+internal sealed record HubLookupJob(string Source, ProxyEnvironmentVariables? Proxy, StoredHubLookup Lookup)
     : HubJob(Source, Proxy)
 {
     internal override bool IsSame(StoredDownloadJob other) => other is HubLookupJob job && Lookup.IsSame(job.Lookup);
@@ -189,15 +189,15 @@ internal sealed record StoredCommitSearch(string Repository, IReadOnlyList<strin
 /// <param name="Model">The name or URL as the user wrote it.</param>
 /// <param name="Revision">The value of <c>--revision</c>; may be empty.</param>
 /// <param name="Files">Patterns of the files to download; empty for all files.</param>
-internal sealed record StoredHuggingFaceLookup(string Model, string Revision, IReadOnlyList<string> Files)
+internal sealed record StoredHubLookup(string Model, string Revision, IReadOnlyList<string> Files)
 {
     /// <summary>Patterns of files to leave out; null in a job that an older version saved.</summary>
     public IReadOnlyList<string>? Exclude { get; init; }
 
-    public static StoredHuggingFaceLookup Create(HuggingFaceAddRequest request) =>
+    public static StoredHubLookup Create(HubAddRequest request) =>
         new(request.Model, request.Options.Revision, [.. request.Files]) { Exclude = [.. request.Options.Exclude] };
 
-    public bool IsSame(StoredHuggingFaceLookup other) =>
+    public bool IsSame(StoredHubLookup other) =>
         Model == other.Model && Revision == other.Revision && Files.SequenceEqual(other.Files)
         && (Exclude ?? []).SequenceEqual(other.Exclude ?? []);
 }

@@ -76,8 +76,8 @@ internal sealed class TorrentDownloader(
         var job = attempt.Job.Stored;
         if (rules is not null || parsed.Name != job.ParseName().GetTorrentName(job.Revision)) return request;
         // Another node has already chosen these files, and leaving one out as junk would change the model's id.
-        var files = parsed.Files.Select(file => new ReleasedFile(file.Path) { MayBePrivate = true });
-        return request with { Released = new ReleasedFiles(files) };
+        var files = parsed.Files.Select(file => new PublisherFile(file.Path) { MayBePrivate = true });
+        return request with { Publisher = new PublisherFiles(files) };
     }
 
     private sealed class JobDownload(

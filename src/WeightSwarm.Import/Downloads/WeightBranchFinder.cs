@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Dependencies;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -11,7 +11,7 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>Names the branches whose weights are left out when a repository's main branch is added.</summary>
-public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHandle swarm)
+public sealed class WeightBranchFinder(HubClientFactory clients, SwarmHandle swarm)
 {
     private const int MaxProbed = 10;
 
@@ -20,7 +20,7 @@ public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHa
     /// of its commit. A failure or a rate limit only ends the comparison early.
     /// </summary>
     internal async Task<string> DescribeAsync(
-        HuggingFaceModel model, HuggingFaceConnection access, AddTrigger trigger, CancellationToken cancellation)
+        HubModel model, HubConnection access, AddTrigger trigger, CancellationToken cancellation)
     {
         var catalogue = new DependencyCatalogue((await swarm.GetViewAsync(cancellation))?.Models ?? []);
         var branches = model.Branches
@@ -30,10 +30,10 @@ public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHa
             .GroupBy(one => one.Commit, one => one.Ref.Name).ToList();
         if (branches.Count == 0) return "";
 
-        var target = new HuggingFaceModelReference(access.Server, model.Name, "");
+        var target = new HubModelReference(access.Server, model.Name, "");
         using var client = clients.CreateQuick(target, access, (_, _) => throw new CommandException(
             ErrorCode.HubUnreachable, "the rate limit was reached"));
-        var reader = new HuggingFaceModelReader(client, target, hasToken: true);
+        var reader = new HubModelReader(client, target, hasToken: true);
         var own = ListWeights(model.Files).ToHashSet();
         var (different, unknown) = (new List<string>(), branches.SelectMany(names => names).ToList());
         foreach (var names in branches.Take(MaxProbed))
@@ -54,11 +54,11 @@ public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHa
         return Format(target, different, unknown);
     }
 
-    private static IEnumerable<string> ListWeights(IEnumerable<HuggingFaceFile> files) => files
-        .Where(file => ReleaseFiles.IsWeights(file.Path, file.Bytes))
+    private static IEnumerable<string> ListWeights(IEnumerable<HubFile> files) => files
+        .Where(file => WeightFiles.IsWeights(file.Path, file.Bytes))
         .Select(file => file.Sha256.Length > 0 ? file.Sha256 : file.GitId);
 
-    private static string Format(HuggingFaceModelReference target, List<string> different, List<string> unknown)
+    private static string Format(HubModelReference target, List<string> different, List<string> unknown)
     {
         if (different.Concat(unknown).FirstOrDefault() is not { } example) return "";
         List<string> parts = [];
@@ -66,7 +66,7 @@ public sealed class WeightBranchFinder(HuggingFaceClientFactory clients, SwarmHa
             parts.Add($"branches with other weights are left out: {SentenceFormatter.JoinFirst(different, MaxProbed)}");
         if (unknown.Count > 0)
             parts.Add($"branches that were not compared are left out: {SentenceFormatter.JoinFirst(unknown)}");
-        var hub = HuggingFaceServerUrl.FormatOption($"{target.Hub}");
+        var hub = HubServerUrl.FormatOption($"{target.Hub}");
         parts.Add($"add one as in `weightswarm add {ShellQuoting.Quote($"{target.Model}@{example}")}{hub}`");
         return string.Join("; ", parts);
     }

@@ -1,5 +1,5 @@
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -16,21 +16,21 @@ public sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
             .FirstOrDefault(one => !one.Rule.IsMirror && one.State.Repositories.ContainsKey(model))?.Rule.Hub;
         hub ??= jobs.List().Select(job => job.Stored).OfType<HubDownloadJob>()
             .LastOrDefault(job => job.Model == model && job.Outcome == JobOutcome.Succeeded)?.Source;
-        return hub is not null && HuggingFaceServerUrl.FormatOption(hub).Length > 0 ? hub : "";
+        return hub is not null && HubServerUrl.FormatOption(hub).Length > 0 ? hub : "";
     }
 
     /// <summary>Lists the hubs by catalogue name, best first and without their tokens.</summary>
-    internal ILookup<string, HuggingFaceConnection> ListByModel() =>
+    internal ILookup<string, HubConnection> ListByModel() =>
         ListFollowed().Concat(ListDownloaded()).ToLookup(one => one.Model, one => one.Access with { Token = "" });
 
-    private IEnumerable<(string Model, HuggingFaceConnection Access)> ListFollowed() =>
+    private IEnumerable<(string Model, HubConnection Access)> ListFollowed() =>
         from follower in rules.All
         where !follower.Rule.IsMirror
         from repository in follower.State.Repositories.Values
         where !repository.IsGone
         select (repository.Key, follower.Access);
 
-    private IEnumerable<(string Model, HuggingFaceConnection Access)> ListDownloaded()
+    private IEnumerable<(string Model, HubConnection Access)> ListDownloaded()
     {
         foreach (var job in jobs.List())
             if (job is { FinalProofError: null, Stored: HubDownloadJob { Outcome: JobOutcome.Succeeded } })

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
@@ -11,15 +11,15 @@ namespace WeightSwarm.Import.Follow;
 /// <remarks>Its methods throw <see cref="CommandException"/> if the server fails.</remarks>
 internal interface ICommitReader
 {
-    Task<ImmutableArray<HuggingFaceFile>> ListFilesAsync(CancellationToken cancellation);
+    Task<ImmutableArray<HubFile>> ListFilesAsync(CancellationToken cancellation);
 
     /// <summary>Names a required file that is missing; null if there is none. Throws if it cannot be a model.</summary>
-    Task<string?> FindMissingAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation);
+    Task<string?> FindMissingAsync(ImmutableArray<HubFile> files, CancellationToken cancellation);
 
-    Task<ModelLicence> ReadLicenceAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation);
+    Task<ModelLicence> ReadLicenceAsync(ImmutableArray<HubFile> files, CancellationToken cancellation);
 
     /// <summary>Downloads a small file, for which the server lists no SHA-256, and returns that in hex.</summary>
-    Task<string> HashAsync(HuggingFaceFile file, CancellationToken cancellation);
+    Task<string> HashAsync(HubFile file, CancellationToken cancellation);
 
     /// <summary>Returns the files of a catalogued revision; empty if no reachable node knows them.</summary>
     Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(ModelCommit commit, CancellationToken cancellation);
@@ -44,7 +44,7 @@ internal static class CommitInspector
         Func<FollowedRepository, FollowedRepository> Record(InspectedCommit? head, FollowVerdict verdict) =>
             now => now with { Bytes = bytes, Head = head, Verdict = verdict, Revisions = revisions.Count };
 
-        var hasWeights = files.Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes));
+        var hasWeights = files.Any(file => WeightFiles.IsWeights(file.Path, file.Bytes));
         if (!hasWeights && repository.Need is null) return Record(null, NoWeights);
         if (hasWeights && await commit.FindMissingAsync(files, cancellation) is { } missing)
             return Record(null, new(FollowCode.Incomplete, $"not completely uploaded; {PlainText.Sanitise(missing)}"));
@@ -60,7 +60,7 @@ internal static class CommitInspector
 
     /// <summary>Compares a commit's files with those of the catalogued revisions.</summary>
     private static async Task<InspectedCommit> CompareAsync(
-        ICommitReader commit, ImmutableArray<HuggingFaceFile> files, string licence,
+        ICommitReader commit, ImmutableArray<HubFile> files, string licence,
         IEnumerable<CatalogueEntry> revisions, CancellationToken cancellation)
     {
         var isSmall = false;
@@ -77,13 +77,13 @@ internal static class CommitInspector
             knownSizes.UnionWith(known.Values.Select(file => (file.Path, file.Bytes)));
         }
         // A small file that keeps its size is not worth a request.
-        bool IsKnown(HuggingFaceFile file) => hashes.TryGetValue(file.Path, out var hash)
+        bool IsKnown(HubFile file) => hashes.TryGetValue(file.Path, out var hash)
             ? knownHashes.Contains(hash) : knownSizes.Contains((file.Path, file.Bytes));
         return new(files.Where(file => !IsKnown(file)).Sum(file => file.Bytes), licence) { IsSmall = isSmall };
 
         async Task<bool> IsSameAsync(Dictionary<string, ManifestFile> known)
         {
-            bool MayBeSame(HuggingFaceFile file)
+            bool MayBeSame(HubFile file)
             {
                 if (!known.TryGetValue(file.Path, out var old) || old.Bytes != file.Bytes) return false;
                 return !hashes.TryGetValue(file.Path, out var hash) || hash == $"{old.Sha256}";

@@ -29,7 +29,7 @@ internal static class FollowActions
     /// <summary>Adds a repository's head as the rule would.</summary>
     public static RemedyAction Add(FollowRule rule, string name, string licence = "")
     {
-        var hub = MissedReleases.FormatHub(rule);
+        var hub = MissedPublications.FormatHub(rule);
         var arguments = $"add {ShellQuoting.Quote(name)}"
             + (licence.Length == 0 ? "" : $" --licence {ShellQuoting.Quote(licence)}")
             + (rule.Copies == 0 ? "" : FormattableString.Invariant($" --copies {rule.Copies}")) + hub;

@@ -23,8 +23,8 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
             .Any(model => model.AddedMs > context.NowMs - DayMs && GetCommit(repository, model) == charge.Key))
         .Sum(charge => charge.Value));
 
-    /// <summary>The part of the rule's budget that older models leave for new releases.</summary>
-    public long ReservedBytes => _rule.AwaitsReleases ? IntakeSpace.GetShare(_rule.BudgetBytes) : 0;
+    /// <summary>The part of the rule's budget that older models leave for new publications.</summary>
+    public long ReservedBytes => _rule.AwaitsPublications ? IntakeSpace.GetShare(_rule.BudgetBytes) : 0;
 
     /// <summary>Charges the download of a repository's commit, which has the given total size.</summary>
     public static FollowedRepository Charge(FollowedRepository repository, long bytes, FollowContext context)
@@ -66,8 +66,8 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
                 yield return decision;
                 continue;
             }
-            var isRelease = IsRelease(repository);
-            var (reserved, curatorReserved) = isRelease ? (0, 0) : (ReservedBytes, context.CuratorReservedBytes);
+            var isPublication = IsPublication(repository);
+            var (reserved, curatorReserved) = isPublication ? (0, 0) : (ReservedBytes, context.CuratorReservedBytes);
             if (_rule.BudgetBytes > 0 && repository.NewBytes > left - reserved)
                 yield return Skip(
                     repository, FollowCode.Budget, $"--budget {ByteSize.Format(_rule.BudgetBytes)}",
@@ -89,9 +89,9 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
     public long GetBudgetFor(long bytes) => _rule.AddReserve(UsedBytes + bytes);
 
     /// <summary>Whether a repository may use what is reserved. Further checkpoints of a training run may not.</summary>
-    private bool IsRelease(FollowedRepository repository)
+    private bool IsPublication(FollowedRepository repository)
     {
-        if (!_rule.AwaitsReleases) return true;
+        if (!_rule.AwaitsPublications) return true;
         if (!repository.IsNew) return false;
         return repository.IsCorrection || QuietTime.GetMs(repository, context) == QuietTime.GetMinMs(context);
     }

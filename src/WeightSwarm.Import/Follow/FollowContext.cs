@@ -51,12 +51,12 @@ public sealed class FollowContext(
     /// <summary>The rest of the curator's budget once the running downloads have been added.</summary>
     internal long CuratorBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The part of the curator's budget that older models leave for new releases.</summary>
+    /// <summary>The part of the curator's budget that older models leave for new publications.</summary>
     internal long CuratorReservedBytes { get; init; }
 
     internal long LargestDownloadBytes { get; init; } = long.MaxValue;
 
-    /// <summary>The donated space that older models leave for new releases.</summary>
+    /// <summary>The donated space that older models leave for new publications.</summary>
     internal long ReservedSpaceBytes { get; init; }
 
     internal ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;

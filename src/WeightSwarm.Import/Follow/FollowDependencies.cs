@@ -97,16 +97,18 @@ internal static class FollowDependencies
         return known ?? new(unread with { Reference = reference }, context.NowMs, IsNew: false);
     }
 
-    private static FollowedRepository Want(FollowedRepository repository, RepositoryNeed need, bool isForRelease)
+    private static FollowedRepository Want(FollowedRepository repository, RepositoryNeed need, bool isForPublication)
     {
         var lackedWeights = repository.Verdict == CommitInspector.NoWeights;
-        // Code or a tokenizer is part of the release that needs it. A base model must leave the releases' reserve.
-        var mayBePartOfRelease = repository.IsDependency ? repository.Head is { LacksWeights: true } : lackedWeights;
-        var isListedRelease = repository is { IsNew: true, IsDependency: false };
+        // Code or a tokenizer is part of the publication that needs it. A base model must leave the publications'
+        // reserve.
+        var mayBePartOfPublication =
+            repository.IsDependency ? repository.Head is { LacksWeights: true } : lackedWeights;
+        var isListedPublication = repository is { IsNew: true, IsDependency: false };
         return repository with
         {
             Need = need,
-            IsNew = mayBePartOfRelease ? repository.IsNew || isForRelease : isListedRelease,
+            IsNew = mayBePartOfPublication ? repository.IsNew || isForPublication : isListedPublication,
             Verdict = lackedWeights ? null : repository.Verdict,
         };
     }

@@ -35,7 +35,7 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
         if (follower.Plan is not { } plan) yield break;
         if (CheckFailures(follower, plan, now, MaxUselessChecks * checkMs) is { } failing) yield return failing;
         if (follower.Rule.IsOnce || plan.IsSuspended) yield break;
-        foreach (var missed in MissedReleases.Describe(follower.State, plan, self)) yield return missed;
+        foreach (var missed in MissedPublications.Describe(follower.State, plan, self)) yield return missed;
         if (CheckLimits(follower.Rule, plan, self) is { } limited) yield return limited;
     }
 
@@ -81,7 +81,8 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             command => $"{start} {command} (which also restarts any download that you cancelled)",
             "This also restarts any download that you cancelled");
         var retry = SuggestCheck("Fix the cause, then wait for the next attempt or run");
-        if (follower.Failures >= MissedReleases.MinFailures) return Create($"keeps failing: {follower.Error}", retry);
+        if (follower.Failures >= MissedPublications.MinFailures)
+            return Create($"keeps failing: {follower.Error}", retry);
         if (now.MonotonicMs - follower.DueSinceMs > maxUselessMs)
             return Create(
                 $"has had no answer from {rule.Hub} lately" + (follower.WaitReason is [_, ..] wait ? $": {wait}" : ""),
@@ -90,8 +91,8 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             return Create(
                 $"no longer finds its models, which now belong to {successor}",
                 $"Preview following that with `{rule.WithOrganisation(successor).Command}" +
-                $"{MissedReleases.FormatHub(rule)} --dry-run`");
-        if (rule.AwaitsReleases && state.IsSourceEmpty && now.UnixMs - state.EmptySinceMs > maxUselessMs)
+                $"{MissedPublications.FormatHub(rule)} --dry-run`");
+        if (rule.AwaitsPublications && state.IsSourceEmpty && now.UnixMs - state.EmptySinceMs > maxUselessMs)
             return Create(
                 $"finds no public model on {rule.Hub}",
                 "Check its spelling and whether it has been renamed or deleted. Follow its current name");
@@ -100,17 +101,18 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
                 $"has lost the catalogue entries of {FormatNames(missing)}",
                 SuggestCheck("If they do not return from other nodes, add them again with"));
         var failed = plan[FollowCode.Failed]
-            .Where(one => one.Repository.Failures >= MissedReleases.MinFailures && !IsRelease(one, rule)).ToList();
+            .Where(one => one.Repository.Failures >= MissedPublications.MinFailures && !IsPublication(one, rule))
+            .ToList();
         return failed.Count > 0 ? Create($"keeps failing for {FormatNames(failed)}: {failed[0].Reason}", retry) : null;
     }
 
     private static Diagnostic? CheckLimits(FollowRule rule, FollowPlan plan, string self)
     {
         var skipped = new[] { FollowCode.Budget, FollowCode.CuratorBudget, FollowCode.NoRoom }
-            .Select(code => plan[code].Where(one => !IsRelease(one, rule)).ToList())
+            .Select(code => plan[code].Where(one => !IsPublication(one, rule)).ToList())
             .FirstOrDefault(models => models.Count > 0);
         if (skipped is not [{ Code: { } code }, ..]) return null;
-        var share = rule.AwaitsReleases ? "the older models' share of " : "";
+        var share = rule.AwaitsPublications ? "the older models' share of " : "";
         var cause = code switch
         {
             FollowCode.Budget => $"has used {share}its budget of {ByteSize.Format(rule.BudgetBytes)}",
@@ -129,9 +131,9 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
         };
     }
 
-    // A new release is a problem of its own.
-    private static bool IsRelease(FollowDecision decision, FollowRule rule) =>
-        rule.AwaitsReleases && decision.Repository is { IsNew: true, IsDependency: false };
+    // A new publication is a problem of its own.
+    private static bool IsPublication(FollowDecision decision, FollowRule rule) =>
+        rule.AwaitsPublications && decision.Repository is { IsNew: true, IsDependency: false };
 
     private static string FormatNames(List<FollowDecision> models) =>
         SentenceFormatter.JoinFirst([.. models.Select(one => one.Repository.Name)]);

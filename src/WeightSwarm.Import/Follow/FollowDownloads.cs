@@ -14,7 +14,7 @@ public sealed class FollowDownloads(
     DownloadSpace space, DownloadCleaner cleaner, WorkPauseGate gate, Clock clock)
 {
     // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
-    private const int MaxBackfills = 4, MaxNewReleases = 8, MaxListedSuccesses = 20;
+    private const int MaxBackfills = 4, MaxNewPublications = 8, MaxListedSuccesses = 20;
 
     /// <summary>Set when a rule, a worker or a job has changed.</summary>
     internal WakeSignal Changed { get; } = new();
@@ -35,7 +35,7 @@ public sealed class FollowDownloads(
             && (rule.IsMirror ? job.Stored is TorrentJob : job.Stored.Source == rule.Hub)).ToList();
         // Each download from a site has its own torrent engine.
         var max = rule.IsMirror ? FileDescriptorBudget.DownloadEngines
-            : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewReleases;
+            : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewPublications;
         // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
         return running.Count(job => job is { NeedsToken: false, Stall: null }) < max && running.Count < 2 * max;
     }

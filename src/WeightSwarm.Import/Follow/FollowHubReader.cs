@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Swarm;
@@ -12,7 +12,7 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>Makes a rule's requests to its hub, within the rate limit, and records the results.</summary>
 public sealed class FollowHubReader(
-    HuggingFaceClientFactory clients, HuggingFaceAddPlanner adds, ModelContentProvider contents,
+    HubClientFactory clients, HubAddPlanner adds, ModelContentProvider contents,
     GitCommitCatalogueMatcher matcher, WeightBranchFinder branches, SwarmHandle swarm, Clock clock)
 {
     // Six hours between requests for a dependency that the hub does not have.
@@ -22,7 +22,7 @@ public sealed class FollowHubReader(
     /// Selects the server as <c>add</c> does. <paramref name="server"/> is from a pasted URL, or empty.
     /// </summary>
     /// <exception cref="CommandException">The server is invalid or not allowed.</exception>
-    internal HuggingFaceConnection GetAccess(HuggingFaceAddRequest request, string server) =>
+    internal HubConnection GetAccess(HubAddRequest request, string server) =>
         clients.Parse(request with { Model = $"{server}any/model" }).Access;
 
     /// <summary>Records the size and verdict of a repository's commit.</summary>
@@ -127,8 +127,8 @@ public sealed class FollowHubReader(
     internal async Task ListAsync(Follower follower, CancellationToken cancellation)
     {
         var (state, access) = (follower.State, follower.Access with { Token = "" });
-        var target = new HuggingFaceModelReference(access.Server, state.Rule.Source, "");
-        using var client = clients.Create(target, access, CreateWait(follower), AddTrigger.NewRelease);
+        var target = new HubModelReference(access.Server, state.Rule.Source, "");
+        using var client = clients.Create(target, access, CreateWait(follower), AddTrigger.NewPublication);
         var lister = new RepositoryLister(client, target, state);
         var listing = await LabListing.ReadAsync(state, lister, cancellation);
         if (listing.Repositories.Count == 0 && state is { WasChecked: false, Rule.Organisation: { } typed }
@@ -151,7 +151,7 @@ public sealed class FollowHubReader(
         await matcher.RecordHeadAsync(entry.FirstCommit, listed.GetAliases(entry, seenMs), cancellation);
     }
 
-    private static HuggingFaceAddRequest CreateRequest(Follower follower, FollowedRepository repository) =>
+    private static HubAddRequest CreateRequest(Follower follower, FollowedRepository repository) =>
         new(repository.Name, follower.GetOptions(repository))
         {
             Hub = follower.Access.Hub,

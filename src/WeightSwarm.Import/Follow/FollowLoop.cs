@@ -7,14 +7,14 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Follow;
 
 /// <summary>
-/// Carries out the follow rules. Each server has independent workers for checks, new releases and the backfill, so that
-/// no slow server, failing repository or backfill that waits for the rate limit delays a new release.
+/// Carries out the follow rules. Each server has independent workers for checks, new publications and the backfill, so
+/// that no slow server, failing repository or backfill that waits for the rate limit delays a new publication.
 /// </summary>
 internal sealed class FollowLoop(
     FollowStore store, FollowPlanner planner, FollowReader reader, FollowDownloads downloads, SwarmHandle swarm,
     NodeStore node, Clock clock) : PeriodicLoop(clock)
 {
-    private const int MaxReleaseWorkers = 4, MinIntervalMs = 1_000;
+    private const int MaxPublicationWorkers = 4, MinIntervalMs = 1_000;
 
     private readonly Dictionary<(string Hub, string Job, string Subject), Task> _workers = [];
     private long _flushDueMs;
@@ -62,7 +62,7 @@ internal sealed class FollowLoop(
         {
             var due = rules.Where(one => !one.Rule.IsOnce && one.NextCheckMs <= Clock.Now.MonotonicMs).ToList();
             if (due.Count > 0) StartWorker((rules.Key, "check", ""), () => CheckAsync(due, stopping));
-            StartNext(rules, AddTrigger.NewRelease, context, stopping);
+            StartNext(rules, AddTrigger.NewPublication, context, stopping);
             StartNext(rules, AddTrigger.Backfill, context, stopping);
             foreach (var follower in rules.Where(one => one.Failures == 0))
                 if (follower.Plan!.ListSurveys().FirstOrDefault() is { } repository)
@@ -102,9 +102,9 @@ internal sealed class FollowLoop(
     private void StartNext(
         IGrouping<string, Follower> rules, AddTrigger trigger, FollowContext context, CancellationToken stopping)
     {
-        var (isNew, job) = (trigger == AddTrigger.NewRelease, $"{trigger}");
+        var (isNew, job) = (trigger == AddTrigger.NewPublication, $"{trigger}");
         // Each download from a site has its own torrent engine, so they start one by one.
-        var max = isNew && !rules.First().Rule.IsMirror ? MaxReleaseWorkers : 1;
+        var max = isNew && !rules.First().Rule.IsMirror ? MaxPublicationWorkers : 1;
         var busy = _workers.Keys.Where(key => (key.Hub, key.Job) == (rules.Key, job))
             .Select(key => key.Subject).ToList();
         var mayDownload = downloads.HasCapacity(rules.First().Rule, trigger);

@@ -60,10 +60,10 @@ public sealed class FollowPlan
     /// <summary>The new bytes of the models added in the last 24 hours.</summary>
     public long IntakeBytes => Budget.IntakeBytes;
 
-    /// <summary>The part of the budget that older models leave for new releases.</summary>
+    /// <summary>The part of the budget that older models leave for new publications.</summary>
     public long ReservedBudgetBytes => Budget.ReservedBytes;
 
-    /// <summary>The donated space on this node that older models leave for new releases.</summary>
+    /// <summary>The donated space on this node that older models leave for new publications.</summary>
     public long ReservedSpaceBytes => _rule.IsOnce ? 0 : _context.ReservedSpaceBytes;
 
     internal FollowBudget Budget { get; }
@@ -136,7 +136,7 @@ public sealed class FollowPlan
     /// arrived on a branch, and older versions recorded neither revisions nor the dependencies of attached commits.
     /// </summary>
     internal IEnumerable<FollowedRepository> ListSurveys() =>
-        Decisions.Where(one => _rule.AwaitsReleases && IsSurveyDue(one)).Select(one => one.Repository);
+        Decisions.Where(one => _rule.AwaitsPublications && IsSurveyDue(one)).Select(one => one.Repository);
 
     private bool IsSurveyDue(FollowDecision decision)
     {
@@ -224,7 +224,7 @@ public sealed class FollowPlan
         if (repository.IsGone || !listed.IsServed) return Skip(new(FollowCode.Gone, "no longer available"));
         if (listed.IsGated && !_hasToken)
             return Skip(new(FollowCode.Gated, "gated: if its terms allow redistribution, set HF_TOKEN and run " +
-                $"`{MissedReleases.FormatAdd(_rule, repository.Name)}`"));
+                $"`{MissedPublications.FormatAdd(_rule, repository.Name)}`"));
         if (listed.IsOnSite) verdict ??= new(FollowCode.Ready, isLost ? "this network has lost it" : "");
         if (verdict is null) return Queue(FollowCode.Unchecked);
         if (verdict.Code is not (FollowCode.Ready or FollowCode.NoSeeder)) return Skip(verdict);
@@ -259,7 +259,8 @@ public sealed class FollowPlan
     private string? DescribeWait(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
     {
         if (repository.IsDependency) return null;
-        if (!_rule.AwaitsReleases || revisions.All(one => one.Entry.Completeness != ModelFileSetCompleteness.Commit))
+        if (!_rule.AwaitsPublications
+            || revisions.All(one => one.Entry.Completeness != ModelFileSetCompleteness.Commit))
             return null;
         var quietMs = QuietTime.GetMs(repository, _context);
         return _context.NowMs - repository.SeenMs >= quietMs ? null : "it has changed, and is added again after " +

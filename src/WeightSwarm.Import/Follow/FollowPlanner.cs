@@ -57,7 +57,7 @@ public sealed class FollowPlanner(
                     - all.Where(job => !job.IsFinished).Sum(job => job.Stored.Bytes),
             CuratorReservedBytes = IntakeSpace.GetShare(curator?.BudgetBytes ?? 0),
             LargestDownloadBytes = space.GetLargestDownloadBytes(),
-            ReservedSpaceBytes = space.GetReleaseBytes(),
+            ReservedSpaceBytes = space.GetPublicationBytes(),
             Timings = swarm.Timings,
             Declines = snapshot.Declines,
             HasSources = model => ModelSourceFinder.GetSlicesWithoutSource(snapshot, model).IsEmpty,

@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;
@@ -31,7 +31,7 @@ internal static class FollowProgress
         var plan = Create(planned);
         follower.Update(state => FollowDependencies.Update(state, plan, context));
         if (follower.State != planned) plan = Create(follower.State);
-        follower.Update(state => MissedReleases.Record(state, plan, context));
+        follower.Update(state => MissedPublications.Record(state, plan, context));
         follower.Plan = plan;
     }
 
@@ -42,7 +42,7 @@ internal static class FollowProgress
     public static FollowedRepository Fail(
         FollowedRepository repository, CommandException error, long nowMs, long checkMs)
     {
-        // A daily retry could meet another network's night every time, or come after a release has been taken down.
+        // A daily retry could meet another network's night every time, or come after a publication has been taken down.
         var maxMs = repository is { Listed.IsOnSite: false, IsNew: false } ? MaxRetryMs : 12 * checkMs;
         var retryMs = nowMs + Backoff.Compute(checkMs / 5, repository.Failures, maxMs);
         var reason = PlainText.Sanitise(error.Message);

@@ -51,8 +51,10 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
     internal string? Organisation =>
         Source.StartsWith(FollowSource.CollectionPrefix, StringComparison.Ordinal) ? null : Source.Split('/')[0];
 
-    /// <summary>Whether the rule waits for a lab's new releases, unlike a mirror or a round of <c>add</c>.</summary>
-    internal bool AwaitsReleases => !IsOnce && !IsMirror;
+    /// <summary>
+    /// Whether the rule waits for a lab's new publications, unlike a mirror or a round of <c>add</c>.
+    /// </summary>
+    internal bool AwaitsPublications => !IsOnce && !IsMirror;
 
     /// <summary>The command that changes or resumes this rule.</summary>
     internal string Command => $"weightswarm follow {ShellQuoting.Quote(Source)}";
@@ -87,8 +89,10 @@ public sealed record FollowRule(string Source, string Hub, bool IsOnce)
     /// <summary>Returns the rule for the same pattern in another organisation. Not for a collection.</summary>
     internal FollowRule WithOrganisation(string name) => this with { Source = name + Source[Organisation!.Length..] };
 
-    /// <summary>Returns a limit that leaves the given bytes once the share for new releases has been taken.</summary>
-    internal long AddReserve(long bytes) => AwaitsReleases ? bytes + bytes / 3 + 1 : bytes;
+    /// <summary>
+    /// Returns a limit that leaves the given bytes once the share for new publications has been taken.
+    /// </summary>
+    internal long AddReserve(long bytes) => AwaitsPublications ? bytes + bytes / 3 + 1 : bytes;
 
     internal bool Covers(string name) =>
         Organisation is null || Matches(Source == Organisation ? Source + "/*" : Source, name);

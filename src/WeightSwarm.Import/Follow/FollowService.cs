@@ -44,7 +44,7 @@ public sealed class FollowService(
     /// <summary>Creates an unsaved rule, which starts with the options and progress of any existing one.</summary>
     /// <exception cref="CommandException">The request is invalid, or this node is not a curator.</exception>
     public async Task<Follower> DraftAsync(
-        HuggingFaceAddRequest source, V1.FollowOptions options, bool isOnce, CancellationToken cancellation)
+        HubAddRequest source, V1.FollowOptions options, bool isOnce, CancellationToken cancellation)
     {
         var hubUrl = source.Hub.Length > 0 ? source.Hub : source.Endpoint;
         var (site, isAmbiguous) = isOnce ? default : FollowSource.ParseSite(source.Model, hubUrl);
@@ -66,7 +66,7 @@ public sealed class FollowService(
     }
 
     private async Task<Follower> DraftAsync(
-        FollowRule initial, HuggingFaceAddRequest source, string server, V1.FollowOptions options,
+        FollowRule initial, HubAddRequest source, string server, V1.FollowOptions options,
         CancellationToken cancellation)
     {
         var (name, saved) = (initial.Source, store.Find(initial)?.State);

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
@@ -222,9 +222,9 @@ public sealed class FollowSiteReader(
 
     private RestrictedHttpClient CreateClient(Follower follower) => new(CreateRouter(follower));
 
-    private OutboundHttpConnector CreateRouter(Follower follower) => HuggingFaceClient.CreateRouter(
+    private OutboundHttpConnector CreateRouter(Follower follower) => HubClient.CreateRouter(
         options.LocalOrigins || IsLocal(follower.Access.Server.Root)
-            ? follower.Access.Server : HuggingFaceServerUrl.Public,
+            ? follower.Access.Server : HubServerUrl.Public,
         options.WithCallerProxy(follower.Access.Proxy));
 
     private SiteReader CreateReader(RestrictedHttpClient client, Follower follower) =>

@@ -8,8 +8,8 @@ namespace WeightSwarm.Import.Follow;
 /// <param name="Listed">The latest listing.</param>
 /// <param name="SeenMs">When this commit was first listed, in Unix milliseconds.</param>
 /// <param name="IsNew">
-/// Whether it was released after the rule's first check, has no weights and is needed by such a release, or has been
-/// lost.
+/// Whether it was published after the rule's first check, has no weights and is needed by such a publication, or has
+/// been lost.
 /// </param>
 public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bool IsNew)
 {
@@ -85,7 +85,7 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
     /// <summary>Null until the commit has been inspected.</summary>
     public FollowVerdict? Verdict { get; init; }
 
-    /// <summary>Why the owner is told that this release is not preserved; usually null.</summary>
+    /// <summary>Why the owner is told that this publication is not preserved; usually null.</summary>
     public FollowVerdict? Missed { get; init; }
 
     /// <summary>The number of failed attempts with this commit.</summary>

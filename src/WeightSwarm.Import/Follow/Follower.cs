@@ -17,7 +17,7 @@ public sealed class Follower(FollowState state)
     public FollowRule Rule => State.Rule;
 
     /// <summary>The token is only for gated models. Neither it nor a proxy's password survives a restart.</summary>
-    internal HuggingFaceConnection Access { get; set; } =
+    internal HubConnection Access { get; set; } =
         new(state.Rule.Hub, Token: "", state.Rule.Proxy ?? ProxyEnvironmentVariables.None);
 
     /// <summary>Null for a hub, and after a restart until the site has been read.</summary>
@@ -57,8 +57,11 @@ public sealed class Follower(FollowState state)
         DueSinceMs = null;
     }
 
-    internal AddOptions GetOptions(FollowedRepository repository) =>
-        new() { Copies = (int)Rule.Copies, Trigger = repository.IsNew ? AddTrigger.NewRelease : AddTrigger.Backfill };
+    internal AddOptions GetOptions(FollowedRepository repository) => new()
+    {
+        Copies = (int)Rule.Copies,
+        Trigger = repository.IsNew ? AddTrigger.NewPublication : AddTrigger.Backfill,
+    };
 
     internal void Update(Func<FollowState, FollowState> change) => ImmutableInterlocked.Update(ref _state, change);
 

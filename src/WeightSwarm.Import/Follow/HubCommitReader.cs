@@ -4,7 +4,7 @@ using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Dependencies;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
 
@@ -12,13 +12,13 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>Reads a listed commit from its hub, by the same rules as <c>add</c>.</summary>
 internal sealed class HubCommitReader(
-    HuggingFaceClient client, HuggingFaceModelReference target, ListedRepository listed, ModelContentProvider contents)
+    HubClient client, HubModelReference target, ListedRepository listed, ModelContentProvider contents)
     : ICommitReader
 {
-    private readonly HuggingFaceModelReader _reader = new(client, target, hasToken: true);
-    private Task<ImmutableArray<HuggingFaceFile>>? _files;
+    private readonly HubModelReader _reader = new(client, target, hasToken: true);
+    private Task<ImmutableArray<HubFile>>? _files;
 
-    public Task<ImmutableArray<HuggingFaceFile>> ListFilesAsync(CancellationToken cancellation) =>
+    public Task<ImmutableArray<HubFile>> ListFilesAsync(CancellationToken cancellation) =>
         _files ??= _reader.ReadFilesAsync(listed.Name, listed.Commit, cancellation);
 
     /// <summary>Lists the dependencies that the commit's small files name, as NAME[@REVISION].</summary>
@@ -28,28 +28,28 @@ internal sealed class HubCommitReader(
         // An adapter without a configuration names its base model only in its card.
         if (!model.Files.Any(file => file.Path == "config.json"))
             model = model with { Card = await TryReadCardAsync(model.Files, cancellation) };
-        var related = await new HuggingFaceModelInspector(client, target, model).ReadRelatedAsync(clock, cancellation);
+        var related = await new HubModelInspector(client, target, model).ReadRelatedAsync(clock, cancellation);
         return [.. DependencyWalk.ListReferences(related)];
     }
 
     /// <summary>Describes the commit together with its repository's branches.</summary>
-    public async Task<HuggingFaceModel> ReadBranchesAsync(CancellationToken cancellation) =>
+    public async Task<HubModel> ReadBranchesAsync(CancellationToken cancellation) =>
         Describe(await ListFilesAsync(cancellation)) with
         {
             Branches = (await _reader.ReadRefsAsync(listed.Name, cancellation)).RemoveAll(one => one.Ref.IsTag),
         };
 
-    public async Task<string?> FindMissingAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation)
+    public async Task<string?> FindMissingAsync(ImmutableArray<HubFile> files, CancellationToken cancellation)
     {
-        var model = HuggingFaceAddPlan.Create(new(listed.Name, new AddOptions()), target, Describe(files)).Model;
-        return (await new HuggingFaceModelInspector(client, target, model).DescribeMissingAsync(cancellation))
+        var model = HubAddPlan.Create(new(listed.Name, new AddOptions()), target, Describe(files)).Model;
+        return (await new HubModelInspector(client, target, model).DescribeMissingAsync(cancellation))
             .FirstOrDefault();
     }
 
-    public Task<ModelLicence> ReadLicenceAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation) =>
+    public Task<ModelLicence> ReadLicenceAsync(ImmutableArray<HubFile> files, CancellationToken cancellation) =>
         _reader.ReadLicenceAsync(Describe(files), cancellation);
 
-    public async Task<string> HashAsync(HuggingFaceFile file, CancellationToken cancellation)
+    public async Task<string> HashAsync(HubFile file, CancellationToken cancellation)
     {
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(listed.Name, listed.Commit), out var fault)
             ?? throw new CommandException(ErrorCode.BadHub, $"the URL of its files {fault}");
@@ -62,7 +62,7 @@ internal sealed class HubCommitReader(
         (await contents.GetAsync(commit, cancellation)).Content?.CommitManifest.Files ?? [];
 
     private async Task<ModelCard?> TryReadCardAsync(
-        ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation)
+        ImmutableArray<HubFile> files, CancellationToken cancellation)
     {
         var card = files.FirstOrDefault(file => ModelCardReader.IsCard(file.Path));
         var origin = OriginUrl.Parse(target.Hub.GetFilesUrl(listed.Name, listed.Commit), out _);
@@ -78,6 +78,6 @@ internal sealed class HubCommitReader(
         }
     }
 
-    private HuggingFaceModel Describe(ImmutableArray<HuggingFaceFile> files) =>
+    private HubModel Describe(ImmutableArray<HubFile> files) =>
         new(listed.Name, listed.Commit, listed.Licence.Length > 0 ? [listed.Licence] : [], "", listed.IsGated, files);
 }

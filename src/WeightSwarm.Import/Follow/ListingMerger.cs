@@ -2,7 +2,7 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>
 /// Merges a complete listing into what a rule knows. A repository is identified by its server's id, and by its name
-/// only if there is none. Dates cannot identify a release, because a repository may have been private for weeks, so
+/// only if there is none. Dates cannot identify a publication, because a repository may have been private for weeks, so
 /// anything that was unavailable at the last check is one.
 /// </summary>
 internal sealed class ListingMerger

@@ -51,7 +51,7 @@ public sealed partial class MirroredCommits(
         List<CommitAttachment> accepted = [];
         // Other stored content is fetched again, or a site could have this node publish a file whose hash it knows.
         var known = store.Attachments.ListStored(torrent.Entry).ToHashSet();
-        // History comes last, so that it cannot use up the room of a release.
+        // History comes last, so that it cannot use up the room of a publication.
         foreach (var commit in listed.ListUncatalogued(torrent.Entry).OrderBy(one => (one.IsHistory, one.AddedMs)))
         {
             if (commit.IsHistory && !history.IsEnabled) continue;

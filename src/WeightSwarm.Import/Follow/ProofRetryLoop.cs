@@ -61,11 +61,13 @@ internal sealed partial class ProofRetryLoop(
             }
         }
 
-        bool MayAsk(HuggingFaceConnection access) =>
+        bool MayAsk(HubConnection access) =>
             asked.GetValueOrDefault(access.Hub) is { Fetches: < MaxFetches, Failures: < MaxFailures };
     }
 
-    /// <summary>Lists the commits that are due: the least tried first, then the unproved and newest releases.</summary>
+    /// <summary>
+    /// Lists the commits that are due: the least tried first, then the unproved and newest publications.
+    /// </summary>
     private List<ModelCommit> ListDue(SwarmView view) =>
     [
         .. view.Models.OrderByDescending(model => model.AddedMs).SelectMany(model => model.Entry.ListCommits())
@@ -86,7 +88,7 @@ internal sealed partial class ProofRetryLoop(
     }
 
     /// <summary>Returns false if this node's entry still lacks its proof, or the hub fails.</summary>
-    private async Task<bool> TryAddAsync(ModelCommit commit, HuggingFaceConnection access, CancellationToken stopping)
+    private async Task<bool> TryAddAsync(ModelCommit commit, HubConnection access, CancellationToken stopping)
     {
         try
         {

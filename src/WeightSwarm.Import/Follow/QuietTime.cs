@@ -11,7 +11,7 @@ internal static class QuietTime
     // Fifty minutes, so that a head that lasts an hour is taken although checks are five minutes apart.
     private const int MinChecks = 10;
 
-    // The release itself and one correction do not lengthen the wait.
+    // The publication itself and one correction do not lengthen the wait.
     private const int FreeRevisions = 2;
 
     // Small commits are cheap, but a program that edits the card every day must not fill the entry's record.

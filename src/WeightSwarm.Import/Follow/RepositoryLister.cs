@@ -1,8 +1,8 @@
 using System.Text.Json;
 using WeightSwarm.Formats.Metadata;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
-using static WeightSwarm.Import.HuggingFace.HuggingFaceJsonParser;
+using static WeightSwarm.Import.Hubs.HubJsonParser;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -10,7 +10,7 @@ namespace WeightSwarm.Import.Follow;
 /// Lists the public models of a rule's organisation or collection. Its methods throw <see cref="CommandException"/> if
 /// the server fails.
 /// </summary>
-internal sealed class RepositoryLister(HuggingFaceClient client, HuggingFaceModelReference target, FollowState state)
+internal sealed class RepositoryLister(HubClient client, HubModelReference target, FollowState state)
     : IRepositoryLister
 {
     private const int MaxRepositories = 20_000, MaxPages = 1_000;

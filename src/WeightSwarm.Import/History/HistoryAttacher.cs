@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
@@ -25,13 +25,13 @@ internal sealed class HistoryAttacher(
 {
     /// <summary>Attaches a commit. <paramref name="selection"/> has the paths to keep, and is null for all.</summary>
     public async Task<string?> TryAttachAsync(
-        HubHistory history, HuggingFaceModel model, IReadOnlySet<string>? selection, CancellationToken cancellation)
+        HubHistory history, HubModel model, IReadOnlySet<string>? selection, CancellationToken cancellation)
     {
         var head = history.Head;
         if (CreateRequest(model, selection) is not { } request) return "it has none of the selected files";
         var licence = await licences.ApplyAsync(
             await history.ReadLicenceAsync(model, cancellation), [model.Name, head.Repository], cancellation);
-        var plan = HuggingFaceAddPlan.Create(request, history.Target, model with { Licence = licence });
+        var plan = HubAddPlan.Create(request, history.Target, model with { Licence = licence });
         if (plan.Licence.Length == 0) return "it has no licence";
         // The hub may have renamed the repository since.
         var commit = plan.Commit with { Model = head.Model, IsHistory = true };
@@ -56,7 +56,7 @@ internal sealed class HistoryAttacher(
         var model = await history.ReadAsync(known.Id, cancellation);
         if (CreateRequest(model, ModelName.IsCommit(known.Revision) ? null : selection) is not { } request)
             return Differs;
-        var plan = HuggingFaceAddPlan.Create(request, history.Target, model) with { SharedWeights = torrent };
+        var plan = HubAddPlan.Create(request, history.Target, model) with { SharedWeights = torrent };
         if (plan.Revision != known.Revision) return Differs;
         var manifest = await files.FetchFilesAsync(
             plan, history.Client, CommitAttachment.MaxTotalBytes, (_, _) => true, cancellation);
@@ -69,7 +69,7 @@ internal sealed class HistoryAttacher(
         return null;
     }
 
-    private static HuggingFaceAddRequest? CreateRequest(HuggingFaceModel model, IReadOnlySet<string>? selection)
+    private static HubAddRequest? CreateRequest(HubModel model, IReadOnlySet<string>? selection)
     {
         var paths = model.Files.Select(file => file.Path).Where(path => selection?.Contains(path) != false).ToList();
         return paths.Count == 0 ? null
@@ -77,7 +77,7 @@ internal sealed class HistoryAttacher(
     }
 
     private async Task<string?> FetchAndPublishAsync(
-        HubHistory history, HuggingFaceAddPlan plan, NewCommit commit, CancellationToken cancellation)
+        HubHistory history, HubAddPlan plan, NewCommit commit, CancellationToken cancellation)
     {
         var (torrent, entry) = (plan.SharedWeights!, plan.SharedWeights!.Entry);
         var rule = new HistoryFileRule(

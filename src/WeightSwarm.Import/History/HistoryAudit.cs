@@ -4,7 +4,7 @@ using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
@@ -94,7 +94,7 @@ public sealed class HistoryAudit(
             if (!entry.Attachments.Any(commit => commit.IsHistory)) continue;
             if (!await catalogue.IsAuthorAsync(entry.FirstCommit, cancellation)) continue;
             var origin = OriginLocation.FromEntry(entry, view.Policy)?.Hub;
-            var hub = origin is null ? "" : $"{new HuggingFaceServerUrl(origin.Root)}";
+            var hub = origin is null ? "" : $"{new HubServerUrl(origin.Root)}";
             found.AddRange(Examine(entry, chosen.Contains(hub) ? "" : hub));
         }
         return [.. found];
@@ -128,7 +128,7 @@ public sealed class HistoryAudit(
     {
         string[] hubs =
         [
-            $"{HuggingFaceServerUrl.Public}", options.HubEndpoint, store.Values.AdoptionHub.Get()?.Endpoint ?? "",
+            $"{HubServerUrl.Public}", options.HubEndpoint, store.Values.AdoptionHub.Get()?.Endpoint ?? "",
             settings.Latest.Get<Uri>(SettingTable.DashboardHub).AbsoluteUri,
             .. rules.All.Where(follower => !follower.Rule.IsMirror).Select(follower => follower.Rule.Hub),
             .. _downloadHubs,

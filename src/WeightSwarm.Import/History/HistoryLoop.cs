@@ -29,7 +29,7 @@ internal sealed partial class HistoryLoop(
     private readonly Dictionary<(Hash256 Entry, string Model, string Revision), Attempts> _attempts = [];
 
     /// <summary>The attempts for one head and request. <c>DueMs</c> is monotonic.</summary>
-    private sealed record Attempts(HuggingFaceConnection? Request, int Count, long DueMs);
+    private sealed record Attempts(HubConnection? Request, int Count, long DueMs);
 
     protected override long IntervalMs => swarm.PollTimings.FollowMs;
 
@@ -84,7 +84,7 @@ internal sealed partial class HistoryLoop(
 
     /// <summary>Reads a head's history, and records when that is finished. Returns false if the hub is down.</summary>
     private async Task<bool> TryWalkAsync(
-        ModelCommit head, HuggingFaceConnection access, CancellationToken cancellation)
+        ModelCommit head, HubConnection access, CancellationToken cancellation)
     {
         try
         {

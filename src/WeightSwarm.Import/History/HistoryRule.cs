@@ -19,7 +19,7 @@ internal static class HistoryRule
 
     private const int MaxExamined = 100, FilesPerPage = 1000;
 
-    // Half of what a holder and an entry allow, so that later releases can still be attached.
+    // Half of what a holder and an entry allow, so that later publications can still be attached.
     private const long ModelBytesPerByte = 200, MaxBytes = CommitAttachment.MaxTotalBytes / 2;
 
     // Even a small model may have replaced a large tokenizer once.

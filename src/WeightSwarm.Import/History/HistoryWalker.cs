@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.History;
 /// Goes through the commits before one head. Of those that are catalogued, it only fetches what this node has lost.
 /// </summary>
 internal sealed partial class HistoryWalker(
-    HuggingFaceClientFactory clients, CommitFetcher git, HistoryAttacher attacher, ModelAliasRecorder aliases,
+    HubClientFactory clients, CommitFetcher git, HistoryAttacher attacher, ModelAliasRecorder aliases,
     CatalogueService catalogue, ModelContentProvider contents, ContentAddressedStore store, SwarmHandle swarm,
     Clock clock, ILogger<HistoryWalker> log)
 {
@@ -26,7 +26,7 @@ internal sealed partial class HistoryWalker(
     /// </summary>
     /// <exception cref="CommandException">The repository is unavailable, or the model was withdrawn.</exception>
     public async Task<bool> WalkAsync(
-        ModelCommit head, HuggingFaceConnection access, string? examined, CancellationToken cancellation)
+        ModelCommit head, HubConnection access, string? examined, CancellationToken cancellation)
     {
         if (IsRootCommit(head)) return true;
         await catalogue.CheckUnattendedAsync(head.Entry, cancellation);

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
@@ -13,27 +13,27 @@ namespace WeightSwarm.Import.History;
 /// <summary>Reads the commits before one head from a hub. Not thread-safe.</summary>
 /// <remarks>Its methods throw <see cref="CommandException"/> if the hub fails, or the repository is private.</remarks>
 internal sealed class HubHistory(
-    ModelCommit head, HuggingFaceConnection access, HuggingFaceClient client, CommitFetcher git) : IDisposable
+    ModelCommit head, HubConnection access, HubClient client, CommitFetcher git) : IDisposable
 {
     private const int MaxPages = 100;
 
-    private readonly Dictionary<HuggingFaceFile, List<string>> _namedCode = [];
+    private readonly Dictionary<HubFile, List<string>> _namedCode = [];
     private List<string> _newest = [];
     private FetchedCommits? _fetched;
     private bool _hasGitFailed;
 
     public ModelCommit Head => head;
 
-    public HuggingFaceClient Client => client;
+    public HubClient Client => client;
 
     /// <summary>The repository, under its current name once <see cref="DescribeMainAsync"/> has run.</summary>
-    public HuggingFaceModelReference Target { get; private set; } = new(access.Server, head.Repository, "");
+    public HubModelReference Target { get; private set; } = new(access.Server, head.Repository, "");
 
     /// <summary>Confirms that the repository is still public, and describes it without its files.</summary>
-    public async Task<HuggingFaceModel> DescribeMainAsync(CancellationToken cancellation)
+    public async Task<HubModel> DescribeMainAsync(CancellationToken cancellation)
     {
         using var info = (await client.GetJsonAsync(Target.Hub.GetInfoUrl(Target.Model, ""), cancellation)).Json;
-        var main = HuggingFaceJsonParser.ReadModel(info.RootElement, Target, access.Token.Length > 0);
+        var main = HubJsonParser.ReadModel(info.RootElement, Target, access.Token.Length > 0);
         Target = new(access.Server, main.Name, "");
         return main;
     }
@@ -53,19 +53,19 @@ internal sealed class HubHistory(
         }
         _newest = [.. ids.Where(id => id != head.Id).TakeWhile(id => id != examined).Take(limit)];
         var (refs, _) = await ReadOptionalAsync(
-            Target.Hub.GetRefsUrl(Target.Model), root => HuggingFaceJsonParser.ReadRefs(root), cancellation);
+            Target.Hub.GetRefsUrl(Target.Model), root => HubJsonParser.ReadRefs(root), cancellation);
         return HistoryRule.Order(_newest, refs, limit);
     }
 
     /// <summary>Describes a commit or tag with its files, but without its licence.</summary>
-    public Task<HuggingFaceModel> ReadAsync(string revision, CancellationToken cancellation) =>
+    public Task<HubModel> ReadAsync(string revision, CancellationToken cancellation) =>
         CreateReader(revision).ReadCommitAsync(cancellation);
 
-    public Task<ModelLicence> ReadLicenceAsync(HuggingFaceModel commit, CancellationToken cancellation) =>
+    public Task<ModelLicence> ReadLicenceAsync(HubModel commit, CancellationToken cancellation) =>
         CreateReader(commit.Commit).ReadLicenceAsync(commit, cancellation);
 
     /// <summary>Lists the Python files that a commit's configurations name in "auto_map".</summary>
-    public async Task<List<string>> ListNamedCodeAsync(HuggingFaceModel commit, CancellationToken cancellation)
+    public async Task<List<string>> ListNamedCodeAsync(HubModel commit, CancellationToken cancellation)
     {
         List<string> named = [];
         if (!commit.Files.Any(file => LoaderFiles.IsPython(file.Path))
@@ -109,11 +109,11 @@ internal sealed class HubHistory(
 
     public void Dispose() => _fetched?.Dispose();
 
-    private HuggingFaceModelReader CreateReader(string revision) =>
+    private HubModelReader CreateReader(string revision) =>
         new(client, new(Target.Hub, Target.Model, revision), access.Token.Length > 0);
 
     private static IEnumerable<string> ReadIds(JsonElement page) => page.ValueKind != JsonValueKind.Array ? []
-        : page.EnumerateArray().Select(row => HuggingFaceJsonParser.ReadString(row, "id"))
+        : page.EnumerateArray().Select(row => HubJsonParser.ReadString(row, "id"))
             .Where(id => ModelName.IsCommit(id));
 
     // A mirror may lack these routes, and squashing a history removes the head from it.

@@ -18,7 +18,7 @@ internal readonly record struct OriginProbeResult(OriginStatus State, string Det
 
 /// <summary>Compares a local model with what its origin serves now.</summary>
 internal sealed partial class OriginProbe(
-    IReadOnlyReplicaTable replicas, HuggingFaceOriginProbe hubs, DownloadUrlChecker web, Clock clock,
+    IReadOnlyReplicaTable replicas, HubOriginProbe hubs, DownloadUrlChecker web, Clock clock,
     ILogger<OriginProbe> log)
 {
     // A very slow server must not prevent the other reports from being renewed.

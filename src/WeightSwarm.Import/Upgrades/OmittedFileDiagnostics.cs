@@ -100,7 +100,7 @@ internal sealed class OmittedFileDiagnostics(NodeStore store) : IDiagnosticSourc
             return null;
         try
         {
-            var scan = ModelFolderScanner.Run(folder, ReleasedFiles.Read(folder).ApplyTo(ModelFileFilter.Default));
+            var scan = ModelFolderScanner.Run(folder, PublisherFiles.Read(folder).ApplyTo(ModelFileFilter.Default));
             return Create(
                 scan.Files.Select(file => file.Path).Except(paths),
                 $"{ShellQuoting.Quote(folder)} --name {ShellQuoting.Quote(entry.Model)} " +

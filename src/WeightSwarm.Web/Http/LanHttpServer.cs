@@ -15,7 +15,7 @@ namespace WeightSwarm.Web.Http;
 /// the internet, public host names (to prevent DNS rebinding) and all requests for a private network's models.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HuggingFaceApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports,
+    DaemonOptions options, HubApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports,
     LiveSettings settings, HttpServerProblems problems, ILogger<LanHttpServer> log)
     : OptionalHttpServer("LAN", SettingTable.LanPort, settings, problems)
 {
@@ -30,7 +30,7 @@ internal sealed partial class LanHttpServer(
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
-        kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
+        kestrel.Limits.MaxResponseBufferSize = HubApiEndpoint.ReadAheadBytes;
         kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.GetLanConnections(options);
         kestrel.Listen(Address!);
     }
@@ -72,7 +72,7 @@ internal sealed partial class LanHttpServer(
     }
 
     private static Task RejectAsync(HttpContext context, int status, string message) =>
-        HuggingFaceResponseWriter.WriteErrorAsync(context, new ModelEndpointException(status, "", message));
+        HubResponseWriter.WriteErrorAsync(context, new ModelEndpointException(status, "", message));
 
     [LoggerMessage(2911, LogLevel.Information, "Serving models to the local network on port {Port}")]
     private partial void LogListening(int port);

@@ -12,7 +12,7 @@ namespace WeightSwarm.Web.Http;
 /// reach it through a browser (DNS rebinding).
 /// </summary>
 internal sealed class LoopbackHttpServer(
-    DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HuggingFaceApiEndpoint endpoint,
+    DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HubApiEndpoint endpoint,
     LiveSettings settings, HttpServerProblems problems)
     : OptionalHttpServer("local HTTP", SettingTable.HttpPort, settings, problems)
 {
@@ -29,7 +29,7 @@ internal sealed class LoopbackHttpServer(
 
     protected override void Listen(KestrelServerOptions kestrel)
     {
-        kestrel.Limits.MaxResponseBufferSize = HuggingFaceApiEndpoint.ReadAheadBytes;
+        kestrel.Limits.MaxResponseBufferSize = HubApiEndpoint.ReadAheadBytes;
         kestrel.Limits.MaxConcurrentConnections = FileDescriptorBudget.Current.HttpConnections;
         kestrel.Listen(Address!);
     }

@@ -7,7 +7,7 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Publishing;
 
 /// <summary>Handles the buttons for a site that cannot be updated. Only the CLI can choose a site's folder.</summary>
-internal sealed class SiteActions(SitePublisher publisher, OfferedRemedies offered) : IHttpRouteProvider
+internal sealed class SiteActions(SitePublisher publisher, CurrentRemedies offered) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {

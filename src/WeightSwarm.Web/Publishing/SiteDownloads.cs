@@ -104,7 +104,7 @@ internal sealed class SiteDownloads(SitePages pages, ListedModel model, ModelCon
         """);
 
     private string FormatHubCommand(GatewayUrl gateway, ImmutableArray<ManifestFile> files) =>
-        string.Join(' ', HuggingFaceClientSettings.List($"{gateway}")) + " hf download "
+        string.Join(' ', HubClientSettings.List($"{gateway}")) + " hf download "
         + ShellQuoting.Quote(DatasetName.GetId(_commit.Repository))
         + string.Concat(files.Select(file => $" {ShellQuoting.Quote(file.Path)}"))
         + (_commit.IsDataset ? " --repo-type dataset" : "")

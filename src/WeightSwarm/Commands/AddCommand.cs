@@ -12,7 +12,7 @@ namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
 /// <c>add PATH</c>: hashes a model, catalogues it if necessary, and seeds it in place. For <c>add ORG/MODEL</c>, see
-/// <see cref="HuggingFaceAddRunner"/>.
+/// <see cref="HubAddRunner"/>.
 /// </summary>
 internal static class AddCommand
 {
@@ -97,7 +97,7 @@ internal static class AddCommand
         });
         return commandLine.Bind(command, parsed =>
         {
-            var models = HuggingFaceAddRunner.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
+            var models = HubAddRunner.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
             var request = new AddRequest
             {
                 Path = Path.GetFullPath(models[0]),
@@ -113,7 +113,7 @@ internal static class AddCommand
             return new Options(request)
             {
                 Anywhere = parsed.GetValue(anywhere),
-                Models = parsed.GetValue(anywhere) ? models : HuggingFaceAddRunner.SelectRemoteModels(
+                Models = parsed.GetValue(anywhere) ? models : HubAddRunner.SelectRemoteModels(
                     models, request.Name, parsed.GetValue(hub) is { Length: > 0 }),
                 Hub = parsed.GetValue(hub) ?? "",
                 Files = parsed.GetValue(files) ?? [],
@@ -146,7 +146,7 @@ internal static class AddCommand
             throw CommandException.Usage(
                 "--budget, --max-size, --min-likes and --gated apply only to 'ORG/GLOB' or a collection's URL");
         if (PublicOriginRunner.Applies(options)) return await PublicOriginRunner.RunAsync(options, session);
-        if (options.Models.Length > 0) return await HuggingFaceAddRunner.RunAsync(options, session);
+        if (options.Models.Length > 0) return await HubAddRunner.RunAsync(options, session);
         if ((options.Hub.Length > 0 && !options.WithNeeded) || options.Files.Length > 0)
             throw CommandException.Usage(
                 $"--hub and --files apply only to Hugging Face models, but '{options.Request.Path}' is a path");
@@ -219,7 +219,7 @@ internal static class AddCommand
         if (withNeeded && needed.Count > 0)
         {
             var requests = MissingModelDependencies.CreateRequests(needed, options, session).ToList();
-            var fetched = await HuggingFaceAddRunner.FetchAsync(daemon, session, requests, results);
+            var fetched = await HubAddRunner.FetchAsync(daemon, session, requests, results);
             return worst == ExitCode.Ok ? fetched : worst;
         }
         AddedModelsReport.Print(session, results);

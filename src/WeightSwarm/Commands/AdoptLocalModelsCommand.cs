@@ -75,13 +75,13 @@ internal static class AdoptLocalModelsCommand
         foreach (var row in closed) skipped.Add(row, row.PrivateReason, row.SkipNotice);
         var granter = new FolderAccessGranter(session, machine, options.Yes);
         var (wanted, skipCode) = SelectModels(
-            rows.RemoveRange(closed), options, survey.PrivateNetwork, granter.CanOffer, skipped, session);
+            rows.RemoveRange(closed), options, survey.PrivateNetwork, granter.CanAsk, skipped, session);
         if (isIncomplete && options.Models.Length > 0) skipCode = ExitCode.VerificationFailed;
         if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
-        if (granter.CanOffer)
+        if (granter.CanAsk)
         {
             RejectIfAllUnknown(wanted, options);
-            await granter.OfferReadAccessAsync(ListUnreadable(wanted));
+            await granter.AskToGrantReadAsync(ListUnreadable(wanted));
         }
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddedModelsReport.PrintAdopted(session, results, skipped.Models);
@@ -139,7 +139,7 @@ internal static class AdoptLocalModelsCommand
         }
         // A token makes the daemon send new models' names to Hugging Face; only models not named by the user need that.
         if (!options.Scan && !selection.Models.All(selection.IsNamed))
-            request.Token = HuggingFaceTokenFinder.Find(session, isOtherHub: false);
+            request.Token = HubTokenFinder.Find(session, isOtherHub: false);
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
 

@@ -1,5 +1,5 @@
 using System.CommandLine.Parsing;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -26,7 +26,7 @@ internal static class CommonOptions
 
     /// <summary>Returns the --files globs or, if there are none, a glob for the path in the model's URL.</summary>
     public static string[] SelectFiles(string model, string[]? globs) =>
-        globs is { Length: > 0 } ? globs : HuggingFaceReferenceDetector.GetPath(model) is { Length: > 0 } path
+        globs is { Length: > 0 } ? globs : HubReferenceDetector.GetPath(model) is { Length: > 0 } path
             ? [$"{path}/**"] : [];
 
     /// <summary>Makes a path absolute; null if it is null or empty.</summary>

@@ -12,7 +12,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class EnvCommand
 {
     // Stops clients from sending the user's Hugging Face token.
-    private const string WithholdToken = $"export {HuggingFaceClientSettings.WithholdToken}";
+    private const string WithholdToken = $"export {HubClientSettings.WithholdToken}";
     private const string UnsetToken = "unset HF_TOKEN";
 
     // The first entry is the default, because most programs read these variables.
@@ -102,5 +102,5 @@ internal static class EnvCommand
     }
 
     private static string[] ForPython(string url) =>
-        [.. HuggingFaceClientSettings.List(url).Select(setting => $"export {setting}")];
+        [.. HubClientSettings.List(url).Select(setting => $"export {setting}")];
 }

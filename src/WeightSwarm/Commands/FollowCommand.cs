@@ -68,7 +68,8 @@ internal static class FollowCommand
             if (parsed.GetValue(source) is { } name)
                 return RunAsync(session, request, name, parsed.GetValue(hub) ?? "", parsed.GetValue(yes));
             if (options.CalculateSize() > 0 || request.DryRun || parsed.GetValue(hub) is { Length: > 0 })
-                throw CommandException.Usage("these options apply to one rule: name it, as in `weightswarm follow ORG`");
+                throw CommandException.Usage(
+                    "these options apply to one rule: name it, as in `weightswarm follow ORG`");
             return ListAsync(session, parsed.GetValue(now));
         });
     }
@@ -112,7 +113,7 @@ internal static class FollowCommand
     private static async Task<ExitCode> RunAsync(
         CliSession session, FollowRequest request, string source, string hub, bool yes)
     {
-        request.Source = HuggingFaceAddRunner.CreateSource(source, hub, session);
+        request.Source = HubAddRunner.CreateSource(source, hub, session);
         using var daemon = await session.ConnectAsync();
         var asks = !request.DryRun && !yes && session.CanAsk;
         if (asks)

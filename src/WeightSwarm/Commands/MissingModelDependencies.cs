@@ -15,7 +15,7 @@ internal static class MissingModelDependencies
     {
         var mayAsk = AddCommand.ShouldConfirm(options, session) && !options.DryRun;
         if (!options.WithNeeded && !mayAsk) return request;
-        return new AddRequest(request) { NeededFrom = HuggingFaceAddRunner.CreateSource("", options.Hub, session) };
+        return new AddRequest(request) { NeededFrom = HubAddRunner.CreateSource("", options.Hub, session) };
     }
 
     /// <summary>Returns those that can be added, from one or more merged previews, and warns about the rest.</summary>
@@ -36,7 +36,7 @@ internal static class MissingModelDependencies
     public static IEnumerable<AddRequest> CreateRequests(
         IEnumerable<PreviewInfo> needed, AddCommand.Options options, CliSession session) =>
         needed.Select(model => AddHandler.CreateNeededRequest(
-            model.Reference, HuggingFaceAddRunner.CreateSource("", options.Hub, session), options.Request.Copies));
+            model.Reference, HubAddRunner.CreateSource("", options.Hub, session), options.Request.Copies));
 
     /// <summary>Previews the dependencies like any other model, and asks whether to add them; false if none.</summary>
     public static bool AskToAdd(CliSession session, PreviewReply preview, IReadOnlyList<PreviewInfo> needed)

@@ -1,5 +1,5 @@
 using System.CommandLine.Parsing;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Cli.Commands;

@@ -90,8 +90,8 @@ internal static class UnshareCommand
         var deleted = previews.FindAll(preview => options.Now && preview.InDonation);
         foreach (var preview in deleted)
         {
-            session.PrintHint(StopSharingMessages.DescribeDeletion(preview));
-            session.PrintHint(StopSharingMessages.DescribeOtherCopies(preview));
+            session.PrintHint(UnshareMessages.DescribeDeletion(preview));
+            session.PrintHint(UnshareMessages.DescribeOtherCopies(preview));
         }
         var question = deleted.Count == 1 ? "Delete it?" : $"Delete these {deleted.Count} models?";
         return deleted.Count == 0 || options.Yes || !session.CanAsk || session.Confirm(question)
@@ -102,7 +102,7 @@ internal static class UnshareCommand
     private static void WriteText(TextOutput text, UnshareReply reply)
     {
         text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
-        foreach (var effect in StopSharingMessages.DescribeEffects(reply)) text.Line(effect);
+        foreach (var effect in UnshareMessages.DescribeEffects(reply)) text.Line(effect);
         var knowsCopies = reply is { HasOtherCopies: true } and ({ OtherCopies: 0 } or { LastCommits.Count: 0 });
         if (reply is { Deletes: false, InDonation: true })
             text.Line(RiskyRemedy.DeleteNow(reply.InfoHashV2, knowsCopies ? reply.OtherCopies : null).Text);

@@ -25,7 +25,7 @@ internal sealed record CachedSnapshot(string Commit, List<CachedSnapshotFile> Fi
     /// <summary>The weights, except for sets of shards whose download is unfinished.</summary>
     public List<CachedSnapshotFile> Weights { get; } =
     [
-        .. Files.Where(file => file.Bytes > 0 && ReleaseFiles.IsWeights(file.Path, file.Bytes))
+        .. Files.Where(file => file.Bytes > 0 && WeightFiles.IsWeights(file.Path, file.Bytes))
             .GroupBy(file => ModelFileNames.GetSetKey(file.Path))
             .Where(set => set.Count() >= (ShardFileName.Parse(set.First().Path)?.Total ?? 1)).SelectMany(set => set),
     ];

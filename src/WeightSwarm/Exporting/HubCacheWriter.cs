@@ -43,9 +43,9 @@ internal sealed class HubCacheWriter(ExportFolder cache, ToolCacheWriter writer)
     {
         foreach (var file in snapshot.Files)
         {
-            var (blob, target) = (HuggingFaceCache.GetBlobPath(file.Blob), targets.GetValueOrDefault(file.Sha256));
+            var (blob, target) = (HubCache.GetBlobPath(file.Blob), targets.GetValueOrDefault(file.Sha256));
             if (target is null && repository.GetSize(blob) != (long)file.Bytes) continue;
-            var link = HuggingFaceCache.GetSnapshotPath(snapshot.Commit, file.Path);
+            var link = HubCache.GetSnapshotPath(snapshot.Commit, file.Path);
             RemoveDebris(repository, link);
             repository.Link(link, target ?? repository.Resolve(blob));
         }

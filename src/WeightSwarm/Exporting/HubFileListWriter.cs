@@ -18,7 +18,7 @@ internal static class HubFileListWriter
             var listed = ParsePaths(repository.ReadText(path) ?? "");
             // The hub's list also names junk and secrets, without which an offline client rejects the snapshot.
             var lost = listed.Except(snapshot.Files.Select(file => file.Path)).Count(file =>
-                !repository.Exists(HuggingFaceCache.GetSnapshotPath(snapshot.Commit, file)));
+                !repository.Exists(HubCache.GetSnapshotPath(snapshot.Commit, file)));
             if (listed.Count > 0 && lost == 0) continue;
             repository.WriteText(path, HubCacheLayoutBuilder.BuildFileList(snapshot));
             if (lost > 0) notes.Add($"Replaced {repository.Resolve(path)}, which named files that were not preserved");

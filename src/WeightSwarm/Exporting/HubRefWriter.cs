@@ -30,7 +30,7 @@ internal sealed class HubRefWriter(ExportFolder repository, V1.HubDownloadInfo d
         var hidden = ListHidden(exported, main);
         if (hidden.Find(file => file.IsGguf) is { } gguf)
             Notes.Add("llama.cpp's -hf reads only main, which has another version; to load this one, use -m " +
-                repository.Resolve(HuggingFaceCache.GetSnapshotPath(exported.Commit, gguf.Path)));
+                repository.Resolve(HubCache.GetSnapshotPath(exported.Commit, gguf.Path)));
         return isMain && hidden.Count == 0;
     }
 
@@ -85,7 +85,7 @@ internal sealed class HubRefWriter(ExportFolder repository, V1.HubDownloadInfo d
             .OrderBy(file => file.Path, StringComparer.Ordinal).ToList();
         var commit = SubstituteCommitId.Extend(
             preferred.Commit, string.Concat(files.Select(file => $"{file.Target} {file.Path}\n")));
-        foreach (var file in files) repository.Link(HuggingFaceCache.GetSnapshotPath(commit, file.Path), file.Target);
+        foreach (var file in files) repository.Link(HubCache.GetSnapshotPath(commit, file.Path), file.Target);
         return new(commit, files);
     }
 

@@ -58,7 +58,7 @@ internal sealed class SurvivingDisks(CliSession session, BackupFile backup, Acti
             if (isInUse)
                 warn($"{found.Path} is in use by the original node, which is still running, so it was left alone. " +
                     $"To replace that node, stop it first, and then run `{command}`");
-            else if (found.Marker.IsRetiring)
+            else if (found.Marker.IsHandingOver)
                 warn($"{found.Path} was being emptied, so it is not used, although it may hold last copies. To use " +
                     $"it: `{command}`");
             else if (backup.Node is null || quota == 0) warn($"to use the surviving disk again, run `{command}`");

@@ -25,7 +25,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// Whether this command can offer to give the daemon access to a folder. The daemon must be the system service,
     /// this process must be allowed to reconfigure it, and the user must have passed --yes or be able to confirm.
     /// </summary>
-    public bool CanOffer => CanGrant && (yes || session.CanAsk);
+    public bool CanAsk => CanGrant && (yes || session.CanAsk);
 
     private bool CanGrant => machine.HasSystemd && _installer.CanManage(session.DaemonFolder);
 
@@ -46,7 +46,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: ErrorCode.NotWritable } error && CanGrant
             && path.Length > 0 && ServicePathRules.GetWriteRejection(Path.TrimEndingDirectorySeparator(path)) is null)
         {
-            if (!CanOffer) throw AddHint(error);
+            if (!CanAsk) throw AddHint(error);
             var folder = await _folders.ChooseAsync(Path.TrimEndingDirectorySeparator(path));
             if (check is not null) await check(folder.Path);
             Confirm($"The service cannot write to {path}.", Describe(folder));
@@ -70,8 +70,8 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
         catch (Exception e) when (DaemonErrorMapper.TryFrom(e) is { Code: ErrorCode.Unreadable } error && CanGrant
             && machine.FindRealPath(path) is { } real && !ServicePathRules.IsSystem(real))
         {
-            if (!CanOffer) throw AddHint(error);
-            var filter = ReleasedFiles.Read(machine.ResolvePath(real)).ApplyTo(createFilter());
+            if (!CanAsk) throw AddHint(error);
+            var filter = PublisherFiles.Read(machine.ResolvePath(real)).ApplyTo(createFilter());
             var files = new ServiceAcls(machine).ListSelected(path, filter).ToList();
             // A cache's blob may itself be a link. It is needed only if a snapshot leads to it, and is checked there.
             files.RemoveAll(file => file.Split('/') is [.., "blobs", _]
@@ -79,7 +79,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
                 && file != path && new FileInfo(machine.ResolvePath(file)).LinkTarget is not null);
             foreach (var file in files.Where(file => file != path))
                 CheckLink(real, Path.Combine(real, Path.GetRelativePath(path, file)), filter);
-            if (!await OfferReadAccessAsync([(path, files)], check)) throw;
+            if (!await AskToGrantReadAsync([(path, files)], check)) throw;
             return await work();
         }
     }
@@ -88,7 +88,7 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// <param name="wanted">Absolute paths, each with the files that are needed there.</param>
     /// <param name="check">Runs before the question, and only if the user may offer these folders.</param>
     /// <exception cref="CommandException">The user declined, or a folder cannot be opened.</exception>
-    public async Task<bool> OfferReadAccessAsync(
+    public async Task<bool> AskToGrantReadAsync(
         IEnumerable<(string Path, IEnumerable<string> Files)> wanted, Func<Task>? check = null)
     {
         List<FolderReadGrant> folders = [];

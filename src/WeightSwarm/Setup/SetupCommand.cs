@@ -84,7 +84,7 @@ internal static class SetupCommand
         await membership.ValidateAsync(options.User);
         session.AfterInterrupt = SetupPrompt.AfterInterrupt;
         var status = await GetStatusAsync(session);
-        if (await new RecoveryOfferStep(session, prompt).RunAsync(options, status))
+        if (await new RecoveryStep(session, prompt).RunAsync(options, status))
         {
             await membership.RunAsync(options.User);
             return ExitCode.Ok;

@@ -6,7 +6,7 @@ using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;
@@ -35,9 +35,9 @@ internal static class HubTargets
 
     private static readonly NodeKey _siteKey = NodeKey.Generate();
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
-    private static readonly HuggingFaceModelReference _reference = new(HuggingFaceServerUrl.Public, "org/m", "");
+    private static readonly HubModelReference _reference = new(HubServerUrl.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
-    private static readonly HuggingFaceAddRequest _request = new("org/m", new());
+    private static readonly HubAddRequest _request = new("org/m", new());
 
     public static IEnumerable<FuzzTarget> Create() =>
     [
@@ -48,7 +48,7 @@ internal static class HubTargets
         Url("magnet", text => MagnetLink.Parse(text) is not null,
             $"magnet:?xt=urn:btih:{Commit}&tr=http%3A%2F%2Ft.example%2Fa&x.pe=10.0.0.1:6881&x.pe=[::1]:1"),
         Url("endpoint-request",
-            text => HuggingFaceRequestPath.Parse(HuggingFaceRequestPath.GetSegments(text)) is not null,
+            text => HubRequestPath.Parse(HubRequestPath.GetSegments(text)) is not null,
             "/org/m/resolve/refs%2Fpr%2F1/a/b.bin?x=1", "/api/models/org/m/tree/main/a"),
         Url("range-request", text => ByteRange.Parse(text, 1000) is not null, "bytes=0-99", "bytes=-5", "bytes=9-"),
         Url("origin-headers", ReadHeaders,
@@ -96,7 +96,7 @@ internal static class HubTargets
     private static FuzzTarget Json(string name, Action<JsonElement> read, string sample) =>
         new(name, [Encoding.UTF8.GetBytes(sample)], bytes => Accepts(() =>
         {
-            using var json = HuggingFaceJsonParser.Parse(bytes);
+            using var json = HubJsonParser.Parse(bytes);
             read(json.RootElement);
         }))
         {
@@ -119,8 +119,8 @@ internal static class HubTargets
 
     private static bool ReadModelUrl(string text) => Accepts(() =>
     {
-        _ = HuggingFaceReferenceDetector.IsModelReference(text);
-        var choice = HuggingFaceModelReference.Parse(text, "", "", _options, ownPort: 1);
+        _ = HubReferenceDetector.IsModelReference(text);
+        var choice = HubModelReference.Parse(text, "", "", _options, ownPort: 1);
         _ = choice.Hub.GetInfoUrl(choice.Model, choice.Revision).IdnHost;
         _ = choice.FilterToken("token");
     });
@@ -140,17 +140,17 @@ internal static class HubTargets
                 || response.Content.Headers.TryAddWithoutValidation(header[0], header[1]);
         _ = RetryAfterParser.GetDelayMs(response.Headers, DateTimeOffset.UnixEpoch);
         var range = new ByteRange(0, 99);
-        return Accepts(() => HuggingFaceClient.GetNextPageUrl(response, _from))
+        return Accepts(() => HubClient.GetNextPageUrl(response, _from))
             && HttpRangeResponseValidator.Validate(response, range, "w.bin", 1000, DateTimeOffset.UnixEpoch) is null
             && HttpRangeResponseValidator.GetLastOffset(response, range) <= range.Last;
     }
 
-    private static void ReadModel(JsonElement json) => HuggingFaceAddPlan.Create(
+    private static void ReadModel(JsonElement json) => HubAddPlan.Create(
         _request, _reference,
-        HuggingFaceJsonParser.ReadModel(json, _reference, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
+        HubJsonParser.ReadModel(json, _reference, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
 
     private static void ReadFiles(JsonElement json) =>
-        HuggingFaceAddPlan.Create(
+        HubAddPlan.Create(
             _request, _reference,
-            new HuggingFaceModel("org/m", Commit, [], "", false, HuggingFaceJsonParser.ReadFiles(json, _reference)));
+            new HubModel("org/m", Commit, [], "", false, HubJsonParser.ReadFiles(json, _reference)));
 }

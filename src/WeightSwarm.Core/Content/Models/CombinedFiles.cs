@@ -84,7 +84,7 @@ internal static partial class CombinedFiles
     }
 
     private static bool IsWeights(ManifestFile file) =>
-        ReleaseFiles.IsWeights(file.Path, file.Bytes) || ModelFileNames.GetExtension(file.Path) == ".gguf";
+        WeightFiles.IsWeights(file.Path, file.Bytes) || ModelFileNames.GetExtension(file.Path) == ".gguf";
 
     private static bool IsConfig(ManifestFile file) =>
         ModelPath.GetFileName(file.Path) is "config.json" or "adapter_config.json" or "params.json";

@@ -58,7 +58,7 @@ internal sealed class FileRequest(RevisionMatch match, NameScope scope, Immutabl
             Files = match.Tag.Length > 0 ? [.. files.Select(path => new FileGlob(path))] : [],
             Matches = [.. name.Matches.Where(commit => MayHaveFiles(commit.Entry.FirstCommit)).Union(some)],
             IsPart = scope.FindFiles(best[0].Entry.FirstCommit)?.Files.ExceptBy(files, file => file.Path)
-                .Any(file => ReleaseFiles.IsWeights(file.Path, file.Bytes)) ?? true,
+                .Any(file => WeightFiles.IsWeights(file.Path, file.Bytes)) ?? true,
         };
     }
 

@@ -8,12 +8,12 @@ namespace WeightSwarm.Core.Replication.OriginChecks;
 /// <param name="Root">The server's base address; its path ends with a slash.</param>
 /// <param name="Model">ORG/MODEL or datasets/ORG/NAME.</param>
 /// <param name="Revision">A commit, a branch or a tag.</param>
-public sealed record HuggingFaceRevisionLocation(Uri Root, string Model, string Revision);
+public sealed record HubRevisionLocation(Uri Root, string Model, string Revision);
 
 /// <summary>The address at which nodes check whether a model can still be downloaded from its origin.</summary>
 /// <param name="Files">The base address of the model's files.</param>
 /// <param name="Hub">The repository, if the address has the Hugging Face form; otherwise null.</param>
-public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation? Hub)
+public sealed record OriginLocation(OriginUrl Files, HubRevisionLocation? Hub)
 {
     /// <summary>Returns the URL that a catalogued model came from, or null if it is unknown.</summary>
     public static OriginLocation? FromEntry(CatalogueEntry entry, ReplicationPolicy policy) =>
@@ -32,7 +32,7 @@ public sealed record OriginLocation(OriginUrl Files, HuggingFaceRevisionLocation
             _ => null,
         });
 
-        static HuggingFaceRevisionLocation Locate(string[] root, string repository, string revision) =>
+        static HubRevisionLocation Locate(string[] root, string repository, string revision) =>
             new(new Uri(string.Join('/', root) + "/"), repository, Uri.UnescapeDataString(revision));
     }
 

@@ -27,7 +27,8 @@ public static class ModelInspector
             if (!findings.ContainsKey(file.Path))
                 findings[file.Path] = Inspect(file.Path, [file], GetQuantisation(file.Path, findings), cancellation);
         return ModelInspectionResult.Combine(
-            [.. scan.Files.Select(file => file.IsReleased ? MarkReleased(findings[file.Path]) : findings[file.Path])],
+            [.. scan.Files.Select(
+                file => file.IsFromPublisher ? AsPublished(findings[file.Path]) : findings[file.Path])],
             ListSiblingNames(scan));
     }
 
@@ -37,16 +38,16 @@ public static class ModelInspector
     public static FileInspectionResult InspectRemote(string path, long bytes, ReadOnlyMemory<byte>? content = null)
     {
         if (content is not { } data)
-            return MarkReleased(new() { Path = path, Bytes = bytes, Kind = ModelFileClassifier.Classify(path, []) });
+            return AsPublished(new() { Path = path, Bytes = bytes, Kind = ModelFileClassifier.Classify(path, []) });
         using var reader = FileRangeReader.FromMemory(data);
-        return MarkReleased(new ModelFileInspector(path, reader, new QuantisationConfig(), 0, default).Inspect());
+        return AsPublished(new ModelFileInspector(path, reader, new QuantisationConfig(), 0, default).Inspect());
     }
 
     // Junk in a commit is preserved, but macOS's "._model.safetensors" is not a broken weight file.
-    private static FileInspectionResult MarkReleased(FileInspectionResult file) =>
+    private static FileInspectionResult AsPublished(FileInspectionResult file) =>
         ModelFileFilter.Default.GetSkipReason(file.Path, file.Bytes) == FileSkipReason.Junk
-            ? new() { Path = file.Path, Bytes = file.Bytes, Hazards = file.Hazards, IsReleased = true }
-            : file with { IsReleased = true };
+            ? new() { Path = file.Path, Bytes = file.Bytes, Hazards = file.Hazards, IsFromPublisher = true }
+            : file with { IsFromPublisher = true };
 
     /// <summary>Parses a GGUF file's header; null if the file cannot be read.</summary>
     internal static GgufParser? ReadGgufHeader(ScannedFile file, CancellationToken cancellation)

@@ -15,7 +15,7 @@ public sealed record ScannedFile(string Path, string FullPath, FileChangeStamp S
     internal bool IsIncluded { get; init; }
 
     /// <summary>Whether the file is known to be in the publisher's commit.</summary>
-    internal bool IsReleased { get; init; }
+    internal bool IsFromPublisher { get; init; }
 
     /// <summary>The checksums to verify while the file is hashed.</summary>
     internal ImmutableArray<FileChecksum> Checksums { get; init; } = [];

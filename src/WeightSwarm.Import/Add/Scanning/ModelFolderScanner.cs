@@ -165,7 +165,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         if (_files.Count == Metainfo.MaxFiles)
             throw Unsuitable(
                 $"'{root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
-        _files.Add(new ScannedFile(path, full, stamp) { IsReleased = filter.IsReleased(path) });
+        _files.Add(new ScannedFile(path, full, stamp) { IsFromPublisher = filter.IsFromPublisher(path) });
         return null;
     }
 

@@ -1,6 +1,6 @@
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 
 namespace WeightSwarm.Import.Anywhere.Collecting;
 
@@ -16,12 +16,12 @@ internal sealed class CommitDownloadLoop(
 
     private readonly NameQuery _query = search.Query;
     private readonly RepeatedSearch _searches = new(search, time);
-    private readonly CopyOffers _offers = new(search.Query);
+    private readonly RemoteSources _sources = new(search.Query);
     private readonly CollectedFiles _files = new(search.Query, target);
     private readonly List<string> _created = [];
     private Turn? _turn;
 
-    // The folder with every file that is still offered.
+    // The folder with every file that is still available.
     private CommitCoverage _forecast = new(0, [], false);
     private bool _lacksNeededFiles;
 
@@ -35,17 +35,17 @@ internal sealed class CommitDownloadLoop(
         var answers = known.Count == 0 ? await SearchFirstAsync(cancellation) : known.GroupBy(copy => copy.Holder)
             .Select(copies => new HolderAnswer(copies.Key, HolderStatus.Answered, [.. copies])).ToList();
         _files.Load(proofs);
-        await ExamineAsync(_offers.Update(answers), cancellation);
+        await ExamineAsync(_sources.Update(answers), cancellation);
         while (true)
         {
             await WatchTurnAsync();
-            if (_offers.Update(await _searches.TakeAnswersAsync()) is { Count: > 0 } added)
+            if (_sources.Update(await _searches.TakeAnswersAsync()) is { Count: > 0 } added)
                 await ExamineAsync(added, cancellation);
             if (!ExpectsMore()) break;
             _turn ??= StartTurn();
             var isStarved = _turn?.Trial.IsStarved ?? true;
             if (!isStarved && _lastData == _now) _lastFlow = _now;
-            _searches.StartIfDue(isStarved ? _now - _lastFlow : null, _offers.Holders);
+            _searches.StartIfDue(isStarved ? _now - _lastFlow : null, _sources.Holders);
             Report();
             await Task.Delay(_tick, time, cancellation);
             if (_turn is not { Attempt.IsBusy: true }) _now += _tick;
@@ -94,15 +94,15 @@ internal sealed class CommitDownloadLoop(
             await examining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         await examining;
-        foreach (var match in _files.Kept) _offers.MarkKept(match.File.Path);
+        foreach (var match in _files.Kept) _sources.MarkKept(match.File.Path);
         UpdateForecast();
     }
 
     private void UpdateForecast()
     {
-        _forecast = _files.Forecast(_offers.Pending);
+        _forecast = _files.Forecast(_sources.Pending);
         _totalBytes = _forecast.Wanted.Bytes;
-        _lacksNeededFiles = _offers.All.Count > 0 && !_forecast.MissingWanted.IsEmpty
+        _lacksNeededFiles = _sources.All.Count > 0 && !_forecast.MissingWanted.IsEmpty
             && MissingFiles.AreNeeded(_forecast);
     }
 
@@ -110,31 +110,31 @@ internal sealed class CommitDownloadLoop(
     {
         var idle = _now - _lastData;
         if (_turn is { Attempt.IsBusy: true }) return true;
-        if (_offers.All.Any(offer => policy.WaitsFor(offer, idle, _now))) return true;
-        var isAllOffered = _forecast.Proof is not null && _forecast.MissingWanted.IsEmpty;
-        var isComplete = isAllOffered && !_offers.Pending.Any();
-        if (isComplete || CommitErrors.FindLocal(_offers.All) is not null) return false;
+        if (_sources.All.Any(source => policy.WaitsFor(source, idle, _now))) return true;
+        var isAllListed = _forecast.Proof is not null && _forecast.MissingWanted.IsEmpty;
+        var isComplete = isAllListed && !_sources.Pending.Any();
+        if (isComplete || CommitErrors.FindLocal(_sources.All) is not null) return false;
         if (_searches.HasSlowAddress && policy.WaitsForSlowAddress(idle)) return true;
         if (!_searches.HasRecentResult) return true;
-        return !isAllOffered && policy.WaitsForUnoffered(_searches.HasSilentAddress, _lacksNeededFiles, idle);
+        return !isAllListed && policy.WaitsForUnlisted(_searches.HasSilentAddress, _lacksNeededFiles, idle);
     }
 
     private Turn? StartTurn()
     {
-        if (_offers.Choose(_now) is not var (offer, files)) return null;
-        offer.FirstTurn ??= _now;
-        var copy = offer.Copy;
-        var attempt = new CopyAttempt(copy, files, () => _offers.ListSources(copy), transfer, target);
-        return new Turn(offer, attempt, new CopyTrial(offer, files.Sum(one => one.File.Bytes), _now, policy.Timeout));
+        if (_sources.Choose(_now) is not var (source, files)) return null;
+        source.FirstTurn ??= _now;
+        var copy = source.Copy;
+        var attempt = new CopyAttempt(copy, files, () => _sources.ListSources(copy), transfer, target);
+        return new Turn(source, attempt, new CopyTrial(source, files.Sum(one => one.File.Bytes), _now, policy.Timeout));
     }
 
     private async Task WatchTurnAsync()
     {
         if (_turn is not { } turn) return;
         Observe(turn);
-        var mayYield = !turn.Attempt.IsBusy || turn.Offer.IsRefuted;
+        var mayYield = !turn.Attempt.IsBusy || turn.Source.IsRefuted;
         var hasEnded = turn.Attempt.IsOver;
-        if (hasEnded || (mayYield && turn.Trial.TryYield(_offers.All))) await EndTurnAsync(turn);
+        if (hasEnded || (mayYield && turn.Trial.TryYield(_sources.All))) await EndTurnAsync(turn);
     }
 
     private void Observe(Turn turn)
@@ -146,14 +146,14 @@ internal sealed class CommitDownloadLoop(
             if (arrival.Proved is { } proved)
             {
                 _files.Add(proved);
-                _offers.MarkKept(proved.File.Path);
+                _sources.MarkKept(proved.File.Path);
                 _created.Add(proved.File.Path);
-                turn.Offer.ProvedBytes += proved.File.Bytes;
+                turn.Source.ProvedBytes += proved.File.Bytes;
                 hasNewFile = true;
             }
             else
             {
-                _offers.Reject(turn.Offer.Copy, arrival.Listed.Path);
+                _sources.Reject(turn.Source.Copy, arrival.Listed.Path);
                 hasFalseFile = true;
             }
         }
@@ -171,7 +171,7 @@ internal sealed class CommitDownloadLoop(
         await turn.Attempt.DisposeAsync();
         _fetchedBytes += turn.Attempt.Status.ReceivedBytes;
         if (error is null) return;
-        turn.Offer.RecordError(error, _now);
+        turn.Source.RecordError(error, _now);
         UpdateForecast();
     }
 
@@ -185,7 +185,7 @@ internal sealed class CommitDownloadLoop(
             _ => CommitPhase.Waiting,
         };
         var status = _turn?.Attempt.Status;
-        var file = _offers.Pending.FirstOrDefault()?.File.Path ?? _forecast.MissingWanted.FirstOrDefault() ?? "";
+        var file = _sources.Pending.FirstOrDefault()?.File.Path ?? _forecast.MissingWanted.FirstOrDefault() ?? "";
         target.Report(new CommitProgress(
             phase, Math.Min(_files.Bytes + _stagedBytes, _totalBytes), _totalBytes, status?.Peers ?? 0,
             status?.BytesPerSecond ?? 0, PlainText.Sanitise(file)));
@@ -193,22 +193,22 @@ internal sealed class CommitDownloadLoop(
 
     private CollectedCommit Finish()
     {
-        if (CommitErrors.FindLocal(_offers.All) is { } error) throw error;
+        if (CommitErrors.FindLocal(_sources.All) is { } error) throw error;
         var coverage = _files.Describe();
-        var found = _files.Forecast(_offers.All.SelectMany(offer => offer.Copy.Coverage.Matches));
-        if (coverage.Files.IsEmpty) throw CommitErrors.ExplainEmpty(_query, _offers.All, found, _searches.Error);
-        var unrefuted = _offers.All.Where(offer => !offer.IsRefuted).ToList();
-        var source = unrefuted.MaxBy(offer => offer.ProvedBytes)?.Copy;
+        var found = _files.Forecast(_sources.All.SelectMany(source => source.Copy.Coverage.Matches));
+        if (coverage.Files.IsEmpty) throw CommitErrors.ExplainEmpty(_query, _sources.All, found, _searches.Error);
+        var unrefuted = _sources.All.Where(source => !source.IsRefuted).ToList();
+        var bestCopy = unrefuted.MaxBy(source => source.ProvedBytes)?.Copy;
         // The same files give the same proof, whichever other copies were found.
         var proof = CommitObjects.Trim(coverage.Proof!, coverage.Paths).ToBytes();
-        return new CollectedCommit(coverage.Files, [.. _created], _fetchedBytes, proof, coverage, source)
+        return new CollectedCommit(coverage.Files, [.. _created], _fetchedBytes, proof, coverage, bestCopy)
         {
-            Copies = unrefuted.ConvertAll(offer => offer.Copy),
+            Copies = unrefuted.ConvertAll(source => source.Copy),
             Found = found,
         };
     }
 
-    private sealed record Turn(CopyOffer Offer, CopyAttempt Attempt, CopyTrial Trial)
+    private sealed record Turn(RemoteSource Source, CopyAttempt Attempt, CopyTrial Trial)
     {
         public long ArrivedBytes { get; set; }
     }

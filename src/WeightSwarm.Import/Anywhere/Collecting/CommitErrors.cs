@@ -1,5 +1,5 @@
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Anywhere.Collecting;
@@ -10,19 +10,19 @@ internal static class CommitErrors
     private const long MaxPlausibleBytes = 16 << 20;
 
     /// <summary>Finds a fault of this machine that kept a file out of the folder.</summary>
-    public static CommandException? FindLocal(IReadOnlyList<CopyOffer> offers) => offers
-        .FirstOrDefault(offer => offer is { Error: not null, IsRefuted: false, Pending.Count: > 0 }
-            && !MayHaveInflatedSizes(offer))?.Error;
+    public static CommandException? FindLocal(IReadOnlyList<RemoteSource> sources) => sources
+        .FirstOrDefault(source => source is { Error: not null, IsRefuted: false, Pending.Count: > 0 }
+            && !MayHaveInflatedSizes(source))?.Error;
 
     /// <summary>Explains why no wanted file has arrived.</summary>
     public static CommandException ExplainEmpty(
-        NameQuery query, IReadOnlyList<CopyOffer> offers, CommitCoverage found, CommandException? searchError)
+        NameQuery query, IReadOnlyList<RemoteSource> sources, CommitCoverage found, CommandException? searchError)
     {
-        if (offers.Count == 0 && searchError is not null) return searchError;
+        if (sources.Count == 0 && searchError is not null) return searchError;
         if (found.Files.IsEmpty) return MissingFiles.ExplainNoMatch(query, found);
-        if (offers.FirstOrDefault(offer => offer is { Error: not null, IsRefuted: false })?.Error is { } error)
+        if (sources.FirstOrDefault(source => source is { Error: not null, IsRefuted: false })?.Error is { } error)
             return error;
-        if (offers.Any(offer => offer.IsUseful))
+        if (sources.Any(source => source.IsUseful))
             return new CommandException(
                 ErrorCode.NoSeeder,
                 $"no holder of {query.Repository} is sending data; run the same command again later to resume");
@@ -33,7 +33,7 @@ internal static class CommitErrors
     }
 
     // Only the size of a Git LFS file is proved before it arrives.
-    private static bool MayHaveInflatedSizes(CopyOffer offer) =>
-        offer.Error?.ExitCode == ExitCode.NoSpace && offer.ClaimedBytes > MaxPlausibleBytes
-        && offer.ClaimedBytes > offer.Pending.Values.Where(match => match.IsPointer).Sum(match => match.File.Bytes);
+    private static bool MayHaveInflatedSizes(RemoteSource source) =>
+        source.Error?.ExitCode == ExitCode.NoSpace && source.ClaimedBytes > MaxPlausibleBytes
+        && source.ClaimedBytes > source.Pending.Values.Where(match => match.IsPointer).Sum(match => match.File.Bytes);
 }

@@ -6,7 +6,7 @@ namespace WeightSwarm.Import.Anywhere.Collecting;
 /// Measures one transfer, and decides when it yields. A proof does not cover piece hashes, so a false file shows only
 /// once it has arrived, and its seeder could put that off for ever. Times exclude this machine's own hashing.
 /// </summary>
-internal sealed class CopyTrial(CopyOffer offer, long requestedBytes, TimeSpan started, TimeSpan? timeout)
+internal sealed class CopyTrial(RemoteSource source, long requestedBytes, TimeSpan started, TimeSpan? timeout)
 {
     // A switch loses the unfinished pieces, so a copy at a home's speed keeps its turn unless there is much to gain.
     private const int ShortTurnWindows = 4, LongTurnWindows = 40, FinishSeconds = 120;
@@ -18,7 +18,7 @@ internal sealed class CopyTrial(CopyOffer offer, long requestedBytes, TimeSpan s
         _reportGap = TimeSpan.FromSeconds(3);
 
     // The other holders of the torrent, with the time since which they have been dialled.
-    private readonly Dictionary<CopyOffer, TimeSpan> _twins = [];
+    private readonly Dictionary<RemoteSource, TimeSpan> _twins = [];
     private TimeSpan _now = started, _lastData = started, _windowStart = started, _lastReport;
     private TransferStatus? _status;
     private double _rate = double.PositiveInfinity;
@@ -30,7 +30,7 @@ internal sealed class CopyTrial(CopyOffer offer, long requestedBytes, TimeSpan s
     public bool IsPaused => _now - _lastData >= _pauseTime;
 
     /// <summary>Whether so little arrives that other holders should be searched for.</summary>
-    public bool IsStarved => IsPaused || _rate < CopyOffer.PoorRate;
+    public bool IsStarved => IsPaused || _rate < RemoteSource.PoorRate;
 
     private TimeSpan StallTime => _usesGateway ? _gatewayTime : _stallTime;
 
@@ -50,75 +50,76 @@ internal sealed class CopyTrial(CopyOffer offer, long requestedBytes, TimeSpan s
         if (status is not null)
         {
             received = Math.Max(0, status.ReceivedBytes - (_status?.ReceivedBytes ?? 0));
-            offer.ReceivedBytes += received;
+            source.ReceivedBytes += received;
             var staged = _status is { IsChecking: false } ? status.DoneBytes - _status.DoneBytes : 0;
-            offer.StagedBytes += staged;
-            offer.BytesSinceProgress = staged > 0 || hasNewFile ? 0 : offer.BytesSinceProgress + received;
+            source.StagedBytes += staged;
+            source.BytesSinceProgress = staged > 0 || hasNewFile ? 0 : source.BytesSinceProgress + received;
             (_status, _lastReport) = (status, now);
         }
-        var repeatsItself = BytesLeft > 0 && offer.BytesSinceProgress / MaxResends > BytesLeft;
-        if (offer.SendsGarbage || repeatsItself) received = 0;
+        var repeatsItself = BytesLeft > 0 && source.BytesSinceProgress / MaxResends > BytesLeft;
+        if (source.SendsGarbage || repeatsItself) received = 0;
         var hasData = hasNewFile || received > 0;
         // The wait for a connection says nothing about its speed.
         if (!_hasStarted || IsStalled) (_windowStart, _windowBytes) = (now, 0);
         if (hasData) (_lastData, _hasStarted) = (now, true);
-        offer.HasSent |= received > 0;
+        source.HasSent |= received > 0;
         _windowBytes += received;
         if (now - _windowStart >= _window)
         {
             _isRateNew = true;
             _rate = _windowBytes / (now - _windowStart).TotalSeconds;
-            _slowWindows = _rate < CopyOffer.GoodRate ? _slowWindows + 1 : 0;
+            _slowWindows = _rate < RemoteSource.GoodRate ? _slowWindows + 1 : 0;
             (_windowStart, _windowBytes) = (now, 0);
         }
         return hasData;
     }
 
     /// <summary>Returns whether another copy should have a turn, and if so records this one's rate.</summary>
-    public bool TryYield(IReadOnlyList<CopyOffer> offers)
+    public bool TryYield(IReadOnlyList<RemoteSource> sources)
     {
-        TrackTwins(offers);
-        var yields = offers.Any(
-            other => other != offer && other.IsReady && !_twins.ContainsKey(other) && ShouldYieldTo(other));
+        TrackTwins(sources);
+        var yields = sources.Any(
+            other => other != source && other.IsReady && !_twins.ContainsKey(other) && ShouldYieldTo(other));
         _isRateNew = false;
         if (!yields) return false;
         // A holder that has only just been found, as at a new address, is not to blame.
         var tried = _twins.Where(twin => _now - twin.Value >= Patience / 2).Select(twin => twin.Key);
-        foreach (var one in tried.Append(offer)) one.RecordSetback(IsStalled ? 0 : _rate, _now);
+        foreach (var one in tried.Append(source)) one.RecordSetback(IsStalled ? 0 : _rate, _now);
         return true;
     }
 
     // All holders of a torrent seed it together, so they share its turn. Before it runs, the holder may be dragging out
     // the metadata, which the others have too.
-    private void TrackTwins(IReadOnlyList<CopyOffer> offers)
+    private void TrackTwins(IReadOnlyList<RemoteSource> sources)
     {
-        var twins = offers.Where(
-            other => IsTorrentRunning && other != offer && other.IsOnline && other.HasSameContent(offer.Copy)).ToList();
+        var twins = sources.Where(
+            other => IsTorrentRunning && other != source && other.IsOnline && other.HasSameContent(source.Copy))
+            .ToList();
         foreach (var gone in _twins.Keys.Except(twins).ToList()) _twins.Remove(gone);
         foreach (var twin in twins)
         {
             _twins.TryAdd(twin, _now);
             twin.FirstTurn ??= _now;
         }
-        _usesGateway = twins.Append(offer).Any(one => one is { IsOnline: true, Copy.Gateways.Count: > 0 });
+        _usesGateway = twins.Append(source).Any(one => one is { IsOnline: true, Copy.Gateways.Count: > 0 });
     }
 
-    private bool ShouldYieldTo(CopyOffer other)
+    private bool ShouldYieldTo(RemoteSource other)
     {
         var expected = other.EstimateRate(_now);
-        if (offer.IsRefuted && expected > CopyOffer.PoorRate) return true;
+        if (source.IsRefuted && expected > RemoteSource.PoorRate) return true;
         if (IsStalled)
         {
             // Copies that are all slow to start must not interrupt each other for ever.
-            var factor = 1 << Math.Min(offer.Setbacks, IsTorrentRunning ? 1 : 4);
+            var factor = 1 << Math.Min(source.Setbacks, IsTorrentRunning ? 1 : 4);
             return expected > 0 || _now - _lastData >= Patience * factor;
         }
         if (!_isRateNew || expected <= 2 * _rate) return false;
         if (_slowWindows >= LongTurnWindows) return true;
         // Between the bursts of a gateway, one window may be empty.
-        if (_rate < CopyOffer.PoorRate && !_usesGateway) return true;
+        if (_rate < RemoteSource.PoorRate && !_usesGateway) return true;
         var endsSoon = BytesLeft < _rate * FinishSeconds;
         return _slowWindows >= ShortTurnWindows && !endsSoon && other.LastRate > 2 * _rate
-            && other.Pending.Keys.Any(offer.Pending.ContainsKey);
+            && other.Pending.Keys.Any(source.Pending.ContainsKey);
     }
 }

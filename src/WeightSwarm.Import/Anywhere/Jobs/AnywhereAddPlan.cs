@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 
 namespace WeightSwarm.Import.Anywhere.Jobs;
 
@@ -40,14 +40,14 @@ public sealed record AnywhereAddPlan(string Model, string Revision, string Licen
         var held = own.Where(copy => copy.IsHeld).Select(copy => copy.Coverage).ToList();
         var parts = held.Concat(copies.Select(copy => copy.Coverage)).ToList();
         var all = CommitCoverage.Combine(query, parts);
-        var offers = new OfferJournal(path: null);
-        offers.Record(copies.Select(SavedOffer.From));
+        var journal = new SourceJournal(path: null);
+        journal.Record(copies.Select(SavedSource.From));
         // The size of a small file is a claim, with which one liar must not make the commit too large to add.
         var bytes = parts.SelectMany(part => part.Files).GroupBy(file => file.Path, file => file.Bytes)
             .Sum(sizes => sizes.Min());
         var model = own.Count > 0 ? own[0].Commit.Model : copies[0].Commit.Model;
-        var (revision, _) = offers.ChooseRevision(query.Commit, all);
-        return new(model, revision, offers.Licence, all.Files.Length, Math.Max(bytes, all.ProvedBytes))
+        var (revision, _) = journal.ChooseRevision(query.Commit, all);
+        return new(model, revision, journal.Licence, all.Files.Length, Math.Max(bytes, all.ProvedBytes))
         {
             Shortfall = FindShortfall(query, all),
             Copies = copies,

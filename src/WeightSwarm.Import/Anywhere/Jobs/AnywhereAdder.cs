@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
@@ -65,7 +65,7 @@ public sealed class AnywhereAdder(
         var download = new DownloadPlan(stored, Access: null, plan.Held.ConvertAll(StoredFileReuser.Describe), folder =>
         {
             DiskFiles.CreateFolder(folder.Files);
-            new OfferJournal(folder.Offers).Record(plan.Copies.Select(SavedOffer.From));
+            new SourceJournal(folder.SourceJournal).Record(plan.Copies.Select(SavedSource.From));
         });
         searches.HandOver(stored, plan.Copies);
         try

@@ -9,7 +9,7 @@ namespace WeightSwarm.Import.Anywhere.Jobs;
 /// Repeats a job's download until no absent holder has a missing file, because publishing is permanent. Between two
 /// downloads it only searches, so it reserves no space and lets the disk sleep.
 /// </summary>
-internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
+internal sealed class CommitJobLoop(SourceJournal journal, TimeProvider time)
 {
     // One file may take longer than any limit. A liar must send this much to prolong the wait.
     private const long MinAdvanceBytes = 1 << 30;
@@ -37,7 +37,7 @@ internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
     {
         for (var retry = _firstRetry; ; retry = Backoff.Next(retry, _maxRetry))
         {
-            offers.Record(copies.Select(SavedOffer.From));
+            journal.Record(copies.Select(SavedSource.From));
             List<FoundCopy>? next;
             CollectedCommit collected;
             try
@@ -50,7 +50,7 @@ internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
                 if (next is null)
                 {
                     // A later command must not wait for these holders.
-                    offers.Clear();
+                    journal.Clear();
                     throw;
                 }
                 copies = next;
@@ -66,7 +66,7 @@ internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
         or ErrorCode.DonationGone or ErrorCode.NoRoom or ErrorCode.AddressRefused;
 
     private static (IPEndPoint Holder, string Key) Identify(FoundCopy copy) =>
-        (copy.Holder, SavedOffer.From(copy).Key);
+        (copy.Holder, SavedSource.From(copy).Key);
 
     // A model loads without its other quantisations, but those are worth the full wait.
     private static bool AreDispensable(HashSet<string> awaited, CollectedCommit? collected) =>
@@ -78,9 +78,9 @@ internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
         CollectedCommit? collected, List<FoundCopy> tried, TimeSpan retry, CancellationToken cancellation)
     {
         var arrived = collected?.Files.Select(file => file.Path).ToList() ?? [];
-        if (offers.ListAwaited(arrived, isAbsent: _ => true).Count == 0) return null;
+        if (journal.ListAwaited(arrived, isAbsent: _ => true).Count == 0) return null;
         var started = time.GetTimestamp();
-        var since = offers.RecordWait(arrived.Count, collected?.FetchedBytes >= MinAdvanceBytes, time.GetUtcNow());
+        var since = journal.RecordWait(arrived.Count, collected?.FetchedBytes >= MinAdvanceBytes, time.GetUtcNow());
         // The copies that have answered every search since before the download, and so have had their chance.
         var present = tried.Select(Identify).ToHashSet();
         for (var delay = _firstSearch; ; delay = Backoff.Next(delay, _maxSearch))
@@ -88,12 +88,12 @@ internal sealed class CommitJobLoop(OfferJournal offers, TimeProvider time)
             var copies = await Search(cancellation);
             present.IntersectWith(copies.Select(Identify));
             var waited = time.GetUtcNow() - since;
-            var awaited = offers.ListAwaited(
+            var awaited = journal.ListAwaited(
                 arrived, key => waited < _maxWaitForListed && present.All(one => one.Key != key));
             var limit = AreDispensable(awaited, collected) ? _maxWaitForDispensable : _maxWaitForSender;
             if (awaited.Count == 0 || waited >= limit) return null;
             var useful = copies.Where(copy => copy.Coverage.Files.Any(file => awaited.Contains(file.Path)))
-                .Select(Identify).Where(one => !offers.IsRefuted(one.Key));
+                .Select(Identify).Where(one => !journal.IsRefuted(one.Key));
             var isRetryDue = time.GetElapsedTime(started) >= retry;
             if (useful.Any(one => isRetryDue || !present.Contains(one))) return copies;
             OnWaiting(awaited);

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;

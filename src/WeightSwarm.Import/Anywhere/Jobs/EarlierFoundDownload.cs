@@ -18,9 +18,9 @@ internal sealed record EarlierFoundDownload(
         Job.FolderKey);
 
     /// <summary>The copy that the job was downloading, for which it goes on waiting.</summary>
-    public SavedOffer Offer => new(
-        SavedOffer.GetKey(Torrent, Files), [.. Files.Select(file => file.Path)], ModelName.IsCommit(Job.Revision),
-        Saved.Licence, OfferTrust.HasSent);
+    public SavedSource Source => new(
+        SavedSource.GetKey(Torrent, Files), [.. Files.Select(file => file.Path)], ModelName.IsCommit(Job.Revision),
+        Saved.Licence, SourceTrust.HasSent);
 
     private string Torrent => Job.Source[^(2 * Hash256.Size)..];
 

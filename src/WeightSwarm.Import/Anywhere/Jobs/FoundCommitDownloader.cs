@@ -5,7 +5,7 @@ using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
@@ -33,13 +33,13 @@ internal sealed class FoundCommitDownloader(
         if (wanted is null || !DiskFiles.FolderExists(attempt.Folder.Files)) throw attempt.CreateFolderGoneError();
         var query = wanted.ToQuery(stored.Revision);
         var target = new JobCommitTarget(attempt);
-        var offers = new OfferJournal(attempt.Folder.Offers);
+        var journal = new SourceJournal(attempt.Folder.SourceJournal);
         job.Progress.Set(AddPhase.Checking, 0, stored.Bytes);
         DiskFiles.CreateFolder(target.Folder);
-        if (stored.Search is null && earlier is not null) offers.Record([earlier.Offer]);
+        if (stored.Search is null && earlier is not null) journal.Record([earlier.Source]);
 
         var copies = searches.Take(stored) ?? await searches.ListForJobAsync(query, cancellation);
-        var loop = new CommitJobLoop(offers, clock.Time)
+        var loop = new CommitJobLoop(journal, clock.Time)
         {
             Search = ended => searches.ListForJobAsync(query, ended),
             Download = DownloadOnceAsync,
@@ -54,7 +54,7 @@ internal sealed class FoundCommitDownloader(
         job.IsWaitingForHolder = false;
         if (LacksAllWeights(query, collected.Coverage))
         {
-            offers.Clear();
+            journal.Clear();
             throw new CommandException(
                 ErrorCode.Incomplete,
                 $"no weights of {query.Repository} have arrived in full, so nothing was published: the download " +
@@ -62,7 +62,7 @@ internal sealed class FoundCommitDownloader(
         }
         target.DeleteOthers(collected.Files);
         job.Shortfall = AnywhereAddPlan.FindShortfall(query, collected.Coverage);
-        return Describe(attempt.CreateAddRequest(target.Folder), query, collected, offers);
+        return Describe(attempt.CreateAddRequest(target.Folder), query, collected, journal);
 
         async Task<CollectedCommit> DownloadOnceAsync(List<FoundCopy> known, CancellationToken ended)
         {
@@ -70,7 +70,7 @@ internal sealed class FoundCommitDownloader(
             var transfer = new CopyTransfer(search, engines, engines.Network, clock);
             try
             {
-                var recorded = new OfferRecordingTransfer(transfer, offers, target.Folder);
+                var recorded = new SourceRecordingTransfer(transfer, journal, target.Folder);
                 var downloader = new CommitDownloader(search, recorded, target, clock.Time)
                 {
                     KnownProofs = await ReuseFilesAsync(attempt, query, target, earlier, ended),
@@ -119,18 +119,18 @@ internal sealed class FoundCommitDownloader(
         && !coverage.Files.Any(file => ModelFileNames.MayBeWeights(file.Path));
 
     private static AddModelRequest Describe(
-        AddModelRequest request, NameQuery query, CollectedCommit collected, OfferJournal offers)
+        AddModelRequest request, NameQuery query, CollectedCommit collected, SourceJournal journal)
     {
-        var (revision, extent) = offers.ChooseRevision(query.Commit, collected.Coverage);
+        var (revision, extent) = journal.ChooseRevision(query.Commit, collected.Coverage);
         return request with
         {
             Options = request.Options with { Revision = revision },
             IsFoundByName = true,
             Extent = extent,
             Source = DatasetName.ToSource(query.Repository) ?? "",
-            FallbackLicence = offers.Licence,
-            Released = new(collected.Files.Select(file =>
-                new ReleasedFile(file.Path, query.Commit, FileChecksum.FromEtag($"{file.Sha256}", "its commit")))),
+            FallbackLicence = journal.Licence,
+            Publisher = new(collected.Files.Select(file =>
+                new PublisherFile(file.Path, query.Commit, FileChecksum.FromEtag($"{file.Sha256}", "its commit")))),
             FetchProof = (_, _, _) => Task.FromResult(GitCommitProof.Parse(collected.Proof)!),
         };
     }

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 
@@ -32,7 +32,7 @@ internal sealed class JobCommitTarget(DownloadAttempt attempt) : ICommitTarget
         _isReserving = true;
         try
         {
-            await attempt.ReserveAsync([new HuggingFaceFile("", _expectedBytes, "", "")], cancellation);
+            await attempt.ReserveAsync([new HubFile("", _expectedBytes, "", "")], cancellation);
         }
         finally
         {

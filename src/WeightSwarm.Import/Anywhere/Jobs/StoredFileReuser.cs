@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 
@@ -10,7 +10,7 @@ namespace WeightSwarm.Import.Anywhere.Jobs;
 /// <summary>Puts the files that this node already stores into a job's folder, where they are then proved.</summary>
 internal sealed class StoredFileReuser(DownloadAttempt attempt, JobCommitTarget target, LocalRepositoryFiles local)
 {
-    public static HuggingFaceFile Describe(ManifestFile file) => new(file.Path, file.Bytes, $"{file.Sha256}", "");
+    public static HubFile Describe(ManifestFile file) => new(file.Path, file.Bytes, $"{file.Sha256}", "");
 
     /// <summary>Links the files that are in the job's donated folder, and copies the others.</summary>
     public async Task RunAsync(IEnumerable<ManifestFile> files, CancellationToken cancellation)

@@ -22,13 +22,13 @@ public sealed record FoundCopy(IPEndPoint Holder, IPEndPoint Seeder, ModelCommit
     {
         var subnets = copies.DistinctBy(copy => (copy.Commit.ModelId, copy.Subnet))
             .CountBy(copy => copy.Commit.ModelId).ToDictionary();
-        // A liar that offers many torrents comes last. The id breaks ties, so that a second run resumes the first.
-        var offers = copies.ToLookup(copy => copy.Subnet);
+        // A liar that lists many torrents comes last. The id breaks ties, so that a second run resumes the first.
+        var sources = copies.ToLookup(copy => copy.Subnet);
         return
         [
             .. copies.OrderByDescending(copy => (copy.Coverage.ProvedBytes, copy.Commit.Files))
                 .ThenByDescending(copy => subnets[copy.Commit.ModelId])
-                .ThenBy(copy => offers[copy.Subnet].Count()).ThenBy(copy => copy.Commit.ModelId),
+                .ThenBy(copy => sources[copy.Subnet].Count()).ThenBy(copy => copy.Commit.ModelId),
         ];
     }
 }

@@ -1,7 +1,7 @@
 using Grpc.Net.Client;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Platform.Runtime;

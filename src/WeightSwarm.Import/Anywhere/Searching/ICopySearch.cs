@@ -1,4 +1,4 @@
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 
 namespace WeightSwarm.Import.Anywhere.Searching;
 

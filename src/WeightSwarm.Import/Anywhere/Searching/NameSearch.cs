@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Grpc.Net.Client;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;

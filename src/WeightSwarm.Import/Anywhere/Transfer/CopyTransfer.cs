@@ -25,7 +25,7 @@ public sealed class CopyTransfer(NameSearch search, TemporaryEngineFactory engin
     public IReadOnlyList<IPEndPoint> NamedSeeders { get; init; } = [];
 
     /// <summary>
-    /// Maps a model id to the folder in which an earlier release may have left TORRENT/PATH, or to null. The requested
+    /// Maps a model id to the folder in which an earlier version may have left TORRENT/PATH, or to null. The requested
     /// files are moved out of it.
     /// </summary>
     public Func<Hash256, string?>? FindEarlierFolder { get; init; }

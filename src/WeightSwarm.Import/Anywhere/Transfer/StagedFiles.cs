@@ -38,7 +38,7 @@ public static class StagedFiles
     public static long GetAllocatedBytes(string stagingFolder) =>
         ListFolders(GetFolder(stagingFolder)).Sum(SumAllocatedBytes);
 
-    /// <summary>Takes over a partial file from an earlier release, unless it is absent or already staged.</summary>
+    /// <summary>Takes over a partial file from an earlier version, unless it is absent or already staged.</summary>
     /// <param name="stagingFolder">The commit's staging folder.</param>
     /// <param name="file">The file as the torrent that wrote it lists it.</param>
     /// <param name="path">The partial file, on the same volume.</param>

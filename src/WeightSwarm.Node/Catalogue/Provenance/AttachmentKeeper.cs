@@ -109,7 +109,7 @@ internal sealed class AttachmentKeeper(
             // Below its reserve, a donated folder on the same volume would give up weights.
             var diskBytes = volumes.GetVolume(store.Content.Folder) is { } volume
                 ? volume.FreeBytes - volume.ReserveBytes : 0;
-            // History must leave room for the commits of a new release.
+            // History must leave room for the commits of a new publication.
             var maxBytes = Math.Min(bytesLeft, diskBytes) - CommitAttachment.MaxTotalBytes;
             if (gate.IsPaused || maxBytes <= 0) return;
             var before = index.CountBytes(model.Entry);

@@ -10,10 +10,10 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="CreatedMs">Unix milliseconds.</param>
 /// <param name="Returning">Whether the owner is taking it back: it accepts nothing new, and its replicas move to
 /// other nodes.</param>
-/// <param name="Drain">The evacuation of its replicas after a disk failure; null if the disk is healthy.</param>
+/// <param name="Drain">The handover of its replicas after a disk failure; null if the disk is healthy.</param>
 public sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning,
-    DiskEvacuationState? Drain = null)
+    FailedDiskHandover? Drain = null)
 {
     /// <summary>
     /// The <see cref="JumpResistantClock"/> time after which data over this folder's quota is deleted even if it has
@@ -24,7 +24,7 @@ public sealed record Donation(
     /// <summary>Runs operations on the folder with a timeout.</summary>
     public Disk Disk => Disk.Of(Path);
 
-    /// <summary>Returns this donated folder with new limits, cancelling any take-back or evacuation.</summary>
+    /// <summary>Returns this donated folder with new limits, cancelling any handover.</summary>
     internal Donation Renew(long quotaBytes, long reserveBytes, long? deadlineMs) => this with
     {
         QuotaBytes = quotaBytes,
@@ -39,4 +39,4 @@ public sealed record Donation(
 /// The state of a donated folder whose disk has failed: it accepts no new data, and its replicas are moved to other
 /// storage. <c>SinceMs</c> is in Unix milliseconds, and <c>Reason</c> describes the failure.
 /// </summary>
-public sealed record DiskEvacuationState(long SinceMs, string Reason);
+public sealed record FailedDiskHandover(long SinceMs, string Reason);

@@ -16,7 +16,7 @@ public sealed class DonationStore(Database database, LocalModelFolderStore model
         "LEFT JOIN donation_deadline ON donation_deadline.donation = donation.id ORDER BY created_ms, path",
         row => new Donation(
             row.ReadGuid(0), row.GetString(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5),
-            row.IsDBNull(6) ? null : new DiskEvacuationState(row.GetInt64(6), row.GetString(7)))
+            row.IsDBNull(6) ? null : new FailedDiskHandover(row.GetInt64(6), row.GetString(7)))
         {
             DeadlineMs = row.IsDBNull(8) ? null : row.GetInt64(8),
         }));

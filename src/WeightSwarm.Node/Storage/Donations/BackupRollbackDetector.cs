@@ -106,8 +106,8 @@ internal sealed class BackupRollbackDetector(DonationStore store, DonationLedger
         var marker = DonationMarkerFile.Read(donation.Path);
         if (marker is null || (marker.Donation, marker.Generation) != (donation.Id, status.Generation))
             throw new IOException($"the disk at {donation.Path} has just been replaced");
-        var isRetiring = donation.Returning || donation.Drain is not null;
-        (marker with { Generation = next, QuotaBytes = donation.QuotaBytes, IsRetiring = isRetiring })
+        var isHandingOver = donation.Returning || donation.Drain is not null;
+        (marker with { Generation = next, QuotaBytes = donation.QuotaBytes, IsHandingOver = isHandingOver })
             .Write(donation.Path);
     }
 }

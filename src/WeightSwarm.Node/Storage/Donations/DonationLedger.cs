@@ -357,7 +357,7 @@ public sealed class DonationLedger
             }
             catch (Exception e) when (Disk.IsError(e))
             {
-                // Only empty folders and the marker are left, and a failing disk must still be retired.
+                // Only empty folders and the marker are left, and a failing disk must still finish its handover.
             }
             return true;
         }
@@ -384,7 +384,7 @@ public sealed class DonationLedger
         lock (_lock)
         {
             var device = _space.Find(donation)?.Device;
-            var drain = new DiskEvacuationState(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
+            var drain = new FailedDiskHandover(_time.GetUtcNow().ToUnixTimeMilliseconds(), reason);
             var failed = _donations
                 .Where(d => d.Id == donation || (device is not null && _space[d.Id].Device == device))
                 .Where(d => d.Drain is null).Select(d => d with { Drain = drain }).ToImmutableArray();

@@ -35,7 +35,7 @@ public sealed record DonationMarkerFile(
     /// <summary>Whether the folder was being emptied, by its owner's order or after a disk failure.</summary>
     [JsonPropertyName("retiring")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsRetiring { get; init; }
+    public bool IsHandingOver { get; init; }
 
     internal const string FileName = ".weightswarm-donation";
 

@@ -29,8 +29,8 @@ public sealed class IntakeSpace
     /// <summary>Whether this node has a <c>follow</c> rule. Otherwise it keeps no headroom.</summary>
     public bool IsFollowing { get; set; }
 
-    /// <summary>Whether a rule may find new releases, unlike a single round of <c>add</c>.</summary>
-    public bool ExpectsReleases { get; set; }
+    /// <summary>Whether a rule may find new publications, unlike a single round of <c>add</c>.</summary>
+    public bool ExpectsPublications { get; set; }
 
     /// <summary>For each waiting job's number, the bytes that it needs in each donated folder.</summary>
     public ConcurrentDictionary<int, IReadOnlyDictionary<Guid, long>> Requests { get; } = new();
@@ -44,13 +44,13 @@ public sealed class IntakeSpace
     /// <summary>Why a handover cannot free the requested space; null if it can.</summary>
     public HandoverObstacle? Obstacle { get; set; }
 
-    /// <summary>Returns the bytes to free ahead of need, because a release takes over half an hour.</summary>
+    /// <summary>Returns the bytes to free ahead of need, because a handover takes over half an hour.</summary>
     public long GetHeadroomBytes(Donation donation) => IsFollowing ? GetShare(donation.QuotaBytes) : 0;
 
     /// <summary>Returns the bytes of a donated folder that downloads of older models must leave free.</summary>
-    public long GetReleaseBytes(Donation donation) => ExpectsReleases ? GetHeadroomBytes(donation) : 0;
+    public long GetPublicationBytes(Donation donation) => ExpectsPublications ? GetHeadroomBytes(donation) : 0;
 
-    /// <summary>Returns the part of a donation or a budget that is kept for new releases: a quarter.</summary>
+    /// <summary>Returns the part of a donation or a budget that is kept for new publications: a quarter.</summary>
     public static long GetShare(long bytes) => bytes / 4;
 
     internal long GetRequestedBytes(Guid donation) =>

@@ -26,7 +26,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class LocalReplicaEventLoop(
     ReplicaWorkQueue queue, Clock clock, ReplicaSynchroniser synchroniser, TorrentEngineEventHandler events,
     StalledDiskMonitor stalls, ReplicaStatePoller poller, PlannerRequestHandler planner, ReplicaReconciler reconciler,
-    InPlaceModelSeeder inPlace, DownloadedModelImporter importer, StopSharingModelOperation unsharing,
+    InPlaceModelSeeder inPlace, DownloadedModelImporter importer, UnshareOperation unsharing,
     SliceRepair repair, DiskErrorHandler diskErrors, NodeStore store,
     TorrentDownloadController downloads) : BackgroundLoop
 {
@@ -132,7 +132,7 @@ internal sealed class LocalReplicaEventLoop(
         CheckUserFilesRequest request => inPlace.CheckAsync(request.Key, stopping),
         ImportDownloadedFilesRequest request => importer.IngestAsync(request, stopping),
         SwitchNetworkRequest request => reconciler.ReplaceNetworkAsync(request.ReplaceCore, stopping),
-        StopSharingRequest request => unsharing.UnshareAsync(request.Model, request.DeleteFiles, stopping),
+        UnshareRequested request => unsharing.UnshareAsync(request.Model, request.DeleteFiles, stopping),
         SliceChecked result => repair.OnFindingAsync(result.Finding, stopping),
         AuditFailed audit => diskErrors.OnAuditFailedAsync(audit.Replica, audit.Slice, stopping),
         DialBackRequested call => downloads.DialBackAsync(call.Model, call.Address, stopping),

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class ReplicaStatePoller(
     SwarmHandle swarm, DonationLedger ledger, ReplicaWorkQueue queue, ReplicaTable table, ReplicaWarnings warnings,
     CapacityReporter capacity, ReplicaSynchroniser synchroniser, DonatedVolumeMonitor volumes,
-    LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, DonationRetirer retirer,
+    LostDiskReporter lostDisks, DonatedSpaceReclaimer reclaimer, HandoverFinisher handovers,
     DonationCleaner cleaner, FileDeduplicator deduplicator, ReplicaReconciler reconciler,
     UnrecordedSliceScanner scanner, UncheckedSliceTracker checks, Clock clock)
 {
@@ -67,7 +67,7 @@ internal sealed class ReplicaStatePoller(
     public async Task ReconcileAsync(CancellationToken stopping)
     {
         var donations = await volumes.UpdateAsync(stopping);
-        retirer.MarkHandovers();
+        handovers.MarkHandovers();
         await reconciler.RunAsync(stopping);
         foreach (var replica in table.Models.Values) Scan(replica, stopping);
         await checks.UpdateAsync(donations, stopping);
@@ -100,7 +100,7 @@ internal sealed class ReplicaStatePoller(
         if (timings is null) return;
         var donations = ledger.GetStatus();
         await reclaimer.UpdateAsync(donations, timings, snapshot, stopping);
-        await retirer.FinishReturnAsync(donations, timings, stopping);
+        await handovers.FinishReturnAsync(donations, timings, stopping);
         foreach (var status in donations.Where(status => status.NeedsRecount))
             await ledger.RecountAsync(status.Donation.Id, stopping);
         lostDisks.ReportDeleted(donations);

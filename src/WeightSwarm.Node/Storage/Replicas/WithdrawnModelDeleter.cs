@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// <summary>Deletes the models that the founder has withdrawn, if the owner has opted in.</summary>
 internal sealed class WithdrawnModelDeleter(
     DeletionOrders orders, SwarmHandle swarm, NodeStore store, ReplicaWorkQueue queue,
-    StopSharingModelOperation unsharing, Clock clock) : PeriodicLoop(clock)
+    UnshareOperation unsharing, Clock clock) : PeriodicLoop(clock)
 {
     private List<Hash256> _previous = [];
 

@@ -1,4 +1,4 @@
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -37,7 +37,7 @@ internal static class AddModelForm
         var model = form["model"];
         if ((model.Contains("://", StringComparison.Ordinal) && !_publicPages.Append(hub.AbsoluteUri)
                 .Any(root => model.StartsWith(root, StringComparison.OrdinalIgnoreCase)))
-            || !HuggingFaceReferenceDetector.IsModelReference(model))
+            || !HubReferenceDetector.IsModelReference(model))
             throw new CommandException(
                 ErrorCode.BadName,
                 $"'{UrlPasswordRedactor.Mask(model)}' is not a model on {hub.Host}: write ORG/MODEL, or paste " +

@@ -17,7 +17,7 @@ namespace WeightSwarm.Web.Dashboard.Adding;
 /// A form can name no other server, tracker or peer.
 /// </summary>
 internal sealed class AddRemedyPage(
-    AddModelPage page, AddHandler adder, RepositoryLookup lookup, OfferedRemedies offered, SwarmHandle swarm,
+    AddModelPage page, AddHandler adder, RepositoryLookup lookup, CurrentRemedies offered, SwarmHandle swarm,
     TimeProvider time) : IHttpRouteProvider
 {
     private const string Subject = RemedyMarkup.SubjectField;

@@ -1,6 +1,6 @@
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -10,7 +10,7 @@ using WeightSwarm.Web.Dashboard.Markup;
 namespace WeightSwarm.Web.Dashboard.Adding;
 
 /// <summary>A repository with all of its files in path order, and the request that adds the ticked ones.</summary>
-internal sealed record RepositorySelection(HuggingFaceModel Repository, HashSet<string> Ticked, AddRequest Request)
+internal sealed record RepositorySelection(HubModel Repository, HashSet<string> Ticked, AddRequest Request)
 {
     /// <summary>The effects of adding the ticked files; null if there is a <see cref="Problem"/>.</summary>
     public PreviewReply? Preview { get; init; }
@@ -21,7 +21,7 @@ internal sealed record RepositorySelection(HuggingFaceModel Repository, HashSet<
 
 /// <summary>Lists the repository that the "Add a model" form names, and previews adding the selected files.</summary>
 internal sealed class RepositoryLookup(
-    HuggingFaceClientFactory clients, HuggingFaceAdder adder, AddReplyWriter replies, LiveSettings settings,
+    HubClientFactory clients, HubAdder adder, AddReplyWriter replies, LiveSettings settings,
     AddHandler handler, TimeProvider time)
 {
     // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
@@ -58,7 +58,7 @@ internal sealed class RepositoryLookup(
         var request = AddModelForm.ToRequest(form, Hub);
         var (choice, access) = clients.Parse(AddHandler.ToHubRequest(request));
         using var client = clients.Create(choice, access, (wait, stop) => Task.Delay(wait, time, stop));
-        var model = await new HuggingFaceModelReader(client, choice, false).ReadAsync(cancellation);
+        var model = await new HubModelReader(client, choice, false).ReadAsync(cancellation);
         model = model with { Files = [.. model.Files.OrderBy(file => file.Path, StringComparer.Ordinal)] };
         var selection = new RepositorySelection(model, [], request);
         try
@@ -78,7 +78,7 @@ internal sealed class RepositoryLookup(
 
     /// <summary>Replaces any patterns, path or quantisation in the request with the ticked files.</summary>
     private static void ApplyCheckboxes(
-        RepositorySelection selection, HuggingFaceModelReference choice, HashSet<string> positions)
+        RepositorySelection selection, HubModelReference choice, HashSet<string> positions)
     {
         var (model, ticked, request) = selection;
         ticked.UnionWith(model.Files.Where((_, index) => positions.Contains($"{index}")).Select(file => file.Path));

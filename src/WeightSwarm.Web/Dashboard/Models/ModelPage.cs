@@ -20,7 +20,7 @@ namespace WeightSwarm.Web.Dashboard.Models;
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelCommandHandler models, ReplicationPlanHandler plans, ModelHealthHandler health,
-    CommitFileVerificationCache proofs, StopSharingHandler stopSharing, NodeStore store, SwarmHandle swarm,
+    CommitFileVerificationCache proofs, UnshareHandler stopSharing, NodeStore store, SwarmHandle swarm,
     ModelLookup lookup, Clock clock, WithdrawalActions withdrawals) : IHttpRouteProvider
 {
     private const int MaxFiles = 300;

@@ -18,7 +18,7 @@ internal sealed class OfferActions(OfferHandler offers) : IHttpRouteProvider
     /// <summary>Lists the local models that have not been offered; empty if there are none.</summary>
     public async Task<Html> RenderCardAsync(NetworkInfo network, CancellationToken cancellation)
     {
-        var models = (await offers.OfferAsync(new OfferSelection(), cancellation)).Models.Where(CanOffer).ToList();
+        var models = (await offers.OfferAsync(new OfferSelection(), cancellation)).Models.Where(CanAsk).ToList();
         return models.Count == 0 ? Html.None : Html.Card("offers", "Offer your models", "", $"""
             <p>The catalogue lacks {Plural.Format(models.Count, "model")} that this node holds.
             {NetworkChangeMessages.DescribeAudience(network)}</p>
@@ -26,7 +26,7 @@ internal sealed class OfferActions(OfferHandler offers) : IHttpRouteProvider
             """);
     }
 
-    private static bool CanOffer(OfferInfo model) => model.GetState() == OfferState.NotOffered && model.SlicesHeld > 0;
+    private static bool CanAsk(OfferInfo model) => model.GetState() == OfferState.NotOffered && model.SlicesHeld > 0;
 
     private static Html Render(OfferInfo model) => Html.Of($"""
         <li class="job" data-key="{model.InfoHashV2}"><bdi>{model.Name}</bdi>
@@ -52,6 +52,6 @@ internal sealed class OfferActions(OfferHandler offers) : IHttpRouteProvider
                 $"nothing was offered, because {restricted.Name} was {restricted.Restriction}: confirm that on the " +
                 "Network page");
         var reply = await offers.OfferAsync(new OfferSelection { Models = { subjects } }, cancellation);
-        return DashboardActionResult.Redirect(reply.Models.Any(CanOffer) ? "/network#offers" : "/");
+        return DashboardActionResult.Redirect(reply.Models.Any(CanAsk) ? "/network#offers" : "/");
     }
 }

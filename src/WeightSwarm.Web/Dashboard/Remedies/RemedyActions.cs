@@ -8,7 +8,7 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Dashboard.Remedies;
 
 /// <summary>Handles the buttons of remedies that have no page of their own.</summary>
-internal sealed class RemedyActions(OfferedRemedies offered, SettingsReloader config, VerificationRunner verification)
+internal sealed class RemedyActions(CurrentRemedies offered, SettingsReloader config, VerificationRunner verification)
     : IHttpRouteProvider
 {
     public void Map(WebApplication app)

@@ -55,7 +55,7 @@ public class PartialDownloadFileTests
     [InlineData("Xy3_hash=.{0}.incomplete", null)]
     [InlineData("m.safetensors.metadata", null)]
     public void GetTargetPath_IsDerivedFromLeftoverNameIfPossible(string name, string? expected) => Assert.Equal(
-        expected, HuggingFacePartialDownload.GetTargetPath(
+        expected, HubPartialDownload.GetTargetPath(
             ".cache/huggingface/download/" + string.Format(null, name, new string('a', 64))));
 
     [Fact]

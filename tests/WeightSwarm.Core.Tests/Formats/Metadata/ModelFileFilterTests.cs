@@ -36,7 +36,8 @@ public sealed class ModelFileFilterTests
     [Fact]
     public void ReleasedFile_IsKeptWhateverItsName_ButItsNeighboursAreNot()
     {
-        var filter = new ModelFileFilter([], ["*.pyc"]).WithReleased([".env", ".github/a", "a.pyc", "a/.GIT/config"]);
+        var filter = new ModelFileFilter([], ["*.pyc"])
+            .WithPublisherFiles([".env", ".github/a", "a.pyc", "a/.GIT/config"]);
 
         Assert.All([".env", ".github", ".github/a"], path => Assert.Null(filter.GetSkipReason(path)));
         Assert.All([".github/b", "a/.env", "a.pyc", "a/.GIT/config"], p => Assert.NotNull(filter.GetSkipReason(p)));

@@ -20,7 +20,7 @@ public sealed class GatewayClientTests
 
         await internet.VisitAsync(
         [
-            .. HuggingFaceClientSettings.List(GatewayInternet.GatewayUrl), $"{prefix}/bin/hf", "download",
+            .. HubClientSettings.List(GatewayInternet.GatewayUrl), $"{prefix}/bin/hf", "download",
             NatSites.Model, "--local-dir", target,
         ]);
 
@@ -58,7 +58,7 @@ public sealed class GatewayClientTests
             [
                 .. (await sites.Internet.AddServerAsync(3 + file)).Wrapper, "env", "-i", $"HOME={sites.Work.Path}",
                 "HF_TOKEN=secret",
-                .. HuggingFaceClientSettings.List($"http://{NatInternet.GetPublicAddress(0)}/gateway"),
+                .. HubClientSettings.List($"http://{NatInternet.GetPublicAddress(0)}/gateway"),
                 $"{prefix}/bin/hf", "download", "bench/crowd", SparseModel.GetFileName(file),
                 "--local-dir", sites.Work.At("got"),
             ];

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;
@@ -29,7 +29,7 @@ public sealed class HubConnectionTests
         var model = new HubRepository(Model, ModelFolder.Create(work.At("model"), seed: 1, shards: 2, 1024));
         await using var hub = await HubUnderTest.StartAsync(model);
         using var proxy = new ProxyUnderTest(hub.Url);
-        var access = new HuggingFaceConnection(Hub, "", new ProxyEnvironmentVariables("", proxy.Url, ""));
+        var access = new HubConnection(Hub, "", new ProxyEnvironmentVariables("", proxy.Url, ""));
         var options = new DaemonOptions { StateFolder = work.Path };
         using var origins = new OriginRegistry(options, _clock, NullLogger<OriginRegistry>.Instance);
 
@@ -118,11 +118,11 @@ public sealed class HubConnectionTests
     private static DaemonOptions CreateOptions(string proxy) =>
         new DaemonOptions { StateFolder = "/" }.WithCallerProxy(new ProxyEnvironmentVariables(proxy, proxy, ""));
 
-    private static async Task<HuggingFaceModel> ReadAsync(string hub, DaemonOptions options)
+    private static async Task<HubModel> ReadAsync(string hub, DaemonOptions options)
     {
-        var target = new HuggingFaceModelReference(new HuggingFaceServerUrl(new Uri(hub + "/")), Model, "");
+        var target = new HubModelReference(new HubServerUrl(new Uri(hub + "/")), Model, "");
         using var client =
-            new HuggingFaceClient(target, "", options, () => TimingProfile.Real, _clock) { MaxAttempts = 1 };
-        return await new HuggingFaceModelReader(client, target, hasToken: false).ReadAsync(CancellationToken.None);
+            new HubClient(target, "", options, () => TimingProfile.Real, _clock) { MaxAttempts = 1 };
+        return await new HubModelReader(client, target, hasToken: false).ReadAsync(CancellationToken.None);
     }
 }

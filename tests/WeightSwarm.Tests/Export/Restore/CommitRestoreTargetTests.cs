@@ -1,7 +1,7 @@
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Runtime;
 

@@ -69,11 +69,11 @@ public sealed class ModelLocationTests : IDisposable
         WriteSnapshot("models--org--m", Commit);
         var snapshot = _folder.Path($"models--org--m/snapshots/{Commit}");
         _folder.Write($"models--org--m/blobs/{Commit[..8]}.incomplete", [1]);
-        HuggingFaceCache.CheckComplete(snapshot);
+        HubCache.CheckComplete(snapshot);
         var unfinished = _folder.Write("models--org--m/blobs/abcd.incomplete", [1]);
-        var error = Assert.Throws<CommandException>(() => HuggingFaceCache.CheckComplete(snapshot));
+        var error = Assert.Throws<CommandException>(() => HubCache.CheckComplete(snapshot));
         Assert.Contains(unfinished, error.Message, StringComparison.Ordinal);
-        HuggingFaceCache.CheckComplete(Path.Combine(snapshot, "w.bin"));
+        HubCache.CheckComplete(Path.Combine(snapshot, "w.bin"));
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class ModelLocationTests : IDisposable
     }
 
     private string? FindCommit(string path) =>
-        ReleasedFiles.Read(_folder.Path(path)).FindCommit(ModelFolderScanner.Run(_folder.Path(path)));
+        PublisherFiles.Read(_folder.Path(path)).FindCommit(ModelFolderScanner.Run(_folder.Path(path)));
 
     private void WriteSnapshot(string repository, string commit)
     {

@@ -98,7 +98,7 @@ public sealed class HubCacheSearchTests : IDisposable
     {
         var snapshot = ToolStores.Hub(Cache, "org/m", Commit, [("w.safetensors", _weights)]);
         ToolStores.Hub(Cache, "org/m", SubstituteCommitId.Create(main, []), [_card]);
-        Assert.Equal(isOffMain, HuggingFaceCache.ReadRefs(snapshot, Commit).IsOffMain);
+        Assert.Equal(isOffMain, HubCache.ReadRefs(snapshot, Commit).IsOffMain);
     }
 
     [Fact]

@@ -4,7 +4,7 @@ namespace WeightSwarm.Tests.Import.Anywhere;
 
 public sealed class AnywhereAddPlanTests
 {
-    private readonly OfferedCommit _commit = new();
+    private readonly RemoteCommit _commit = new();
 
     [Fact]
     public void Create_PartialCopies_KeepThePlainRevisionOnlyForOneHoldersFiles()

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Platform.Threading;
 using WeightSwarm.Tests.Core.Content.Provenance;

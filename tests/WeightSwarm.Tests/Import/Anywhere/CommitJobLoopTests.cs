@@ -8,9 +8,9 @@ namespace WeightSwarm.Tests.Import.Anywhere;
 public sealed class CommitJobLoopTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
-    private readonly OfferedCommit _commit = new();
+    private readonly RemoteCommit _commit = new();
 
-    private string OffersPath => Path.Combine(_folder.FullName, "offers.json");
+    private string JournalPath => Path.Combine(_folder.FullName, "offers.json");
 
     [Theory]
     [InlineData("Listed", false, true)]
@@ -21,13 +21,27 @@ public sealed class CommitJobLoopTests : IDisposable
     public async Task Run_AfterARestart_WaitsOnlyForAHolderThatMayStillSend(string state, bool answers, bool waits)
     {
         var (part, whole) = (_commit.CreateCopy(1, "a.bin"), _commit.CreateCopy(2, "a.bin", "b.bin"));
-        new OfferJournal(OffersPath).Record([SavedOffer.From(whole) with { State = Enum.Parse<OfferTrust>(state) }]);
+        new SourceJournal(JournalPath)
+            .Record([SavedSource.From(whole) with { State = Enum.Parse<SourceTrust>(state) }]);
         List<FoundCopy> online = answers ? [part, whole] : [part];
         var loop = CreateLoop(online, _ => part);
 
         var error = await Record.ExceptionAsync(() => loop.RunAsync(online, CancellationToken.None));
 
         Assert.Equal(waits ? "waits for b.bin" : null, error?.Message);
+    }
+
+    [Fact]
+    public void Journal_InTheReleasedFormat_IsRead()
+    {
+        File.WriteAllText(JournalPath, """
+            {"Offers":[{"Key":"k","Paths":["b.bin"],"HasPlainRevision":true,"Licence":"MIT","State":1}],"Files":1}
+            """);
+
+        var journal = new SourceJournal(JournalPath);
+
+        Assert.Equal(["b.bin"], journal.ListAwaited(arrived: [], isAbsent: _ => false));
+        Assert.Equal("MIT", journal.Licence);
     }
 
     [Theory]
@@ -37,8 +51,8 @@ public sealed class CommitJobLoopTests : IDisposable
     [InlineData("b.bin", 31 * 24, false)]
     public async Task Run_SenderLeftBeforeARestart_WaitsLongerForWeights(string path, int hours, bool waits)
     {
-        var (part, journal) = (_commit.CreateCopy(1, "a.bin"), new OfferJournal(OffersPath));
-        journal.Record([SavedOffer.From(_commit.CreateCopy(2, path)) with { State = OfferTrust.HasSent }]);
+        var (part, journal) = (_commit.CreateCopy(1, "a.bin"), new SourceJournal(JournalPath));
+        journal.Record([SavedSource.From(_commit.CreateCopy(2, path)) with { State = SourceTrust.HasSent }]);
         _ = journal.RecordWait(files: 1, hasAdvanced: false, TimeProvider.System.GetUtcNow().AddHours(-hours));
         var loop = CreateLoop([part], _ => part);
 
@@ -50,7 +64,7 @@ public sealed class CommitJobLoopTests : IDisposable
     [Fact]
     public async Task Run_AnotherHolderAppears_DownloadsAgain()
     {
-        new OfferJournal(OffersPath).Record([SavedOffer.From(_commit.CreateCopy(2, "b.bin"))]);
+        new SourceJournal(JournalPath).Record([SavedSource.From(_commit.CreateCopy(2, "b.bin"))]);
         var loop = CreateLoop([_commit.CreateCopy(3, "a.bin", "b.bin")], copies => copies[0]);
 
         var collected = await loop.RunAsync([_commit.CreateCopy(1, "a.bin")], CancellationToken.None);
@@ -61,7 +75,7 @@ public sealed class CommitJobLoopTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     private CommitJobLoop CreateLoop(List<FoundCopy> online, Func<List<FoundCopy>, FoundCopy> chooseSender) =>
-        new(new OfferJournal(OffersPath), TimeProvider.System)
+        new(new SourceJournal(JournalPath), TimeProvider.System)
         {
             Search = _ => Task.FromResult(online),
             Download = (copies, _) => Task.FromResult(Collect(chooseSender(copies))),

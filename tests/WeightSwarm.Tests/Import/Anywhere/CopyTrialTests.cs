@@ -18,7 +18,7 @@ public sealed class CopyTrialTests
     [InlineData(First, 10_000_000L, false, 100)]
     public void SlowCopy_YieldsEarlyOnlyIfThereIsMuchToGain(string offered, long bytes, bool wasSlowToo, int seconds)
     {
-        var (slow, other) = (Offer(1, "a", First), Offer(2, "b", offered));
+        var (slow, other) = (Source(1, "a", First), Source(2, "b", offered));
         if (wasSlowToo) other.RecordSetback(100_000, TimeSpan.Zero);
 
         Assert.Equal(seconds, MeasureTurn(slow, bytes, rate: 100_000, _ => [slow, other]));
@@ -27,7 +27,8 @@ public sealed class CopyTrialTests
     [Fact]
     public void Stall_IsNotBlamedOnAHolderThatWasJustFound()
     {
-        CopyOffer[] all = [Offer(1, "a", First), Offer(2, "b", First), Offer(3, "a", First), Offer(4, "a", First)];
+        RemoteSource[] all =
+            [Source(1, "a", First), Source(2, "b", First), Source(3, "a", First), Source(4, "a", First)];
 
         Assert.Equal(12, MeasureTurn(all[0], Large, rate: 0, second => second < 11 ? all[..3] : all));
         Assert.Equal((1, 0), (all[2].Setbacks, all[3].Setbacks));
@@ -36,13 +37,13 @@ public sealed class CopyTrialTests
     [Fact]
     public void Gateway_GetsLongerToStart()
     {
-        var (gateway, other) = (Offer(1, "a", First), Offer(2, "b", First));
+        var (gateway, other) = (Source(1, "a", First), Source(2, "b", First));
         gateway.Copy = gateway.Copy with { Gateways = GatewayUrl.ParseAll(["http://45.1.1.1:8080"]) };
 
         Assert.Equal(30, MeasureTurn(gateway, Large, rate: 0, _ => [gateway, other]));
     }
 
-    private static int MeasureTurn(CopyOffer offer, long bytes, long rate, Func<int, CopyOffer[]> listOffers)
+    private static int MeasureTurn(RemoteSource offer, long bytes, long rate, Func<int, RemoteSource[]> listOffers)
     {
         var trial = new CopyTrial(offer, bytes, TimeSpan.Zero, timeout: null);
         return Enumerable.Range(1, 1000).First(second =>
@@ -53,9 +54,9 @@ public sealed class CopyTrialTests
         });
     }
 
-    private CopyOffer Offer(int host, string torrent, string path)
+    private RemoteSource Source(int host, string torrent, string path)
     {
-        var offer = new CopyOffer(_commit.CreateCopy(host, torrent, path));
+        var offer = new RemoteSource(_commit.CreateCopy(host, torrent, path));
         offer.Pending[path] = offer.Copy.Coverage.Matches[0];
         return offer;
     }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Tests.Import.Anywhere;
 public sealed class EarlierFoundDownloadTests : IDisposable
 {
     private readonly DirectoryInfo _donation = Directory.CreateTempSubdirectory();
-    private readonly OfferedCommit _commit = new();
+    private readonly RemoteCommit _commit = new();
 
     [Fact]
     public void ReleasedJob_KeepsItsFolderItsHolderAndItsFiles()
@@ -38,7 +38,7 @@ public sealed class EarlierFoundDownloadTests : IDisposable
         Assert.Equal($"{Hash256.Compute(Encoding.UTF8.GetBytes($"{job.Source} {job.Revision}"))}"[..40], job.FolderKey);
         Assert.Equal($"{_commit.Query}", $"{earlier.Search.ToQuery(job.Revision)}");
         Assert.Empty(earlier.Search.Files);
-        Assert.Equal(SavedOffer.From(copy).Key, earlier.Offer.Key);
+        Assert.Equal(SavedSource.From(copy).Key, earlier.Source.Key);
         Assert.Equal(("aaaa", "bb.."), (ReadOnlyFile(target), ReadOnlyFile(staging)));
     }
 

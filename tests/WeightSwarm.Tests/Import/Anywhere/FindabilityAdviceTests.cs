@@ -2,7 +2,7 @@ using System.Net;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;
 
@@ -53,9 +53,9 @@ public sealed class FindabilityAdviceTests
     {
         using var response = new HttpResponseMessage((HttpStatusCode)status);
         response.Headers.Add("X-Error-Code", code);
-        var server = new HuggingFaceServerUrl(new Uri(hub));
-        var target = new HuggingFaceModelReference(server, "org/name", Commit) { IsKnownGated = wasGated };
-        var error = HuggingFaceErrors.FromResponse(response, target, hasToken: false)!;
+        var server = new HubServerUrl(new Uri(hub));
+        var target = new HubModelReference(server, "org/name", Commit) { IsKnownGated = wasGated };
+        var error = HubErrors.FromResponse(response, target, hasToken: false)!;
         Assert.Equal(isSuggested, error.Message.Contains("--anywhere", StringComparison.Ordinal));
     }
 }

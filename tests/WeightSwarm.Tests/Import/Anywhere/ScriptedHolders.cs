@@ -4,7 +4,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Import.Anywhere;

@@ -4,7 +4,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Tests.Core.Content.Provenance;
 using WeightSwarm.Tests.Support;
 

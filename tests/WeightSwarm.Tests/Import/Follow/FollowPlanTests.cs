@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
@@ -170,7 +170,7 @@ public sealed class FollowPlanTests
     public void Backfill_LeavesPartOfTheRateLimit_UntilItResets()
     {
         var time = new FakeTimeProvider();
-        var quota = new HuggingFaceQuota(new Clock(time));
+        var quota = new HubQuota(new Clock(time));
         using var response = new HttpResponseMessage();
         response.Headers.Add("RateLimit", "\"api\";r=499;t=299");
         response.Headers.Add("RateLimit-Policy", "\"fixed window\";\"api\";q=500;w=300");
@@ -188,7 +188,7 @@ public sealed class FollowPlanTests
     public void History_LeavesHalfOfEachRateLimit_ToModels(string limit)
     {
         var time = new FakeTimeProvider();
-        var quota = new HuggingFaceQuota(new Clock(time));
+        var quota = new HubQuota(new Clock(time));
         using var response = new HttpResponseMessage();
         response.Headers.Add("RateLimit", $"\"{limit}\";r=50;t=299");
         response.Headers.Add("RateLimit-Policy", $"\"fixed window\";\"{limit}\";q=100;w=300");

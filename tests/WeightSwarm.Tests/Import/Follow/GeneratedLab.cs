@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Import.Follow;
 
 /// <summary>A state of a repository. It is incomplete while its weights, or some of its shards, are missing.</summary>
-internal sealed record LabCommit(string Id, ImmutableArray<HuggingFaceFile> Files, bool IsComplete)
+internal sealed record LabCommit(string Id, ImmutableArray<HubFile> Files, bool IsComplete)
 {
     public IEnumerable<string> Weights => Files.Select(file => file.Sha256).Where(hash => hash.Length > 0);
 
@@ -18,7 +18,7 @@ internal sealed record LabCommit(string Id, ImmutableArray<HuggingFaceFile> File
         [.. Files.Select(file => new ManifestFile(file.Path, file.Bytes, GetHash(file), GetHash(file)))];
 
     /// <summary>A small file has only a Git id in the listing, from which its content follows here.</summary>
-    public static Hash256 GetHash(HuggingFaceFile file) => file.Sha256.Length > 0
+    public static Hash256 GetHash(HubFile file) => file.Sha256.Length > 0
         ? new(Convert.FromHexString(file.Sha256)) : Hash256.Compute(Convert.FromHexString(file.GitId));
 }
 
@@ -256,19 +256,19 @@ internal sealed class GeneratedLab : IRepositoryLister
         At(atMs + durationMs, () => _outages--);
     }
 
-    private ImmutableArray<HuggingFaceFile> CreateModel(int shards) =>
+    private ImmutableArray<HubFile> CreateModel(int shards) =>
     [
         .. Enumerable.Range(0, shards)
-            .Select(i => new HuggingFaceFile($"w{i}.safetensors", Between(GB / 2, 5 * GB), NewHex(), "")),
+            .Select(i => new HubFile($"w{i}.safetensors", Between(GB / 2, 5 * GB), NewHex(), "")),
         new("config.json", 700, "", NewHex()), new("README.md", 9_000, "", NewHex()),
         new("chat_template.jinja", 4_000, "", NewHex()),
     ];
 
-    private ImmutableArray<HuggingFaceFile> Replace(ImmutableArray<HuggingFaceFile> files, int index) => files.SetItem(
+    private ImmutableArray<HubFile> Replace(ImmutableArray<HubFile> files, int index) => files.SetItem(
         index, files[index].Sha256.Length > 0
             ? files[index] with { Sha256 = NewHex() } : files[index] with { GitId = NewHex() });
 
-    private void Commit(LabRepository repository, ImmutableArray<HuggingFaceFile> files, bool isComplete = true) =>
+    private void Commit(LabRepository repository, ImmutableArray<HubFile> files, bool isComplete = true) =>
         repository.Heads.Add((new(NewHex()[..40], files, isComplete), NowMs));
 
     private string NewHex() => Hash256.Compute(BitConverter.GetBytes(_next++)).ToString();

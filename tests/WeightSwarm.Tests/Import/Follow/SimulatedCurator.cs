@@ -7,7 +7,7 @@ using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Monitoring.Notifications;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
@@ -161,7 +161,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
             Revision = found.Head.Id,
             Bytes = found.Head.Bytes,
             StartedMs = lab.NowMs,
-            Trigger = repository.IsNew ? AddTrigger.NewRelease : AddTrigger.Backfill,
+            Trigger = repository.IsNew ? AddTrigger.NewPublication : AddTrigger.Backfill,
         };
         _downloads.RemoveAll(one => one.Job.IsSame(job));
         _downloads.Add(new(found, found.Head, repository.Listed, repository.Licence) { Job = job });
@@ -253,19 +253,19 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
     private sealed class CommitReader(LabRepository repository, LabCommit commit, List<PublishedCommit> published)
         : ICommitReader
     {
-        public Task<ImmutableArray<HuggingFaceFile>> ListFilesAsync(CancellationToken cancellation) =>
+        public Task<ImmutableArray<HubFile>> ListFilesAsync(CancellationToken cancellation) =>
             Task.FromResult(commit.Files);
 
-        public Task<string?> FindMissingAsync(ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation) =>
+        public Task<string?> FindMissingAsync(ImmutableArray<HubFile> files, CancellationToken cancellation) =>
             Task.FromResult(commit.IsComplete ? null : "missing: a shard");
 
         public Task<ModelLicence> ReadLicenceAsync(
-            ImmutableArray<HuggingFaceFile> files, CancellationToken cancellation) => Task.FromResult(
+            ImmutableArray<HubFile> files, CancellationToken cancellation) => Task.FromResult(
             ModelLicence.Decide(
                 repository.Tag.Length > 0 ? [repository.Tag] : [], "",
                 repository.LicenceText is { } text ? [text] : []));
 
-        public Task<string> HashAsync(HuggingFaceFile file, CancellationToken cancellation) =>
+        public Task<string> HashAsync(HubFile file, CancellationToken cancellation) =>
             Task.FromResult($"{LabCommit.GetHash(file)}");
 
         public Task<IReadOnlyList<ManifestFile>> ListCataloguedAsync(

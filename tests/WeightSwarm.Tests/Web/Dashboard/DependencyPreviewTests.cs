@@ -1,4 +1,4 @@
-using WeightSwarm.Import.HuggingFace;
+using WeightSwarm.Import.Hubs;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Adding;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -14,7 +14,7 @@ public sealed class DependencyPreviewTests
     public void Page_HasTheDependencysNotes_AndSaysWhoCanFetchIt(string alike)
     {
         var needed = new PreviewInfo { Reference = "big/base", Licence = "MIT", Notes = { "a <shard> is missing" } };
-        var repository = new HuggingFaceModel("lab/adapter", "abc", [], "", IsGated: false, []);
+        var repository = new HubModel("lab/adapter", "abc", [], "", IsGated: false, []);
         var selection = new RepositorySelection(repository, [], new())
         {
             Preview = new()

@@ -40,7 +40,7 @@ public sealed class ReplicaWorkQueue
 
     internal sealed record SwitchNetworkRequest(Func<Task> ReplaceCore) : WorkItem;
 
-    internal sealed record StopSharingRequest(Hash256 Model, bool DeleteFiles) : WorkItem;
+    internal sealed record UnshareRequested(Hash256 Model, bool DeleteFiles) : WorkItem;
 
     internal sealed record CancelDrainRequest(Action<int> OnRestored) : WorkItem;
 
@@ -117,7 +117,7 @@ public sealed class ReplicaWorkQueue
     /// a replica. Completes once the user's own files are no longer served.
     /// </summary>
     public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
-        RunAsync(new StopSharingRequest(model, deleteFiles));
+        RunAsync(new UnshareRequested(model, deleteFiles));
 
     /// <summary>Cancels a drain, restores the drained slices from the trash, and returns their number.</summary>
     public async Task<int> EndDrainAsync()

@@ -62,7 +62,7 @@ public sealed class SpaceToFreeCalculatorTests
     [Fact]
     public void FailedDisk_DemandsEverythingWithoutDeadline()
     {
-        var failed = _donation with { Drain = new DiskEvacuationState(1, "it cannot be read"), DeadlineMs = 9 };
+        var failed = _donation with { Drain = new FailedDiskHandover(1, "it cannot be read"), DeadlineMs = 9 };
         Assert.Equal((ReleaseReason.DiskFault, long.MaxValue, null),
             ToTuple(ComputeDemand(CreateStatus(donation: failed, state: DonationState.Draining))));
     }

@@ -29,7 +29,7 @@ public sealed class WithdrawnModelDeleterTests
         var listings = new ListingLookup(swarm, (_, _) => rig.Listing with { State = states.Dequeue() });
         using var deleter = new WithdrawnModelDeleter(
             new DeletionOrders(rig.Store, rig.Get<LiveSettings>(), swarm, listings), swarm, rig.Store, rig.Queue,
-            rig.Get<StopSharingModelOperation>(), rig.Get<Clock>());
+            rig.Get<UnshareOperation>(), rig.Get<Clock>());
 
         for (var pass = 0; pass < 2; pass++) await PeriodicLoopSteps.RunPassAsync(deleter, CancellationToken.None);
 

@@ -1,0 +1,61 @@
+using WeightSwarm.Control.Lookup;
+using WeightSwarm.Control.Replies;
+using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Control.Storage;
+
+/// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
+public sealed class UnshareHandler(
+    ModelLookup lookup, UnsharePreviewer previewer, ModelDeclineRuleService rules, NodeStore store,
+    ReplicaWorkQueue replicas, PinHandler pins) : IControlHandler
+{
+    /// <inheritdoc/>
+    public IEnumerable<Rpc> Rpcs => [new("Unshare", UnshareAsync)];
+
+    /// <summary>Stops sharing a model, or previews what that would do.</summary>
+    public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
+    {
+        await replicas.ReconcileAsync().WaitAsync(cancellation);
+        var target = await lookup.FindRemovableAsync(request.Model, cancellation);
+        var entry = target.RequireWholeModel("unshare");
+        var reply = await previewer.PreviewAsync(entry, request.Now, cancellation);
+        reply.Commits.Add(target.Commits);
+        if (request.Preview) return reply;
+        // The rule comes first, so that the planner does not fetch the model again.
+        reply.Rule = (uint)AddRule(entry, reply.GetState() == ModelState.Active);
+        reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;
+        pins.Set(entry.ModelId, isPinned: false);
+        await replicas.UnshareAsync(entry.ModelId, reply.Deletes);
+        if (reply.Deletes)
+            reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
+        return reply;
+    }
+
+    /// <summary>
+    /// Returns the number, as listed by <c>declined</c>, of the rule that <c>unshare</c> added for any revision of this
+    /// model; null if there is none.
+    /// </summary>
+    public int? FindRule(CatalogueEntry entry) => store.Unshared.GetRule(entry.ModelId)
+        ?? rules.Rules.FirstOrDefault(stored => stored.Rule == CreateRule(entry))?.Number;
+
+    private static ModelDeclineRule CreateRule(CatalogueEntry entry) =>
+        ModelDeclineRuleStore.CreateUnshareRule(entry.Model);
+
+    /// <summary>
+    /// Adds a decline rule, so that this node does not fetch the model again. The rule stays local if the model is not
+    /// in the catalogue, because publishing it would reveal the model's name.
+    /// </summary>
+    private int AddRule(CatalogueEntry entry, bool isCatalogued)
+    {
+        if (!isCatalogued || entry.Model.Length > ModelDeclineRule.MaxNameLength
+            || rules.TryDecline(CreateRule(entry)) is not { } rule)
+            return store.Unshared.AddWithLocalRule(entry.ModelId);
+        store.Unshared.Add(entry.ModelId, rule);
+        return rule;
+    }
+}

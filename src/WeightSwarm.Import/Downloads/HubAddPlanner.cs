@@ -1,0 +1,179 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Hubs;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Runtime;
+
+namespace WeightSwarm.Import.Downloads;
+
+/// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
+/// <param name="Plan">The files to add.</param>
+/// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
+/// <param name="Options">The user's options.</param>
+internal sealed record HubLookupResult(
+    HubAddPlan Plan, HubConnection Access, AddOptions Options)
+{
+    /// <summary>The note from <see cref="WeightBranchFinder"/>; usually empty.</summary>
+    public string BranchNote { get; init; } = "";
+
+    /// <summary>The download to start; null if the network already has the model.</summary>
+    public DownloadPlan? Download => Plan.IsPreserved || Plan.SharedWeights is not null ? null : new(
+        new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Plan.Model.Bytes }.WithOptions(
+            Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }),
+        Access, Plan.Model.Files, folder => folder.Prepare(Plan.Model));
+}
+
+/// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
+public sealed class HubAddPlanner(
+    HubClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
+    HubCommitAttacher attacher, DownloadSpace space, LicenceInheritance licences, HistoryRequests history,
+    WeightBranchFinder branches, SwarmHandle swarm, NodeStore store, Clock clock)
+{
+    private const int MaxNamedFiles = 20;
+
+    /// <summary>Describes the job that looks a model up in the background.</summary>
+    internal (StoredDownloadJob Job, HubConnection Access) PlanLookup(HubAddRequest request)
+    {
+        var (choice, access) = clients.Parse(request);
+        var job = new HubLookupJob(access.Hub, access.StorableProxy, StoredHubLookup.Create(request))
+            .WithOptions(request.Options with { Name = choice.Model, Revision = choice.Revision });
+        return (job with { StartedMs = clock.Now.UnixMs }, access);
+    }
+
+    /// <summary>Looks a model up for a background job, and shows each wait in the job's progress.</summary>
+    internal async Task<HubLookupResult> LookUpAsync(
+        DownloadJob job, HubAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
+    {
+        job.Progress.Set(AddPhase.Resolving, 0, 0);
+        if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
+        // After a start, it takes a while to receive the network rules from another node.
+        while (job.Access.IsRestored && swarm.Charter is null)
+        {
+            job.Progress.SetWaiting("this node has not received its network's rules yet");
+            await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
+        }
+        return await LookUpAsync(request, job.IsPreview, WaitAsync, cancellation);
+
+        async Task WaitAsync(TimeSpan wait, CancellationToken ended)
+        {
+            job.Progress.SetWaiting($"reached the rate limit of {job.Stored.Source}", clock.Time.GetLocalNow() + wait);
+            await Task.Delay(wait, clock.Time, ended);
+            job.Progress.SetWaiting("");
+        }
+    }
+
+    /// <summary>
+    /// Fetches a model's metadata from Hugging Face or a mirror, and plans which files to add. Unless it is a
+    /// preview, also records what was learnt in existing catalogue entries, and attaches a small commit. For
+    /// <paramref name="waitForRateLimit"/>, see <see cref="HubClient.WaitForRateLimit"/>.
+    /// </summary>
+    /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
+    internal async Task<HubLookupResult> LookUpAsync(
+        HubAddRequest request, bool isPreview, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
+        CancellationToken cancellation)
+    {
+        var (choice, access) = clients.Parse(request);
+        choice = choice with { IsKnownGated = store.Values.GatedRepository(choice.Model).Get() };
+        using var client = clients.Create(choice, access, waitForRateLimit, request.Options.Trigger);
+        // A user is waiting, but without the branches an old commit could become main.
+        using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
+        var reader = new HubModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
+        var model = await reader.ReadAsync(cancellation);
+        await swarm.CheckNotSubstituteAsync(model.Name, model.Commit, cancellation);
+        if (model.IsGated && !isPreview) store.Values.GatedRepository(model.Name).SaveIfChanged(true);
+        if (model.IsGated && client.IsTokenRejected) throw HubErrors.GatedWithRejectedToken(choice);
+        if (request.Options.Licence.Length == 0 && model.Licence is { } read)
+            model = model with { Licence = await licences.ApplyAsync(read, [model.Name, choice.Model], cancellation) };
+        var inspector = new HubModelInspector(client, choice, model);
+        var plan = HubAddPlan.Create(request, choice, model, await inspector.ListRequiredAsync(cancellation));
+        if (!request.Options.Force && request.Files.Count + choice.Path.Length == 0)
+            await inspector.CheckHasWeightsAsync(reader, cancellation);
+        if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
+        await matcher.CheckOwnerAsync(request, plan, cancellation);
+        plan = await matcher.CompareAsync(plan, model.Files, cancellation);
+        if (request.Confirm is { } confirm) await confirm(plan);
+        if (client.IsTokenRejected)
+        {
+            plan = plan with { Notes = plan.Notes.Add(HubErrors.FormatRejectedTokenNote(access.Hub)) };
+            access = access with { Token = "" };
+        }
+        if (plan.SharedWeights is not null && !isPreview)
+            plan = await attacher.AttachAsync(new(plan, access, request.Options), client, cancellation);
+        if (plan.SharedWeights is { } shared)
+            plan = plan with { Notes = plan.Notes.AddRange(DescribeAttachment(plan, shared, isPreview)) };
+        else if (plan.Known is null)
+            await catalogue.CheckNewAsync(plan.Name, plan.Model.Bytes, plan.Licence, plan.LicenceProblem, cancellation);
+        // A commit that is catalogued already is added without a preview.
+        var isCatalogued = plan.Known is not null && !plan.IsNewCommit;
+        if ((isPreview || isCatalogued) && history.LeadsToHistory(plan))
+            plan = plan with { Notes = plan.Notes.Add(HistoryRequests.Note) };
+        var isModelHead = !choice.IsDataset && GitRef.Shorten(choice.Revision) is "" or GitRef.Main;
+        var leftOut = isModelHead
+            ? await branches.DescribeAsync(model, access, request.Options.Trigger, cancellation) : "";
+        if (leftOut.Length > 0) plan = plan with { Notes = plan.Notes.Add(leftOut) };
+        var found = new HubLookupResult(plan, access, request.Options) { BranchNote = leftOut };
+        // A rule's download may take over the space of the one that it replaces.
+        if (found.Download is { Job.IsFollowed: false } download) space.Choose(download);
+        if (isPreview) return found;
+        found = found with { Plan = await matcher.RecordAsync(plan, cancellation) };
+        history.Record(found);
+        return found;
+    }
+
+    /// <summary>Adds notes about missing files to a plan, and finds the other models that it depends on.</summary>
+    internal async Task<(HubAddPlan Plan, RelatedModels Related)> PreviewAsync(
+        HubLookupResult found, CancellationToken cancellation)
+    {
+        var plan = found.Plan;
+        using var client = clients.Create(plan.Choice, found.Access, waitForRateLimit: null);
+        var inspector = new HubModelInspector(client, plan.Choice, plan.Model);
+        var related = await inspector.ReadRelatedAsync(clock, cancellation);
+        try
+        {
+            var missing = await inspector.DescribeMissingAsync(cancellation);
+            return (plan with { Notes = plan.Notes.AddRange(missing) }, related);
+        }
+        catch (CommandException e)
+        {
+            return (plan with { Notes = plan.Notes.Add($"not checked for missing files: {e.Message}") }, related);
+        }
+    }
+
+    private static IEnumerable<string> DescribeAttachment(HubAddPlan plan, ModelContent shared, bool isPreview)
+    {
+        yield return CommitAttacher.FormatNote(shared.Entry);
+        if (!isPreview || plan.Known is not null) yield break;
+        // A preview lists only the largest files, and these are the ones that history would have left out.
+        var others = AttachmentRule.ListChanged(plan.Commit.Files, shared.Manifest.Files).Select(file => file.Path)
+            .Where(path => !LoaderFiles.IsKnownName(path)).ToList();
+        if (others.Count > 0)
+            yield return "besides cards, licences, configurations, tokenizers and templates, it differs in " +
+                SentenceFormatter.JoinFirst(others, MaxNamedFiles);
+    }
+
+    /// <summary>
+    /// Checks that the user has accepted a gated model's terms, by requesting its largest file. The metadata, model
+    /// card and licence are public, so access to them proves nothing.
+    /// </summary>
+    private static async Task CheckTermsAcceptedAsync(
+        HubClient client, HubAddPlan plan, CancellationToken cancellation)
+    {
+        if (OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
+            return;
+        try
+        {
+            await client.CheckAccessAsync(
+                origin.GetFileUrl(plan.Model.Files.MaxBy(file => file.Bytes)!.Path), cancellation);
+        }
+        catch (CommandException e) when (e.Code != ErrorCode.Gated)
+        {
+            // The download retries other failures, and reports them.
+        }
+    }
+}

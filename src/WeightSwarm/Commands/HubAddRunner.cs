@@ -1,0 +1,296 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.Hubs;
+using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
+internal static class HubAddRunner
+{
+    private sealed record ModelAddOutcome(AddResult? Result, CommandException? Problem);
+
+    /// <summary>
+    /// Returns the arguments of <c>add</c> followed by the lines of the list file (empty path for none), without
+    /// duplicates. Throws if there is nothing to add or the file cannot be read.
+    /// </summary>
+    public static string[] MergeListFile(string[] arguments, string file)
+    {
+        string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];
+        if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
+        throw CommandException.Usage(
+            file.Length > 0 ? $"'{file}' lists no models: write one ORG/MODEL per line"
+                : "nothing to add: specify ORG/MODEL, a PATH, or --from FILE with one model per line; see " +
+                    "'weightswarm add --help'");
+    }
+
+    /// <summary>
+    /// Returns the arguments of <c>add</c> if they name Hugging Face models or a torrent, or an empty array for a local
+    /// path. An argument other than a torrent counts as a path if it exists on disk or <c>--name</c> is given.
+    /// </summary>
+    /// <exception cref="CommandException">There are several arguments and one is a path or a torrent.</exception>
+    public static string[] SelectRemoteModels(string[] arguments, string name, bool hasHub)
+    {
+        if (arguments.Any(TorrentArgument.IsTorrent))
+            return arguments.Length == 1 ? arguments : throw CommandException.Usage(
+                "add torrents one at a time, each with its own --name");
+        var models = name.Length > 0 ? []
+            : arguments.Where(
+                argument => !Path.Exists(argument)
+                && (hasHub || HubReferenceDetector.IsModelReference(argument)
+                    || FollowSource.IsGroup(argument, hub: "")))
+                .ToArray();
+        if (models.Length == arguments.Length || arguments.Length == 1) return models;
+        throw CommandException.Usage(
+            $"'{arguments.Except(models).First()}' is a path: add paths one at a time; only Hugging Face models can " +
+            "be added together");
+    }
+
+    /// <summary>Downloads and adds models, or previews them.</summary>
+    /// <exception cref="CommandException">The command was interrupted; the jobs keep running.</exception>
+    public static async Task<ExitCode> RunAsync(AddCommand.Options options, CliSession session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var requests = options.Models
+            .Select(model => CreateRequest(options, model, session)).ToList();
+        var asks = AddCommand.ShouldConfirm(options, session);
+        if (!options.DryRun && !asks && !options.WithNeeded && options.Request.Exclude.Count == 0)
+            return await FetchAsync(daemon, session, requests, []);
+        var (preview, failures) = await PreviewAsync(
+            daemon, session, requests.ConvertAll(one => MissingModelDependencies.Include(one, options, session)));
+        if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
+            throw CommandException.Usage(
+                "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
+                ServiceAdvice.Restart(session.Machine));
+        var needed = MissingModelDependencies.Read(preview, options, session);
+        if (options.WithNeeded) preview.Models.AddRange(needed);
+        // A catalogued model is already public and needs no confirmation.
+        var needsConfirmation = asks && preview.Models.Any(model => model.Alike.Length == 0);
+        preview.Models.AddRange(failures);
+        if (options.DryRun) return AddModelPreviewReport.Print(session, preview);
+        if (needsConfirmation) AddCommand.Confirm(session, preview);
+        else foreach (var failure in failures) session.PrintMessage(FormatFailure(failure));
+        requests.RemoveAll(request => failures.Exists(failure => failure.Path == request.Path));
+        if (options.WithNeeded || (asks && MissingModelDependencies.AskToAdd(session, preview, needed)))
+            requests.AddRange(MissingModelDependencies.CreateRequests(needed, options, session));
+        var code = await FetchAsync(daemon, session, requests, []);
+        return failures is [var first, ..] ? (ExitCode)first.Problem.ExitCode : code;
+    }
+
+    /// <summary>Previews the models that can be added, and returns the others separately.</summary>
+    /// <exception cref="CommandException">No model can be added. The error lists all of them.</exception>
+    private static async Task<(PreviewReply Preview, List<PreviewInfo> Failures)> PreviewAsync(
+        DaemonConnection daemon, CliSession session, List<AddRequest> requests)
+    {
+        var (preview, failures) = (new PreviewReply(), new List<PreviewInfo>());
+        foreach (var request in requests)
+            try
+            {
+                preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
+            }
+            catch (RpcException e) when (requests.Count > 1 && DaemonErrorMapper.From(e) is
+            { ExitCode: not (ExitCode.Interrupted or ExitCode.DaemonUnreachable) } error)
+            {
+                var problem = new PreviewProblem
+                {
+                    Code = error.CodeName,
+                    Message = error.Message,
+                    ExitCode = (uint)error.ExitCode,
+                };
+                failures.Add(new PreviewInfo { Path = request.Path, Problem = problem });
+            }
+        if (failures.Count < requests.Count) return (preview, failures);
+        var first = failures[0].Problem;
+        var cause = CommandException.FromDaemon((ExitCode)first.ExitCode, first.Code, first.Message);
+        throw new CommandException(cause, FormatFailure(failures[0]))
+        {
+            Details = failures[1..].ConvertAll(FormatFailure),
+        };
+    }
+
+    private static string FormatFailure(PreviewInfo model) =>
+        AddModelPreviewReport.FormatProblem(model.Path, model.Problem.Message);
+
+    /// <summary>
+    /// Downloads and adds models, and prints their results after those of models added earlier by this command.
+    /// </summary>
+    /// <exception cref="CommandException">The command was interrupted; the jobs keep running.</exception>
+    public static async Task<ExitCode> FetchAsync(
+        DaemonConnection daemon, CliSession session, IReadOnlyList<AddRequest> requests,
+        IReadOnlyList<AddResult> earlier)
+    {
+        var jobs = new ConcurrentDictionary<string, JobInfo>();
+        var printer = session.Terminal.ErrorIsTerminal ? null : new JobWaitReasonPrinter(session);
+        try
+        {
+            // Start all jobs now, so that the terminal can be closed before the first one finishes.
+            var outcomes = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
+                request => AddAsync(daemon, request, job =>
+                {
+                    printer?.Observe(job);
+                    Report(report, jobs, request.Path, job);
+                }))));
+            return Print(session, requests, outcomes, earlier);
+        }
+        catch (Exception) when (session.Cancellation.IsCancellationRequested)
+        {
+            throw CreateInterruptError(await GetUnfinishedJobsAsync(daemon));
+        }
+    }
+
+    // Progress events are not enough: a job starts before its first event arrives. Empty if the daemon does not reply.
+    private static async Task<JobInfo[]> GetUnfinishedJobsAsync(DaemonConnection daemon)
+    {
+        try
+        {
+            var reply = await daemon.Client.JobsAsync(new JobsRequest(), daemon.UnaryAfterInterrupt());
+            return [.. reply.Jobs.Where(job => job.EndedMs == 0 && !job.Preview)];
+        }
+        catch (RpcException)
+        {
+            return [];
+        }
+    }
+
+    private static CommandException CreateInterruptError(JobInfo[] unfinished) => new(
+        ErrorCode.Interrupted, unfinished switch
+        {
+            [] => "interrupted: if a download has started, the daemon finishes it and publishes the model; check " +
+                "with 'weightswarm jobs'",
+            [var job] => $"the daemon is still downloading {job.Model} and will publish it: 'weightswarm jobs' shows "
+                + $"progress, and 'weightswarm jobs cancel {job.Number}' cancels it",
+            _ => "the daemon is still downloading these models and will publish them; 'weightswarm jobs' shows "
+                + "progress. To cancel one:",
+        })
+    {
+        Details = unfinished.Length > 1
+            ? [.. unfinished.Select(job => $"{job.Model}: weightswarm jobs cancel {job.Number}")]
+            : [],
+    };
+
+    private static IEnumerable<string> ReadListFile(string file)
+    {
+        try
+        {
+            var text = BoundedFileReader.ReadText(file, maxChars: 16 << 20, mayWait: true)
+                ?? throw new IOException("it is larger than 16 MiB; specify a text file with one model per line");
+            return text.Split('\n', '\r').Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw CommandException.Usage($"cannot read the list '{file}': {e.Message}");
+        }
+    }
+
+    private static ExitCode Print(
+        CliSession session, IReadOnlyList<AddRequest> requests, ModelAddOutcome[] outcomes,
+        IReadOnlyList<AddResult> earlier)
+    {
+        if (outcomes is [{ Problem: { } only }] && earlier.Count == 0) throw only;
+        var worst = ExitCode.Ok;
+        foreach (var (request, outcome) in requests.Zip(outcomes))
+        {
+            if (outcome.Problem is not { } problem) continue;
+            session.PrintMessage(AddModelPreviewReport.FormatProblem(request.Path, problem.Message));
+            if (worst == ExitCode.Ok) worst = problem.ExitCode;
+        }
+        AddedModelsReport.Print(
+            session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()],
+            [.. requests.Where((_, index) => outcomes[index].Result is not null).Select(request => request.Path)]);
+        var isIncomplete = outcomes.Any(outcome => outcome.Result is { Missing.Count: > 0 });
+        return worst == ExitCode.Ok && isIncomplete ? ExitCode.Incomplete : worst;
+    }
+
+    private static async Task<ModelAddOutcome> AddAsync(
+        DaemonConnection daemon, AddRequest request, Action<JobInfo> report)
+    {
+        try
+        {
+            using var call = daemon.Client.Add(request, daemon.Streaming());
+            AddResult? result = null;
+            await foreach (var step in call.ResponseStream.ReadAllAsync())
+            {
+                result = step.Result ?? result;
+                if (step.Job is not null) report(step.Job);
+            }
+            return new ModelAddOutcome(result ?? throw DaemonErrorMapper.NoResult("add"), null);
+        }
+        catch (CommandException e)
+        {
+            return new ModelAddOutcome(null, e);
+        }
+        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
+        {
+            return new ModelAddOutcome(null, DaemonErrorMapper.From(e));
+        }
+    }
+
+    private static void Report(
+        ProgressDisplay.ProgressCallback report, ConcurrentDictionary<string, JobInfo> jobs, string model, JobInfo job)
+    {
+        jobs[model] = job;
+        var all = jobs.Values.ToList();
+        var activity = all.Count > 1 ? $"{job.Phase} {all.Count} models"
+            : job.Reason.Length > 0 ? job.Reason : $"{job.Phase} {job.Model}";
+        report(activity, (ulong)all.Sum(j => (long)j.BytesDone), (ulong)all.Sum(j => (long)j.BytesTotal));
+    }
+
+    private static AddRequest CreateRequest(
+        AddCommand.Options options, string model, CliSession session)
+    {
+        if (options.Anywhere)
+            return new AddRequest(options.Request)
+            {
+                Path = model,
+                FromAnywhere = new()
+                {
+                    Model = model,
+                    Files = { CommonOptions.SelectFiles(model, options.Files) },
+                    ReadsMissing = true,
+                },
+            };
+        var isTorrent = TorrentArgument.IsTorrent(model);
+        var request = options.Request;
+        var unsupported = request.Origin.Length > 0 ? "--origin"
+            : request.Include.Count > 0 ? "--include" : isTorrent && request.Exclude.Count > 0 ? "--exclude"
+            : isTorrent && options.WithNeeded ? "--with-needed"
+            : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
+        if (unsupported is not null)
+            throw CommandException.Usage(
+                isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
+                    : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
+                        "files from Hugging Face");
+        if (isTorrent)
+            return new AddRequest(request)
+            {
+                // Makes a daemon without torrent support report that the path does not exist.
+                Path = "torrent:" + model,
+                FromTorrent = TorrentArgument.ToSource(model),
+            };
+        var source = CreateSource(model, options.Hub, session);
+        source.Files.AddRange(options.Files);
+        // The path makes a daemon without Hugging Face support report an error.
+        return new AddRequest(request) { Path = model, FromHub = source };
+    }
+
+    /// <summary>Adds the user's mirror, token and proxy to a name. <paramref name="hub"/> may be empty.</summary>
+    public static HubSource CreateSource(string name, string hub, CliSession session)
+    {
+        var proxy = ProxyEnvironmentVariables.FromEnvironment(session.CallerEnvironment);
+        return new HubSource
+        {
+            Model = name,
+            Hub = hub,
+            Endpoint = session.CallerEnvironment("HF_ENDPOINT") ?? "",
+            Token = HubTokenFinder.Find(session, hub.Length > 0),
+            Proxy = proxy == ProxyEnvironmentVariables.None ? null
+                : new ProxyEnvironment { Https = proxy.Https, Http = proxy.Http, NoProxy = proxy.NoProxy },
+        };
+    }
+}
