@@ -9,7 +9,6 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
-using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Manifests;
@@ -81,8 +80,7 @@ public sealed class AddReplyWriter(
     {
         var result = job?.Added ?? new AddModelResult(preserved!, Existing: true, Notes: [], Paths: []);
         var reply = await MapAsync(result, isPreserved: job is null, cancellation);
-        reply.Notes.AddRange(job is { IsTokenRejected: true }
-            ? notes.Union([HubErrors.FormatRejectedTokenNote(job.Stored.Source)]) : notes);
+        reply.Notes.AddRange(notes.Concat(job?.Notes.Except(notes) ?? []));
         // An earlier command may have started the job with a different number of copies.
         if (job?.Stored.Copies != options.Copies)
             reply.Notes.AddRange(IgnoredOptionMessages.Format(

@@ -7,19 +7,20 @@ internal static class DownloadJobMapper
 {
     public static JobInfo Map(DownloadJob job)
     {
-        var (stored, progress) = (job.Stored, job.Progress.Current);
+        var stored = job.Stored;
+        var (state, progress) = job.ReadState();
         var info = new JobInfo
         {
             Number = (uint)stored.Number,
             Model = stored.Model,
             Revision = stored.Revision,
-            Hub = stored.Source,
+            Hub = stored.Url,
             Bytes = (ulong)stored.Bytes,
             StartedMs = (ulong)stored.StartedMs,
             EndedMs = (ulong)stored.EndedMs,
             Code = stored.CodeName,
             Preview = job.IsPreview,
-            State = GetState(job, progress).ToName(),
+            State = state.ToName(),
             Reason = job.IsFinished ? stored.Problem : progress.WaitReason,
         };
         if (job.IsFinished) return info;
@@ -28,12 +29,5 @@ internal static class DownloadJobMapper
         info.BytesTotal = (ulong)progress.Total;
         info.BytesPerSecond = (ulong)job.Progress.BytesPerSecond;
         return info;
-    }
-
-    private static JobState GetState(DownloadJob job, DownloadProgressSnapshot progress)
-    {
-        if (job.Stored.Exit != 0) return JobState.Failed;
-        if (job.IsFinished) return JobState.Done;
-        return progress.WaitReason.Length > 0 ? JobState.Waiting : JobState.Running;
     }
 }

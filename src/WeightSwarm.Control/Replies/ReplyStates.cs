@@ -16,22 +16,6 @@ public enum ModelState
     Local,
 }
 
-/// <summary>The state of a download job.</summary>
-public enum JobState
-{
-    /// <summary>The job is making progress.</summary>
-    Running,
-
-    /// <summary>The job continues once its reason for waiting has ended.</summary>
-    Waiting,
-
-    /// <summary>The job has succeeded.</summary>
-    Done,
-
-    /// <summary>The job has ended with an error.</summary>
-    Failed,
-}
-
 /// <summary>Whether a local model was offered to the network.</summary>
 public enum OfferState
 {

@@ -19,7 +19,7 @@ internal interface IFollowedWebSeeds
 /// <summary>Downloads a catalogued model from outside seeders, gateways and its origin.</summary>
 internal sealed class CataloguedModelDownloader(
     TorrentDownloader torrents, CataloguedModelAdder adder, OriginRegistry origins, SwarmHandle swarm, Clock clock,
-    IFollowedWebSeeds webSeeds) : IDownloadSource
+    IFollowedWebSeeds webSeeds) : IDownloader
 {
     /// <summary>Long enough for a new engine to search the DHT. The rule then tries its next model.</summary>
     private long TimeoutMs => Math.Clamp(swarm.Timings.FollowMs, 15_000, 120_000);

@@ -92,7 +92,7 @@ public sealed partial class DownloadCleaner(
     /// <summary>Deletes a job's download folders, and returns the donated folders that had one.</summary>
     private List<Guid> DeleteFolders(StoredDownloadJob job)
     {
-        if (job is HubLookupJob) return [];
+        if (!job.HasFolder) return [];
         List<Guid> used = [];
         foreach (var status in ledger.GetStatus())
         {

@@ -17,7 +17,7 @@ internal sealed record DownloadJobFile(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] StoredCommitSearch? Search)
 {
     public static DownloadJobFile From(StoredDownloadJob job) => new(
-        job.Number, job.Model, job.Revision, job.Source, job.Licence, job.Copies, job.Force, job.Donation, job.Bytes,
+        job.Number, job.Model, job.Revision, job.Url, job.Licence, job.Copies, job.Force, job.Donation, job.Bytes,
         job.StartedMs, job.EndedMs, job.Problem, job.CodeName, job.Exit, (job as HubJob)?.Proxy,
         (job as HubLookupJob)?.Lookup, job.Trigger, (job as CataloguedTorrentJob)?.ModelId, job is FoundCommitJob,
         (job as FoundCommitJob)?.Search);

@@ -1,10 +1,7 @@
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -17,7 +14,7 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed partial class DownloadJobManager(
     DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, DownloadCleaner cleaner,
-    HubAddPlanner planner, DonationLedger ledger, Clock clock, ILogger<DownloadJobManager> log)
+    HubAddPlanner planner, DownloadJobFinder finder, Clock clock, ILogger<DownloadJobManager> log)
     : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
 {
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
@@ -48,17 +45,14 @@ public sealed partial class DownloadJobManager(
     /// <exception cref="CommandException">No job matches, or several downloads do.</exception>
     public async Task CancelAsync(string name)
     {
-        var named = _jobs.Values.Where(one => HasName(one, name)).ToList();
-        var open = named.FindAll(one => one.Stored.Outcome != JobOutcome.Succeeded);
-        if (open.Count > 1)
-            throw new CommandException(
-                ErrorCode.Ambiguous, $"'{name}' matches {open.Count} jobs; give a number from `weightswarm jobs`");
-        var job = open.FirstOrDefault() ?? named.LastOrDefault()
-            ?? throw new CommandException(
-                ErrorCode.NoSuchJob, $"there is no job '{name}'; `weightswarm jobs` lists them");
+        var job = finder.Find(_jobs.Values, name);
         await job.StopAsync(reason: null);
         // A lookup may have started its download just before it was cancelled.
-        if (job.Download is { } download) await (job = download).StopAsync(reason: null);
+        if (job.Source.Successor is { } download)
+        {
+            await download.StopAsync(reason: null);
+            job = download;
+        }
         try
         {
             await cleaner.DiscardAsync(job.Stored);
@@ -68,30 +62,6 @@ public sealed partial class DownloadJobManager(
             // A job that stayed stored would resume after a restart, and publish its model.
             Forget(job);
         }
-    }
-
-    private bool HasName(DownloadJob job, string text)
-    {
-        const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
-        static string Normalise(string name) => DatasetName.ToCatalogueName(LegacyModelNames.Resolve(name));
-        if (FormattableString.Invariant($"{job.Number}") == text) return true;
-        var (wanted, tag) = ModelReference.Parse(text).SplitTag();
-        if (!Normalise(wanted.Name).Equals(Normalise(job.Stored.Model), AnyCase)) return false;
-        var hasRevision = job.Stored.Revision.StartsWith(wanted.Revision, AnyCase)
-            || (job.Stored.Revision.Length == 0 && wanted.Revision == GitRef.Main);
-        if (hasRevision && tag.Length + wanted.Path.Length == 0) return true;
-        if (job.Stored is HubLookupJob lookup)
-            return hasRevision && ModelReference.Parse(lookup.Lookup.Model).SplitTag() is var typed
-                && typed.Tag.Equals(tag, AnyCase) && typed.Reference.Path == wanted.Path;
-
-        var model = job.Stored is HubDownloadJob && ledger.GetStatus(job.Stored.Donation) is { } status
-            ? job.Stored.GetDownloadFolder(status.Donation.Path).ReadModel() : null;
-        var paths = (model?.Files.Select(file => file.Path) ?? job.Added?.Paths ?? []).ToList();
-        var aliases = model?.Aliases ?? job.Added?.Commit.Aliases;
-        if (!hasRevision && aliases?.FindRef(GitRef.Shorten(wanted.Revision)) is null) return false;
-        if (tag.Length == 0) return paths.Exists(path => ModelReference.Selects(wanted.Path, path));
-        // A quantisation must not cancel the download of a whole repository.
-        return GgufQuantisationSelector.ListTags(paths) is [_] && !GgufQuantisationSelector.Select(paths, tag).IsEmpty;
     }
 
     /// <summary>
@@ -105,21 +75,14 @@ public sealed partial class DownloadJobManager(
         {
             var reason = NetworkMembershipService.NetworkChanged(job.Stored.Model);
             await job.StopAsync(reason);
-            if (job.Download is { } download) await download.StopAsync(reason);
+            if (job.Source.Successor is { } download) await download.StopAsync(reason);
         }
     }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        var oldest = (clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
-        lock (_lock)
-            // An earlier attempt that failed may have loaded some.
-            foreach (var stored in store.List().Where(stored => !_jobs.ContainsKey(stored.Number)))
-                if (stored.Outcome == JobOutcome.Running) Resume(DownloadJob.Restore(stored, clock.Time), stopping);
-                else if (stored.EndedMs < oldest && stored is not { IsFollowed: true, Outcome: JobOutcome.Failed })
-                    store.Remove(stored.Number);
-                else _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored, clock.Time));
+        Load(stopping);
         _started.SetResult(stopping);
         try
         {
@@ -145,18 +108,22 @@ public sealed partial class DownloadJobManager(
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
         {
-            var same = _jobs.Values.FirstOrDefault(job => job is { IsFinished: false, IsPreview: false }
-                && wanted.IsSame(job.Stored) && job.Access == access
-                && (job.Stored.Licence, job.Stored.Copies, job.Stored.Force)
-                == (wanted.Licence, wanted.Copies, wanted.Force));
-            if (same is not null && !isPreview) return same;
-            var started = new DownloadJob(wanted with { Number = GetNextNumber() }, access, clock.Time)
+            if (!isPreview && _jobs.Values.FirstOrDefault(IsIdentical) is { } same) return same;
+            var source = new HubLookupSource(access);
+            var job = new DownloadJob(wanted with { Number = GetNextNumber() }, source, clock.Time)
             {
                 IsPreview = isPreview,
             };
-            if (!isPreview) store.Save(started.Stored);
-            return StartJob(started, ended => LookUpAsync(started, request, wait, ended), stopping);
+            if (!isPreview) store.Save(job.Stored);
+            StartJob(job, ended => LookUpAsync(job, source, request, wait, ended), stopping);
+            return job;
         }
+
+        bool IsIdentical(DownloadJob job) =>
+            job is { IsFinished: false, IsPreview: false, Source: HubLookupSource lookup }
+            && lookup.Access == access && wanted.IsSame(job.Stored)
+            && (job.Stored.Licence, job.Stored.Copies, job.Stored.Force)
+                == (wanted.Licence, wanted.Copies, wanted.Force);
     }
 
     /// <summary>
@@ -171,63 +138,71 @@ public sealed partial class DownloadJobManager(
         {
             cancellation.ThrowIfCancellationRequested();
             var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(plan.Job));
-            if (job is { IsFinished: false })
-            {
-                // A rule must not redirect a user's download, and a user's command takes over a rule's.
-                if (plan.Job.Trigger < job.Stored.Trigger)
-                    store.Save(job.Stored = job.Stored with { Trigger = plan.Job.Trigger });
-                if (plan.Job is FoundCommitJob repeated) Repeat(job, repeated);
-                if (job.Stored is CataloguedTorrentJob && plan.Job is CataloguedTorrentJob { IsFollowed: false })
-                {
-                    // The command may name other seeders, so the attempt restarts with them.
-                    Prepare(job, plan, space.Choose(plan, job.Stored.Donation));
-                    job.Restart();
-                }
-                if (plan.Access is { } access && (job.Stored.IsFollowed || !plan.Job.IsFollowed))
-                    SwitchAccess(job, access);
-            }
-            else
-            {
-                cleaner.Keep(plan.Job);
-                var superseded = job is null ? FindSuperseded(plan.Job) : null;
-                var donation = space.Choose(plan, (job ?? superseded)?.Stored.Donation);
-                if (superseded is not null)
-                    plan = plan.TakingFilesFrom(superseded.Stored.GetDownloadFolder(donation.Path));
-                var stored = plan.Job with
-                {
-                    Number = job?.Number ?? lookup?.Number ?? GetNextNumber(),
-                    Donation = donation.Id,
-                    StartedMs = clock.Now.UnixMs,
-                };
-                var isRetry = stored is HubDownloadJob { IsFollowed: true } && job?.Stored.Code != ErrorCode.Unwanted;
-                var earlierProblem = isRetry ? job?.Stored.Problem : null;
-                job = new DownloadJob(stored, plan.Access, clock.Time) { EarlierProblem = earlierProblem ?? "" };
-                Prepare(job, plan, donation);
-                store.Save(stored);
-                Resume(job, stopping);
-            }
+            if (job is { IsFinished: false }) Repeat(job, plan);
+            else job = StartNew(plan, job?.Stored, job?.Number ?? lookup?.Number ?? GetNextNumber(), stopping);
             if (lookup is not null) Forget(lookup);
             return job;
         }
     }
 
-    /// <summary>Applies a later <c>add --anywhere</c> to its running job. A waiting job searches at once.</summary>
-    private void Repeat(DownloadJob job, FoundCommitJob repeated)
+    /// <summary>Loads the stored jobs, and resumes those that were running.</summary>
+    private void Load(CancellationToken stopping)
     {
-        if (job.Stored is not FoundCommitJob stored) return;
-        var isWaiting = job.IsWaitingForHolder;
-        var licence = repeated.Licence.Length > 0 ? repeated.Licence : stored.Licence;
-        job.Stored = stored with { Search = repeated.Search, Licence = licence };
-        store.Save(job.Stored);
-        job.SkipsAbsentHolders |= isWaiting && repeated.Force;
-        if (isWaiting || stored.Search is null) job.Restart();
+        var oldestMs = (clock.Time.GetUtcNow() - _retention).ToUnixTimeMilliseconds();
+        lock (_lock)
+        {
+            // An earlier attempt that failed may have loaded some.
+            foreach (var stored in store.List().Where(stored => !_jobs.ContainsKey(stored.Number)))
+            {
+                var isKept = stored.EndedMs >= oldestMs || stored is { IsFollowed: true, Outcome: JobOutcome.Failed };
+                if (!stored.IsFinished) Resume(DownloadJob.Restore(stored, clock.Time), stopping);
+                else if (isKept) _jobs = _jobs.Add(stored.Number, DownloadJob.Restore(stored, clock.Time));
+                else store.Remove(stored.Number);
+            }
+        }
+    }
+
+    /// <summary>Applies a later <c>add</c> of the same model to its running job.</summary>
+    private void Repeat(DownloadJob job, DownloadPlan plan)
+    {
+        // A user's command takes over a rule's download.
+        if (plan.Job.Trigger < job.Stored.Trigger) Save(job.Stored with { Trigger = plan.Job.Trigger });
+        var effect = job.Source.Repeat(job.Stored, plan, Save);
+        if (effect == RepeatEffect.PrepareAndRestart) Prepare(job, plan, space.Choose(plan, job.Stored.Donation));
+        if (effect != RepeatEffect.None) job.Restart();
+
+        void Save(StoredDownloadJob changed)
+        {
+            store.Save(changed);
+            job.Update(changed);
+        }
+    }
+
+    /// <summary>Starts a job, in the folder of the <paramref name="finished"/> job that it repeats, if any.</summary>
+    private DownloadJob StartNew(
+        DownloadPlan plan, StoredDownloadJob? finished, int number, CancellationToken stopping)
+    {
+        cleaner.Keep(plan.Job);
+        var superseded = finished is null ? FindSuperseded(plan.Job) : null;
+        var donation = space.Choose(plan, (finished ?? superseded)?.Donation);
+        if (superseded is not null) plan = plan.TakingFilesFrom(superseded.GetDownloadFolder(donation.Path));
+
+        var stored = plan.Job with { Number = number, Donation = donation.Id, StartedMs = clock.Now.UnixMs };
+        var job = new DownloadJob(stored, stored.CreateSource(plan.Access), clock.Time);
+        if (finished is not null) job.Source.OnRetry(stored, finished);
+        Prepare(job, plan, donation);
+        store.Save(stored);
+        Resume(job, stopping);
+        return job;
     }
 
     /// <summary>Finds a rule's failed download of another commit of the repository that a rule now downloads.</summary>
-    private DownloadJob? FindSuperseded(StoredDownloadJob next) => next is not HubDownloadJob { IsFollowed: true }
-        ? null : _jobs.Values.LastOrDefault(job =>
-            job.Stored is HubDownloadJob { IsFollowed: true, Outcome: JobOutcome.Failed }
-            && job.Stored.Model == next.Model);
+    private StoredDownloadJob? FindSuperseded(StoredDownloadJob next)
+    {
+        if (!next.FollowsHead) return null;
+        return _jobs.Values.Select(job => job.Stored)
+            .LastOrDefault(job => job is { FollowsHead: true, Outcome: JobOutcome.Failed } && job.Model == next.Model);
+    }
 
     /// <summary>Prepares a job's folder, or leaves that to its next attempt if the disk hangs.</summary>
     private static void Prepare(DownloadJob job, DownloadPlan plan, Donation donation)
@@ -243,60 +218,36 @@ public sealed partial class DownloadJobManager(
         }
     }
 
-    /// <summary>
-    /// Switches a running download to the server, token and proxy of a later <c>add</c> of the same model.
-    /// </summary>
-    private void SwitchAccess(DownloadJob job, HubConnection access)
-    {
-        var current = job.Access;
-        // A token is kept only for the server that it was given for.
-        if (access.Hub == current.Hub && access.Token.Length == 0) access = access with { Token = current.Token };
-        if (access == current) return;
-        var stored = (HubJob)job.Stored with { Source = access.Hub, Proxy = access.StorableProxy };
-        if (stored != job.Stored) store.Save(stored);
-        job.Stored = stored;
-        job.Restart(access);
-    }
-
     private int GetNextNumber() => _jobs.Keys.DefaultIfEmpty(0).Max() + 1;
 
-    private DownloadJob Resume(DownloadJob job, CancellationToken stopping)
+    private void Resume(DownloadJob job, CancellationToken stopping)
     {
-        if (job.Stored is not HubLookupJob { Lookup: var lookup })
-            return StartJob(job, ended => DownloadAsync(job, ended), stopping);
-        var request = new HubAddRequest(lookup.Model, job.Stored.GetOptions())
-        {
-            Hub = job.Access.Hub,
-            Files = lookup.Files,
-            Proxy = job.Access.Proxy,
-        };
-        return StartJob(job, ended => LookUpAsync(job, request, TimeSpan.Zero, ended), stopping);
+        if (job is { Stored: HubLookupJob stored, Source: HubLookupSource source })
+            StartJob(job, ended => LookUpAsync(job, source, stored.ToRequest(), TimeSpan.Zero, ended), stopping);
+        else StartJob(job, ended => DownloadAsync(job, ended), stopping);
     }
 
-    private DownloadJob StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
+    private void StartJob(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
     {
         _jobs = _jobs.SetItem(job.Number, job);
         StartTask($"The download of {job.Stored.Model}", () => RunAsync(job, work, stopping), stopping);
-        return job;
     }
 
     private async Task LookUpAsync(
-        DownloadJob job, HubAddRequest request, TimeSpan wait, CancellationToken cancellation)
+        DownloadJob job, HubLookupSource source, HubAddRequest request, TimeSpan wait, CancellationToken cancellation)
     {
-        var found = job.Found = await planner.LookUpAsync(job, request, wait, cancellation);
-        if (!job.IsPreview && found.Download is { } plan) job.Download = await StartAsync(plan, job, cancellation);
-        else SaveResult(job, stored => stored with { Model = $"{found.Plan.Name}", Revision = found.Plan.Revision });
+        var found = await planner.LookUpAsync(job, source.Access, request, wait, cancellation);
+        source.Found = found;
+        if (!job.IsPreview && found.Download is { } plan) source.Download = await StartAsync(plan, job, cancellation);
+        else SaveResult(job, stored => stored with { Model = $"{found.Name}", Revision = found.Revision });
     }
 
     private async Task DownloadAsync(DownloadJob job, CancellationToken cancellation)
     {
-        var added = job.Added = await runner.RunAsync(job, cancellation);
-        // The planned size was that of the files on offer.
-        if (job.Stored is FoundCommitJob)
-            lock (_lock) job.Stored = job.Stored with { Bytes = added.Commit.Bytes };
-        SaveResult(job, stored => stored is TorrentJob
-            ? stored with { Revision = added.Commit.Revision, Problem = job.Shortfall?.Note ?? "" } : stored);
-        LogAdded(job.Stored.Model, job.Stored.Source);
+        var added = await runner.RunAsync(job, cancellation);
+        job.Added = added;
+        SaveResult(job, stored => job.Source.Complete(stored, added));
+        LogAdded(job.Stored.Model, job.Stored.Url);
     }
 
     private async Task RunAsync(DownloadJob job, Func<CancellationToken, Task> work, CancellationToken stopping)
@@ -355,7 +306,7 @@ public sealed partial class DownloadJobManager(
     {
         lock (_lock)
         {
-            job.Stored = change(job.Stored) with { EndedMs = clock.Now.UnixMs };
+            job.Update(change(job.Stored) with { EndedMs = clock.Now.UnixMs });
             if (!job.IsPreview) store.Save(job.Stored);
         }
     }

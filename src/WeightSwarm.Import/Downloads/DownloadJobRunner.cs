@@ -8,10 +8,10 @@ namespace WeightSwarm.Import.Downloads;
 
 /// <summary>
 /// Runs or resumes a download job: waits for its donated folder, reserves space there, has an
-/// <see cref="IDownloadSource"/> fetch the files, and adds the model to the network.
+/// <see cref="IDownloader"/> fetch the files, and adds the model to the network.
 /// </summary>
 public sealed class DownloadJobRunner(
-    IEnumerable<IDownloadSource> sources, DownloadSpace space, DownloadScheduler scheduler, DownloadCleaner cleaner,
+    IEnumerable<IDownloader> downloaders, DownloadSpace space, DownloadScheduler scheduler, DownloadCleaner cleaner,
     ModelAdder adder, HistoryRequests history, WorkPauseGate gate, Clock clock)
 {
     private const int MaxChangedRetries = 3;
@@ -26,7 +26,7 @@ public sealed class DownloadJobRunner(
         while (true)
         {
             if (gate.Fetches.Reasons is [var reason, ..])
-                job.Progress.SetWaiting($"paused {reason.Description}: {reason.Remedy}");
+                job.Progress.Wait(JobWaitKind.Pause, $"paused {reason.Description}: {reason.Remedy}");
             await gate.Fetches.WaitUntilOpenAsync(cancellation);
             using var unpaused = CancellationTokenSource.CreateLinkedTokenSource(
                 cancellation, gate.Fetches.PauseToken, job.Restarted);
@@ -48,37 +48,38 @@ public sealed class DownloadJobRunner(
 
     private async Task<AddModelResult> RunUnpausedAsync(DownloadJob job, CancellationToken cancellation)
     {
-        var source = sources.First(source => source.CanDownload(job.Stored));
+        var downloader = downloaders.First(downloader => downloader.CanDownload(job.Stored));
         // A missing disk or token can take days, so the job waits for them before it takes a slot.
-        job.NeedsToken = await NeedsTokenAsync(source, job, cancellation);
-        if (job.NeedsToken)
+        if (await NeedsTokenAsync(downloader, job, cancellation))
         {
-            job.Progress.SetWaiting("Hugging Face requires your token: set HF_TOKEN and add the model again");
+            job.Progress.Wait(
+                JobWaitKind.Token, "Hugging Face requires your token: set HF_TOKEN and add the model again");
             await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, cancellation);
         }
+        job.Progress.Resume(only: JobWaitKind.Token);
         while (true)
         {
             var donation = await scheduler.WaitForDonationAsync(job, cancellation);
             using (var attempt = new DownloadAttempt(job, donation, space, scheduler))
-                if (await TryRunAsync(source, attempt, cancellation) is { } result)
+                if (await TryRunAsync(downloader, attempt, cancellation) is { } result)
                     return result;
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
         }
     }
 
-    private async Task<bool> NeedsTokenAsync(IDownloadSource source, DownloadJob job, CancellationToken cancellation)
+    private async Task<bool> NeedsTokenAsync(IDownloader downloader, DownloadJob job, CancellationToken cancellation)
     {
         while (true)
         {
             var donation = await scheduler.WaitForDonationAsync(job, cancellation);
             var folder = job.Stored.GetDownloadFolder(donation.Path);
-            if (donation.Disk.RunOr<bool?>(null, () => source.NeedsToken(job, folder)) is { } needs) return needs;
+            if (donation.Disk.RunOr<bool?>(null, () => downloader.NeedsToken(job, folder)) is { } needs) return needs;
         }
     }
 
     /// <summary>Downloads and adds the model; returns null if a disk is offline or full, or the job yielded.</summary>
     private async Task<AddModelResult?> TryRunAsync(
-        IDownloadSource source, DownloadAttempt attempt, CancellationToken cancellation)
+        IDownloader downloader, DownloadAttempt attempt, CancellationToken cancellation)
     {
         var job = attempt.Job;
         try
@@ -88,32 +89,28 @@ public sealed class DownloadJobRunner(
                 prepare(attempt.Folder);
                 job.PendingPrepare = null;
             }
-            if (await scheduler.RunAsync(source, attempt, cancellation) is not { } request) return null;
-            var result = await AddAsync(source, attempt, request, cancellation);
+            if (await scheduler.RunAsync(downloader, attempt, cancellation) is not { } request) return null;
+            var result = await AddAsync(downloader, attempt, request, cancellation);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
             await cleaner.CleanUpAsync(job.Stored, result.Commit.ModelId);
             history.Changed.Set();
             return result;
         }
         catch (CommandException e) when (e.Code is ErrorCode.DonationReturned or ErrorCode.Rejected
-            || (e.Code == ErrorCode.NoSeeder && job.Stored is not FoundCommitJob))
+            || (e.Code == ErrorCode.NoSeeder && !job.Stored.KeepsFilesWithoutSeeder))
         {
             await cleaner.DiscardAsync(job.Stored);
             throw;
         }
-        catch (CommandException e)
-            when (job.Stored is HubDownloadJob { IsFollowed: true } && attempt.Folder.ReadModel() is { } model)
+        catch (CommandException e) when (job.Source.DescribeKeptFiles(job.Stored, attempt.Folder) is { } kept)
         {
-            throw new CommandException(
-                e.ExitCode, e.Code,
-                $"{e.Message}; {job.VerifiedFiles} of {Plural.Format(model.Files.Length, "file")} arrived in full, " +
-                $"and the download is kept in '{attempt.Folder.Files}'");
+            throw new CommandException(e, $"{e.Message}; {kept}");
         }
         catch (IOException e) when (Disk.Classify(e) is DiskError.Full or DiskError.NotResponding
             || space.IsUnwritable(job.Stored.Donation)
             || attempt.Reservations.Any(reservation => space.IsUnwritable(reservation.Donation)))
         {
-            job.Progress.SetWaiting(e.Message);
+            job.Progress.Wait(JobWaitKind.Disk, e.Message);
             if (e is NoSpaceForFileException { Path.Length: > 0 } full)
                 await space.MoveOffFullDiskAsync(job.Stored, full.Path, cancellation);
             return null;
@@ -121,7 +118,7 @@ public sealed class DownloadJobRunner(
     }
 
     private async Task<AddModelResult> AddAsync(
-        IDownloadSource source, DownloadAttempt attempt, AddModelRequest request, CancellationToken cancellation)
+        IDownloader downloader, DownloadAttempt attempt, AddModelRequest request, CancellationToken cancellation)
     {
         var job = attempt.Job;
         var progress = new AddModelProgress(
@@ -130,7 +127,7 @@ public sealed class DownloadJobRunner(
         {
             try
             {
-                return await (source.TryAddAsync(attempt, request, progress, cancellation)
+                return await (downloader.TryAddAsync(attempt, request, progress, cancellation)
                     ?? adder.AddAsync(request, progress, cancellation));
             }
             catch (CommandException e) when (e.Code == ErrorCode.Changed && ++changes <= MaxChangedRetries)
@@ -140,7 +137,7 @@ public sealed class DownloadJobRunner(
             catch (CommandException e) when (e.Code == ErrorCode.NoCharter)
             {
                 // After a start, it takes a while to receive the network rules from another node.
-                job.Progress.SetWaiting(e.Message);
+                job.Progress.Wait(JobWaitKind.Rules, e.Message);
             }
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
         }

@@ -40,21 +40,21 @@ public sealed class DownloadScheduler(
             var status = ledger.GetStatus(job.Stored.Donation)
                 ?? throw DownloadSpace.CreateNotDonatedError(job, ErrorCode.DonationGone);
             if (status.IsWritable) return status.Donation;
-            job.Progress.SetWaiting(status.Reason);
+            job.Progress.Wait(JobWaitKind.Disk, status.Reason);
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
         }
     }
 
     /// <summary>Downloads the files. Returns null if the attempt yielded to a more urgent download.</summary>
     internal async Task<AddModelRequest?> RunAsync(
-        IDownloadSource source, DownloadAttempt attempt, CancellationToken cancellation)
+        IDownloader downloader, DownloadAttempt attempt, CancellationToken cancellation)
     {
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, attempt.Yielded);
         _downloading[attempt] = ended.Task;
         try
         {
-            return await source.DownloadAsync(attempt, either.Token);
+            return await downloader.DownloadAsync(attempt, either.Token);
         }
         catch (OperationCanceledException) when (attempt.Yielded.IsCancellationRequested)
         {
@@ -71,7 +71,7 @@ public sealed class DownloadScheduler(
     }
 
     internal bool MustYield(DownloadJob job) => job.IsBackfill && _downloading.Any(other =>
-        other.Key.Job is { IsBackfill: false, Stored: HubDownloadJob, Progress.Current.WaitReason: "" });
+        other.Key.Job is { IsBackfill: false, Stored.TakesSlot: true, Progress.Current.Wait: null });
 
     /// <summary>Waits until the attempt has its space and a slot, and returns where its files go.</summary>
     /// <exception cref="CommandException">The job's folder is no longer donated.</exception>
@@ -83,13 +83,10 @@ public sealed class DownloadScheduler(
         var layout = await WaitForSpaceAsync(attempt, files, cancellation);
         StopWaiting(job);
         if (job.Stored.IsFollowed) space.Incoming[job] = layout;
-        // A torrent takes no slot: its peers may be offline for days, which would block other downloads.
-        if (job.Stored is TorrentJob) return layout;
-        foreach (var donation in ledger.GetStatus().Select(status => status.Donation))
-            foreach (var file in layout.Files.Where(file => file.Donation == donation.Id))
-                attempt.Folder.Redirect(file.Path, job.Stored.GetDownloadFolder(donation.Path));
+        if (job.Stored.PlacesFilesSeparately) PlaceFiles(attempt, layout);
+        if (!job.Stored.TakesSlot) return layout;
         var slot = _slots[job.Stored.Trigger].AcquireAsync(cancellationToken: cancellation);
-        if (!slot.IsCompleted) job.Progress.SetWaiting("other downloads must finish first");
+        if (!slot.IsCompleted) job.Progress.Wait(JobWaitKind.Turn, "other downloads must finish first");
         attempt.Slot = await slot;
         await InterruptBackfillAsync(job, cancellation);
         return layout;
@@ -101,9 +98,16 @@ public sealed class DownloadScheduler(
         foreach (var slots in _slots.Values) slots.Dispose();
     }
 
+    private void PlaceFiles(DownloadAttempt attempt, DownloadLayout layout)
+    {
+        foreach (var donation in ledger.GetStatus().Select(status => status.Donation))
+            foreach (var file in layout.Files.Where(file => file.Donation == donation.Id))
+                attempt.Folder.Redirect(file.Path, attempt.Job.Stored.GetDownloadFolder(donation.Path));
+    }
+
     private async Task InterruptBackfillAsync(DownloadJob job, CancellationToken cancellation)
     {
-        job.Progress.SetWaiting("");
+        job.Progress.Resume();
         var backfill = _downloading.Where(each => !each.Key.Reservations.IsEmpty && MustYield(each.Key.Job)).ToList();
         foreach (var (other, _) in backfill) other.Yield();
         await Task.WhenAll(backfill.Select(each => each.Value)).WaitAsync(_maxYieldWait, clock.Time, cancellation)
@@ -120,7 +124,7 @@ public sealed class DownloadScheduler(
             space.CheckDonation(job, job.Stored.Donation);
             if (MustYield(job))
             {
-                job.Progress.SetWaiting("a new release or a model that you added is downloaded first");
+                job.Progress.Wait(JobWaitKind.Turn, "a new release or a model that you added is downloaded first");
                 continue;
             }
             var current = space.ReadLayout(job.Stored, files, attempt.Folder);
@@ -170,7 +174,7 @@ public sealed class DownloadScheduler(
 
     /// <summary>Whether a more urgent or older job is waiting for space that is being freed.</summary>
     private bool IsBehindOthers(DownloadJob job) => _downloading.Select(each => each.Key.Job).Any(other =>
-        _intake.Requests.ContainsKey(other.Number) && other.Stall is null
+        _intake.Requests.ContainsKey(other.Number) && !other.Progress.NeedsOwner
         && (!other.IsBackfill || other.Number < job.Number));
 
     private void ReportWait(DownloadJob job, DownloadLayout layout, bool canFit, TimeSpan waited)
@@ -184,10 +188,10 @@ public sealed class DownloadScheduler(
         var reason = $"this node cannot yet spare {bytes} of free space{detail}";
         var remedy = RemedyAction.DonateMore.Suggest(command => $"Donate more with {command}");
         if (canFit && isBlocked && advice is not null) remedy = remedy.Or(advice.Remedies);
-        job.IsWaitingForSpace = true;
-        job.Progress.SetWaiting(isBlocked ? $"{reason}. {remedy}" : reason);
-        job.Stall = waited < timeout || (isBusy && !isBlocked) ? null : new Diagnostic(
+        var isStalled = waited >= timeout && (isBlocked || !isBusy);
+        var stall = !isStalled ? null : new Diagnostic(
             DiagnosticKinds.ModelNotAdded, job.Stored.Model, $"{job.Stored.Model} is waiting: {reason}", remedy);
+        job.Progress.WaitForSpace(isBlocked ? $"{reason}. {remedy}" : reason, stall);
     }
 
     /// <summary>Returns the end of the wait's description, and whether somebody must act to end it.</summary>
@@ -205,6 +209,6 @@ public sealed class DownloadScheduler(
     private void StopWaiting(DownloadJob job)
     {
         _intake.Requests.Remove(job.Number, out _);
-        (job.IsWaitingForSpace, job.Stall) = (false, null);
+        job.Progress.Resume(only: JobWaitKind.Space);
     }
 }

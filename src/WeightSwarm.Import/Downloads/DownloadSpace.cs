@@ -72,11 +72,10 @@ public sealed class DownloadSpace(
         var free = ListRoom(job).Last().Values.DefaultIfEmpty(0).ToList();
         var reason = hasDonation ? $"no donated folder on this node has more than {ByteSize.Format(free.Max())} free"
             : "this node has no donated folder to store it in";
-        if (free.Count > 1 && job is HubDownloadJob)
+        if (free.Count > 1 && job.PlacesFilesSeparately)
             reason += $", and its files cannot be divided among the {ByteSize.Format(free.Sum())} in all of them";
         var remedy = "donate more with `weightswarm donate SIZE PATH`";
-        if (job is HubDownloadJob { IsFollowed: false } or FoundCommitJob)
-            remedy += ", or download only some files with --files";
+        if (job.CanSelectFiles) remedy += ", or download only some files with --files";
         return new CommandException(
             ErrorCode.NoRoom, $"{job.Model} needs {ByteSize.Format(job.Bytes)}, but {reason}: {remedy}");
     }
@@ -122,7 +121,7 @@ public sealed class DownloadSpace(
     {
         if (layout.Fits(room)) return layout;
         // Spanning needs symbolic links and holes.
-        if (job is TorrentJob || ledger.SplitsDownloads(job.Donation)) return null;
+        if (!job.PlacesFilesSeparately || ledger.SplitsDownloads(job.Donation)) return null;
         return layout.Spread(room.Where(d => !ledger.SplitsDownloads(d.Key))
             .ToDictionary(d => d.Key, d => Math.Max(0, d.Value - (job.IsFollowed ? 0 : SlackBytes))));
     }
@@ -131,10 +130,9 @@ public sealed class DownloadSpace(
     internal DownloadLayout ReadLayout(
         StoredDownloadJob job, IReadOnlyList<HubFile> files, ModelDownloadFolder folder)
     {
-        if (job is TorrentJob)
+        if (!job.PlacesFilesSeparately)
         {
-            // A found commit grows with each copy that has other files.
-            var bytes = job is FoundCommitJob ? files.Sum(file => file.Bytes) : job.Bytes;
+            var bytes = job.CountBytes(files);
             return new([new("", bytes, Math.Max(0, bytes - folder.GetAllocatedBytes()), job.Donation)], 0);
         }
         var (present, isUnited) = (ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present), false);
@@ -227,9 +225,10 @@ public sealed class DownloadSpace(
     /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>
     private DownloadLayout CreateLayout(StoredDownloadJob job, IReadOnlyList<HubFile> files, Donation donation)
     {
-        if (files.Count == 0 && job is TorrentJob) return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
+        if (files.Count == 0 && !job.PlacesFilesSeparately)
+            return new([new("", job.Bytes, job.Bytes, donation.Id)], 0);
         var held = operations.GetHeldFiles(donation.Id);
-        if (job is TorrentJob)
+        if (!job.PlacesFilesSeparately)
         {
             var linked = files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
             return new([new("", job.Bytes, Math.Max(0, job.Bytes - linked), donation.Id)], 0);

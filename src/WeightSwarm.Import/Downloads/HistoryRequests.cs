@@ -35,9 +35,9 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
     }
 
     /// <summary>Requests the history of a commit that is being added, if it is a head.</summary>
-    internal void Record(HubLookupResult found)
+    internal void Record(HubAddPlan plan)
     {
-        var (plan, access, model) = (found.Plan, found.Access, $"{found.Plan.Name}");
+        var (access, model) = (plan.Access, $"{plan.Name}");
         if (!IsHead(plan))
         {
             // The user may have cancelled the download of the head, to add only this commit.
@@ -48,7 +48,7 @@ public sealed class HistoryRequests(NodeStore store, SigningKeySelector keys, Li
         _connections[(model, plan.Revision)] = access with { Token = plan.Model.IsGated ? access.Token : "" };
         store.Values.HistoryHub(model, plan.Revision)
             .Save(new() { Endpoint = access.Hub, Proxy = ProofHubSelector.ToStored(access.Proxy) });
-        if (found.Download is null) Changed.Set();
+        if (plan.Download is null) Changed.Set();
     }
 
     /// <summary>Returns a request made since the daemon started, or null. Each request is a new instance.</summary>

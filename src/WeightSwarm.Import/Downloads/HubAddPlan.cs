@@ -62,6 +62,27 @@ public sealed record HubAddPlan(
     /// <summary>Whether the plan downloads every file of the commit.</summary>
     internal bool IsCompleteCommit => Revision == Model.Commit;
 
+    /// <summary>The user's options.</summary>
+    internal AddOptions Options { get; private init; } = new();
+
+    /// <summary>The server, proxy and token of the lookup. The token is omitted if the server rejected it.</summary>
+    internal HubConnection Access { get; init; } = new($"{Choice.Hub}", Token: "", ProxyEnvironmentVariables.None);
+
+    /// <summary>The note from <see cref="WeightBranchFinder"/>; usually empty.</summary>
+    internal string BranchNote { get; init; } = "";
+
+    /// <summary>The download to start; null if the network already has the weights.</summary>
+    internal DownloadPlan? Download
+    {
+        get
+        {
+            if (IsPreserved || SharedWeights is not null) return null;
+            var job = new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Model.Bytes }
+                .WithOptions(Options with { Name = $"{Name}", Revision = Revision, Licence = Licence });
+            return new DownloadPlan(job, Access, Model.Files, folder => folder.Prepare(Model));
+        }
+    }
+
     /// <summary>The selected files that are not downloaded.</summary>
     public ImmutableArray<SkippedPath> Skipped { get; init; } = [];
 
@@ -116,7 +137,7 @@ public sealed record HubAddPlan(
             : CommitSubsetRevisionName.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HubAddPlan(
             choice, model with { Files = wanted }, revision, given.Length > 0 ? given : licence.Id, [.. notes])
-        { LicenceProblem = licence.Problem, Skipped = skipped };
+        { Options = request.Options, LicenceProblem = licence.Problem, Skipped = skipped };
     }
 
     private static ImmutableArray<HubFile> SelectFiles(

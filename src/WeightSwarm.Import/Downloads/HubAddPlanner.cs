@@ -12,23 +12,6 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Downloads;
 
-/// <summary>The result of fetching a model's metadata from Hugging Face or a mirror.</summary>
-/// <param name="Plan">The files to add.</param>
-/// <param name="Access">The server, token and proxy that were used; the token is omitted if it was rejected.</param>
-/// <param name="Options">The user's options.</param>
-internal sealed record HubLookupResult(
-    HubAddPlan Plan, HubConnection Access, AddOptions Options)
-{
-    /// <summary>The note from <see cref="WeightBranchFinder"/>; usually empty.</summary>
-    public string BranchNote { get; init; } = "";
-
-    /// <summary>The download to start; null if the network already has the model.</summary>
-    public DownloadPlan? Download => Plan.IsPreserved || Plan.SharedWeights is not null ? null : new(
-        new HubDownloadJob(Access.Hub, Access.StorableProxy) { Bytes = Plan.Model.Bytes }.WithOptions(
-            Options with { Name = Plan.Name.ToString(), Revision = Plan.Revision, Licence = Plan.Licence }),
-        Access, Plan.Model.Files, folder => folder.Prepare(Plan.Model));
-}
-
 /// <summary>Queries Hugging Face or a mirror and plans which model files to add. Downloads no weights.</summary>
 public sealed class HubAddPlanner(
     HubClientFactory clients, GitCommitCatalogueMatcher matcher, CatalogueService catalogue,
@@ -47,24 +30,25 @@ public sealed class HubAddPlanner(
     }
 
     /// <summary>Looks a model up for a background job, and shows each wait in the job's progress.</summary>
-    internal async Task<HubLookupResult> LookUpAsync(
-        DownloadJob job, HubAddRequest request, TimeSpan firstWait, CancellationToken cancellation)
+    internal async Task<HubAddPlan> LookUpAsync(
+        DownloadJob job, HubConnection access, HubAddRequest request, TimeSpan firstWait,
+        CancellationToken cancellation)
     {
         job.Progress.Set(AddPhase.Resolving, 0, 0);
         if (firstWait > TimeSpan.Zero) await WaitAsync(firstWait, cancellation);
         // After a start, it takes a while to receive the network rules from another node.
-        while (job.Access.IsRestored && swarm.Charter is null)
+        while (access.IsRestored && swarm.Charter is null)
         {
-            job.Progress.SetWaiting("this node has not received its network's rules yet");
+            job.Progress.Wait(JobWaitKind.Rules, "this node has not received its network's rules yet");
             await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, cancellation);
         }
         return await LookUpAsync(request, job.IsPreview, WaitAsync, cancellation);
 
         async Task WaitAsync(TimeSpan wait, CancellationToken ended)
         {
-            job.Progress.SetWaiting($"reached the rate limit of {job.Stored.Source}", clock.Time.GetLocalNow() + wait);
+            job.Progress.WaitForHub($"reached the rate limit of {job.Stored.Url}", clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, ended);
-            job.Progress.SetWaiting("");
+            job.Progress.Resume();
         }
     }
 
@@ -74,7 +58,7 @@ public sealed class HubAddPlanner(
     /// <paramref name="waitForRateLimit"/>, see <see cref="HubClient.WaitForRateLimit"/>.
     /// </summary>
     /// <exception cref="CommandException">The model is unavailable or may not be added.</exception>
-    internal async Task<HubLookupResult> LookUpAsync(
+    internal async Task<HubAddPlan> LookUpAsync(
         HubAddRequest request, bool isPreview, Func<TimeSpan, CancellationToken, Task> waitForRateLimit,
         CancellationToken cancellation)
     {
@@ -103,8 +87,8 @@ public sealed class HubAddPlanner(
             plan = plan with { Notes = plan.Notes.Add(HubErrors.FormatRejectedTokenNote(access.Hub)) };
             access = access with { Token = "" };
         }
-        if (plan.SharedWeights is not null && !isPreview)
-            plan = await attacher.AttachAsync(new(plan, access, request.Options), client, cancellation);
+        plan = plan with { Access = access };
+        if (plan.SharedWeights is not null && !isPreview) plan = await attacher.AttachAsync(plan, client, cancellation);
         if (plan.SharedWeights is { } shared)
             plan = plan with { Notes = plan.Notes.AddRange(DescribeAttachment(plan, shared, isPreview)) };
         else if (plan.Known is null)
@@ -116,22 +100,20 @@ public sealed class HubAddPlanner(
         var isModelHead = !choice.IsDataset && GitRef.Shorten(choice.Revision) is "" or GitRef.Main;
         var leftOut = isModelHead
             ? await branches.DescribeAsync(model, access, request.Options.Trigger, cancellation) : "";
-        if (leftOut.Length > 0) plan = plan with { Notes = plan.Notes.Add(leftOut) };
-        var found = new HubLookupResult(plan, access, request.Options) { BranchNote = leftOut };
+        if (leftOut.Length > 0) plan = plan with { Notes = plan.Notes.Add(leftOut), BranchNote = leftOut };
         // A rule's download may take over the space of the one that it replaces.
-        if (found.Download is { Job.IsFollowed: false } download) space.Choose(download);
-        if (isPreview) return found;
-        found = found with { Plan = await matcher.RecordAsync(plan, cancellation) };
-        history.Record(found);
-        return found;
+        if (plan.Download is { Job.IsFollowed: false } download) space.Choose(download);
+        if (isPreview) return plan;
+        plan = await matcher.RecordAsync(plan, cancellation);
+        history.Record(plan);
+        return plan;
     }
 
     /// <summary>Adds notes about missing files to a plan, and finds the other models that it depends on.</summary>
     internal async Task<(HubAddPlan Plan, RelatedModels Related)> PreviewAsync(
-        HubLookupResult found, CancellationToken cancellation)
+        HubAddPlan plan, CancellationToken cancellation)
     {
-        var plan = found.Plan;
-        using var client = clients.Create(plan.Choice, found.Access, waitForRateLimit: null);
+        using var client = clients.Create(plan.Choice, plan.Access, waitForRateLimit: null);
         var inspector = new HubModelInspector(client, plan.Choice, plan.Model);
         var related = await inspector.ReadRelatedAsync(clock, cancellation);
         try

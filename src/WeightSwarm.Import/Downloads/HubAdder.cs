@@ -16,7 +16,7 @@ public sealed class HubAdder(
     public async Task<(HubAddPlan Plan, RelatedModels Related)> PreviewAsync(
         HubAddRequest request, CancellationToken cancellation)
     {
-        HubLookupResult found;
+        HubAddPlan found;
         try
         {
             found = await planner.LookUpAsync(request, isPreview: true, ThrowRateLimit, cancellation);
@@ -27,7 +27,7 @@ public sealed class HubAdder(
             try
             {
                 await job.Done.WaitAsync(cancellation);
-                found = job.Found!;
+                found = GetLookup(job).Found!;
             }
             finally
             {
@@ -46,10 +46,11 @@ public sealed class HubAdder(
     public async Task<(HubAddPlan Plan, DownloadJob? Job)> AddAsync(
         HubAddRequest request, Func<DownloadJob, Task> watch, CancellationToken cancellation)
     {
-        var ((plan, access, _), job) = await StartAsync(request, watch, cancellation);
+        var (plan, job) = await StartAsync(request, watch, cancellation);
         if (job is null)
         {
-            var note = plan.SharedWeights is not null ? "" : await proofs.AddAsync(plan.Known!, access, cancellation);
+            var note = plan.SharedWeights is not null
+                ? "" : await proofs.AddAsync(plan.Known!, plan.Access, cancellation);
             return (note.Length == 0 ? plan : plan with { Notes = plan.Notes.Add(note) }, null);
         }
         await watch(job);
@@ -59,7 +60,7 @@ public sealed class HubAdder(
         return (plan, job);
     }
 
-    private async Task<(HubLookupResult Found, DownloadJob? Job)> StartAsync(
+    private async Task<(HubAddPlan Found, DownloadJob? Job)> StartAsync(
         HubAddRequest request, Func<DownloadJob, Task> watch, CancellationToken cancellation)
     {
         try
@@ -74,9 +75,11 @@ public sealed class HubAdder(
             await RemoveLookupsAsync(request, keep: job);
             await watch(job);
             await job.Done;
-            return (job.Found!, job.Download);
+            return (GetLookup(job).Found!, GetLookup(job).Download);
         }
     }
+
+    private static HubLookupSource GetLookup(DownloadJob job) => (HubLookupSource)job.Source;
 
     private static Task ThrowRateLimit(TimeSpan wait, CancellationToken _) => throw new RateLimitedException(wait);
 

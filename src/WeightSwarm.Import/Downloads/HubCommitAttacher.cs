@@ -27,9 +27,9 @@ public sealed class HubCommitAttacher(
     /// </summary>
     /// <exception cref="CommandException">The hub fails, the node is paused, or its state disk is full.</exception>
     internal async Task<HubAddPlan> AttachAsync(
-        HubLookupResult found, HubClient client, CancellationToken cancellation)
+        HubAddPlan plan, HubClient client, CancellationToken cancellation)
     {
-        var (plan, torrent) = (found.Plan, found.Plan.SharedWeights!);
+        var torrent = plan.SharedWeights!;
         var download = plan with { SharedWeights = null, Known = null };
         if (await FetchFilesAsync(plan, client, CommitAttachment.MaxTotalBytes, (_, _) => true, cancellation)
             is not { } manifest) return download;
@@ -37,11 +37,11 @@ public sealed class HubCommitAttacher(
         if (known is not null && known.ManifestHash != manifest.Hash) return download;
 
         var (proof, note) = known?.ProofHash is { } hash && store.GetSize(hash) is not null ? (hash, "")
-            : await FetchProofAsync(found, manifest, cancellation);
+            : await FetchProofAsync(plan, manifest, cancellation);
         if (attacher.Describe(torrent, plan.Commit, manifest, proof) is not { } attachment) return download;
         return plan with
         {
-            Known = await attacher.PublishAsync(torrent.Entry, attachment, found.Options.Trigger, cancellation),
+            Known = await attacher.PublishAsync(torrent.Entry, attachment, plan.Options.Trigger, cancellation),
             IsPreserved = true,
             IsNewCommit = known is null,
             Notes = note.Length > 0 ? plan.Notes.Add(note) : plan.Notes,
@@ -98,17 +98,17 @@ public sealed class HubCommitAttacher(
     }
 
     private async Task<(Hash256? Hash, string Note)> FetchProofAsync(
-        HubLookupResult found, Manifest manifest, CancellationToken cancellation)
+        HubAddPlan plan, Manifest manifest, CancellationToken cancellation)
     {
-        var (model, folder) = (found.Plan.Model, GitCommitFetcher.CreateTemporaryFolder());
+        var (model, folder) = (plan.Model, GitCommitFetcher.CreateTemporaryFolder());
         using var cleanup = new DisposeAction(() => ScratchFiles.DeleteFolder(folder));
         try
         {
             var paths = manifest.Files.Select(file => file.Path).ToList();
             var fetched = await commits.FetchAsync(
-                found.Access, model.Name, model.Commit, paths, folder, _ => { }, cancellation);
+                plan.Access, model.Name, model.Commit, paths, folder, _ => { }, cancellation);
             var bytes = fetched.ToBytes();
-            return FindMismatch(bytes, found.Plan, manifest) is { } problem ? GitCommitProofBuilder.Mismatch(problem)
+            return FindMismatch(bytes, plan, manifest) is { } problem ? GitCommitProofBuilder.Mismatch(problem)
                 : GitCommitProofBuilder.Saved(store.PutAttached(bytes), model.Commit);
         }
         catch (Exception e) when (e is GitException || Disk.IsError(e))

@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Downloads a job's model from Hugging Face or a mirror.</summary>
 internal sealed class HubDownloader(
     DaemonOptions options, NodeStore store, OriginRegistry origins, BandwidthLimiter bandwidth, TrafficMeter traffic,
-    LocalHubFiles localFiles, Clock clock) : IDownloadSource
+    LocalHubFiles localFiles, Clock clock) : IDownloader
 {
     private readonly CommitFetcher _commits = new(options, origins, clock) { WaitsForRateLimit = true };
 
@@ -27,12 +27,12 @@ internal sealed class HubDownloader(
 
     // Tokens are never stored, so the owner must supply one again after a restart.
     public bool NeedsToken(DownloadJob job, ModelDownloadFolder folder) =>
-        job.Access.IsRestored && folder.ReadModel() is { IsGated: true };
+        GetSource(job).Access.IsRestored && folder.ReadModel() is { IsGated: true };
 
     public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
     {
         var (job, folder) = (attempt.Job, attempt.Folder);
-        var (stored, access) = (job.Stored, job.Access);
+        var (stored, access) = (job.Stored, GetSource(job).Access);
         var model = folder.ReadModel() ?? throw attempt.CreateFolderGoneError();
         var filesUrl = access.Server.GetFilesUrl(model.Name, model.Commit);
         var moved = DiskFiles.FolderExists(folder.Files)
@@ -59,11 +59,14 @@ internal sealed class HubDownloader(
         };
     }
 
+    private static HubDownloadSource GetSource(DownloadJob job) => (HubDownloadSource)job.Source;
+
     /// <summary>Tries once to fetch the commit before the files, since the repository may vanish meanwhile.</summary>
     private async Task SaveProofAsync(
         DownloadAttempt attempt, HubConnection access, HubModel model, CancellationToken cancellation)
     {
-        if (attempt.Job.HasTriedProof || attempt.Folder.ReadProof() is not null) return;
+        var source = GetSource(attempt.Job);
+        if (source.HasTriedProof || attempt.Folder.ReadProof() is not null) return;
         try
         {
             attempt.Folder.WriteProof(await FetchProofAsync(_quickCommits, attempt, access, model, cancellation));
@@ -71,9 +74,9 @@ internal sealed class HubDownloader(
         catch (Exception e) when (e is GitException or (IOException and not VolumeNotRespondingException))
         {
             // Unless retrying cannot help, it is tried again after the download, which reports the reason.
-            if (e is GitException { IsFinal: true } final) attempt.Job.FinalProofError = final;
+            if (e is GitException { IsFinal: true } final) source.FinalProofError = final;
         }
-        attempt.Job.HasTriedProof = true;
+        source.HasTriedProof = true;
     }
 
     // Git works in the download's folder, so it cannot even be stopped while that disk hangs.
@@ -81,7 +84,8 @@ internal sealed class HubDownloader(
         CommitFetcher commits, DownloadAttempt attempt, HubConnection access, HubModel model,
         CancellationToken cancellation)
     {
-        if (attempt.Job.FinalProofError is { } error) throw error;
+        var source = GetSource(attempt.Job);
+        if (source.FinalProofError is { } error) throw error;
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (job, token) = (attempt.Job, abandoned.Token);
         // The order of the files decides the order of the proof's objects, and so its hash.
@@ -89,13 +93,19 @@ internal sealed class HubDownloader(
             [.. model.Files.Select(file => file.Path).Order(Comparer<string>.Create(ModelPath.Compare))];
         var fetch = Task.Run(
             () => commits.FetchAsync(
-                job.IsTokenRejected ? access with { Token = "" } : access, model.Name, model.Commit, paths,
-                attempt.Folder.Git, job.Progress.SetWaiting, token),
+                source.IsTokenRejected ? access with { Token = "" } : access, model.Name, model.Commit, paths,
+                attempt.Folder.Git, ShowWait, token),
             token);
         if (await attempt.Disk.WaitAsync(fetch)) return await fetch;
         attempt.Disk.ReportHang(fetch);
         _ = abandoned.CancelAsync();
         throw new VolumeNotRespondingException(attempt.Disk);
+
+        void ShowWait(string reason)
+        {
+            if (reason.Length == 0) job.Progress.Resume();
+            else job.Progress.Wait(JobWaitKind.Hub, reason);
+        }
     }
 
     /// <summary>Whether the URL may be catalogued as the download origin; a local address usually may not.</summary>
@@ -118,14 +128,14 @@ internal sealed class HubDownloader(
         using var verifier = new DownloadVerifier(store.ImportHashes, key);
         var log = new DownloadedRangeLog(folder.Ranges);
         var throttle = new HubDownloadThrottle(traffic.AddHubBytes, clock.Time);
-        var source = new HubRangeFetcher(
-            attempt, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
+        var fetcher = new HubRangeFetcher(
+            attempt, access, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
             new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
             () => origins.Timings, clock);
         var local = await localFiles.OpenAsync(model.Name, cancellation);
-        var download = new ModelDownload(model, attempt, source, local, log, verifier);
+        var download = new ModelDownload(model, attempt, GetSource(job), fetcher, local, log, verifier);
         await download.PrepareAsync(cancellation);
         using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(cancellation);
-        job.IsTokenRejected = files.IsTokenRejected;
+        GetSource(job).IsTokenRejected = files.IsTokenRejected;
     }
 }

@@ -13,8 +13,8 @@ namespace WeightSwarm.Import.Downloads;
 /// failure may concern only this repository. Thread-safe.
 /// </summary>
 internal sealed class HubRangeFetcher(
-    DownloadAttempt attempt, OriginFileUrls files, OriginThrottle server, HttpRangeDownloader source,
-    Func<TimingProfile> timings, Clock clock)
+    DownloadAttempt attempt, HubConnection access, OriginFileUrls files, OriginThrottle server,
+    HttpRangeDownloader source, Func<TimingProfile> timings, Clock clock)
 {
     // A rejection may be transient; this many in a row are treated as final.
     private const int MaxRejections = 4;
@@ -27,7 +27,7 @@ internal sealed class HubRangeFetcher(
 
     private readonly DownloadJob _job = attempt.Job;
     private readonly HubModelReference _target =
-        new(attempt.Job.Access.Server, attempt.Job.Stored.Model, attempt.Job.Stored.Revision);
+        new(access.Server, attempt.Job.Stored.Model, attempt.Job.Stored.Revision);
 
     private readonly OriginCircuitBreaker _health = new();
     private readonly AsyncLock _retrying = new();
@@ -65,7 +65,7 @@ internal sealed class HubRangeFetcher(
                 rejections = received > 0 ? 1 : rejections + 1;
                 if (rejections == MaxRejections) _hasGivenUp = true;
                 if (_hasGivenUp) throw CreateRejectedError(files[file].Path, error);
-                _job.Progress.SetWaiting(error.Detail);
+                _job.Progress.Wait(JobWaitKind.Hub, error.Detail);
                 await Task.Delay(
                     TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
                     cancellation);
@@ -94,7 +94,7 @@ internal sealed class HubRangeFetcher(
             // The backoff was reset by the bytes that did arrive.
             var wait = TimeSpan.FromMilliseconds(
                 Backoff.Compute(timings().OriginRetryMs, restarts, timings().MaxOriginRetryMs));
-            _job.Progress.SetWaiting(
+            _job.Progress.WaitForHub(
                 $"the connection was lost, and {_target.Hub} can send '{files[file].Path}' only from its start",
                 clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, cancellation);
@@ -160,7 +160,7 @@ internal sealed class HubRangeFetcher(
             var health = isLimited ? server.Health : _health;
             var wait = TimeSpan.FromMilliseconds(health.GetRemainingBackoffMs(nowMs));
             if (wait == TimeSpan.Zero) return;
-            if (health.LastError is { } error) _job.Progress.SetWaiting(error.Detail, clock.Time.GetLocalNow() + wait);
+            if (health.LastError is { } error) _job.Progress.WaitForHub(error.Detail, clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, cancellation);
         }
     }

@@ -12,11 +12,11 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>
 /// Downloads the files of a model's commit from Hugging Face or a mirror. Fetches several byte ranges in parallel, or
 /// whole files if the server ignores ranges. Verifies each file as soon as it is complete. An interrupted download
-/// resumes from its log of completed ranges and <see cref="DownloadJob.PartialRanges"/>.
+/// resumes from its log of completed ranges and <see cref="HubDownloadSource.PartialRanges"/>.
 /// </summary>
 internal sealed class ModelDownload(
-    HubModel model, DownloadAttempt attempt, HubRangeFetcher source, LocalRepositoryFiles local,
-    DownloadedRangeLog log, DownloadVerifier verifier)
+    HubModel model, DownloadAttempt attempt, HubDownloadSource source, HubRangeFetcher fetcher,
+    LocalRepositoryFiles local, DownloadedRangeLog log, DownloadVerifier verifier)
 {
     private const long RangeBytes = 16 << 20;
     private const int MaxHashFailures = 2;
@@ -75,7 +75,7 @@ internal sealed class ModelDownload(
     private ByteRange GetRemainder(int file, int range)
     {
         var all = GetRange(range, model.Files[file].Bytes);
-        return all with { First = all.First + Job.PartialRanges.GetValueOrDefault((file, range)) };
+        return all with { First = all.First + source.PartialRanges.GetValueOrDefault((file, range)) };
     }
 
     /// <summary>Creates the file at its full length and queues its missing ranges.</summary>
@@ -136,14 +136,14 @@ internal sealed class ModelDownload(
             ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) => WriteAsync(file, target, bytes, offset);
             if (range is { } part)
                 return await Task.Run(() => CopyLocalAsync(file, part, target), cancellation)
-                    || await source.FetchAsync(file, GetRemainder(file, part), Write, cancellation);
-            await source.FetchWholeAsync(file, Write, cancellation);
+                    || await fetcher.FetchAsync(file, GetRemainder(file, part), Write, cancellation);
+            await fetcher.FetchWholeAsync(file, Write, cancellation);
             return true;
         }
         catch (Exception e) when (Disk.IsError(e))
         {
             // The bytes that were not flushed may be lost.
-            if (range is { } failed) Job.PartialRanges.Remove((file, failed), out _);
+            if (range is { } failed) source.PartialRanges.Remove((file, failed), out _);
             else ForgetPartialRanges(file);
             throw;
         }
@@ -162,8 +162,8 @@ internal sealed class ModelDownload(
 
     private void ForgetPartialRanges(int file)
     {
-        foreach (var range in Job.PartialRanges.Keys.Where(key => key.File == file))
-            Job.PartialRanges.Remove(range, out _);
+        foreach (var range in source.PartialRanges.Keys.Where(key => key.File == file))
+            source.PartialRanges.Remove(range, out _);
     }
 
     /// <summary>
@@ -183,12 +183,12 @@ internal sealed class ModelDownload(
             _reservations[model.Files[file].Path].AddWritten(count);
             if (count < missing.Length)
             {
-                Job.PartialRanges[(file, range)] = missing.First + count - range * RangeBytes;
+                source.PartialRanges[(file, range)] = missing.First + count - range * RangeBytes;
                 continue;
             }
             await target.FlushAsync();
             log.Add(file, range);
-            Job.PartialRanges.Remove((file, range), out _);
+            source.PartialRanges.Remove((file, range), out _);
             attempt.CheckCanContinue();
         }
     }
@@ -196,8 +196,8 @@ internal sealed class ModelDownload(
     /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>
     private async Task VerifyFilesAsync(CancellationToken cancellation)
     {
-        Job.VerifiedFiles = 0;
-        for (var rejected = 0; Job.VerifiedFiles + rejected < model.Files.Length;)
+        source.VerifiedFiles = 0;
+        for (var rejected = 0; source.VerifiedFiles + rejected < model.Files.Length;)
         {
             var file = await _complete.Reader.ReadAsync(cancellation);
             if (_rejected.ContainsKey(file))
@@ -207,7 +207,7 @@ internal sealed class ModelDownload(
             }
             if (await verifier.VerifyAsync(model.Files[file], GetPath(file), cancellation) is not { } fault)
             {
-                Job.VerifiedFiles++;
+                source.VerifiedFiles++;
                 continue;
             }
             ScratchFiles.Delete(GetPath(file));

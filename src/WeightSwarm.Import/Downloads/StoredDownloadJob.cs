@@ -14,9 +14,12 @@ internal enum JobOutcome
     Failed,
 }
 
-/// <summary>What every kind of download job persists. Never includes an access token or a password.</summary>
-/// <param name="Source">The server's URL, or for a torrent a magnet link containing only one hash.</param>
-public abstract record StoredDownloadJob(string Source)
+/// <summary>
+/// The part of a download job that is persisted. Never includes an access token or a password. Each kind of job is a
+/// subtype that states its facts by overriding the virtual members, so that other classes need not test the kind.
+/// </summary>
+/// <param name="Url">The server's URL, or for a torrent a magnet link containing only one hash.</param>
+public abstract record StoredDownloadJob(string Url)
 {
     /// <summary>The number that users refer to the job by, starting at 1.</summary>
     public int Number { get; init; }
@@ -81,6 +84,41 @@ public abstract record StoredDownloadJob(string Source)
     /// <summary>Distinguishes the download's folder from others of the same model.</summary>
     internal virtual string FolderKey => Revision;
 
+    /// <summary>The commit or model id that a follow rule's listing has for this download.</summary>
+    internal virtual string FollowCommit => Revision;
+
+    /// <summary>Whether the job has a folder in a donation.</summary>
+    internal virtual bool HasFolder => true;
+
+    /// <summary>
+    /// Whether each file is given its own space, in any donated folder. Otherwise all files share one reservation.
+    /// </summary>
+    internal virtual bool PlacesFilesSeparately => false;
+
+    /// <summary>
+    /// Whether the job takes one of the few download slots. A torrent does not: its peers may be offline for days,
+    /// which would block other downloads.
+    /// </summary>
+    internal virtual bool TakesSlot => false;
+
+    /// <summary>Whether the user can make the download smaller with <c>--files</c>.</summary>
+    internal virtual bool CanSelectFiles => false;
+
+    /// <summary>Whether the files stay when the job fails because no seeder sends anything.</summary>
+    internal virtual bool KeepsFilesWithoutSeeder => false;
+
+    /// <summary>Whether a later commit replaces the job, because a rule started it for a repository's head.</summary>
+    internal virtual bool FollowsHead => false;
+
+    /// <summary>Creates the job's state in memory. A hub's <paramref name="access"/> is null after a restart.</summary>
+    internal abstract JobSource CreateSource(HubConnection? access);
+
+    /// <summary>Returns the size of a download whose attempt asks for space for <paramref name="files"/>.</summary>
+    internal virtual long CountBytes(IReadOnlyList<HubFile> files) => Bytes;
+
+    /// <summary>Reads the hub's description that the job has saved in a donated folder; null if it has none.</summary>
+    internal virtual HubModel? ReadHubModel(string donation) => null;
+
     /// <summary>Whether two jobs download the same model revision or torrent, regardless of the server.</summary>
     internal abstract bool IsSame(StoredDownloadJob other);
 
@@ -119,50 +157,95 @@ public abstract record StoredDownloadJob(string Source)
 }
 
 /// <summary>A job that contacts Hugging Face or a mirror, with the caller's proxy variables if it had any.</summary>
-internal abstract record HubJob(string Source, ProxyEnvironmentVariables? Proxy) : StoredDownloadJob(Source);
+internal abstract record HubJob(string Url, ProxyEnvironmentVariables? Proxy) : StoredDownloadJob(Url)
+{
+    /// <summary>Returns the connection without the token and the proxy's password, which are never stored.</summary>
+    protected HubConnection RestoreAccess() =>
+        new(Url, Token: "", Proxy ?? ProxyEnvironmentVariables.None) { IsRestored = true };
+}
 
 /// <summary>Downloads the files of one commit.</summary>
-internal sealed record HubDownloadJob(string Source, ProxyEnvironmentVariables? Proxy) : HubJob(Source, Proxy)
+internal sealed record HubDownloadJob(string Url, ProxyEnvironmentVariables? Proxy) : HubJob(Url, Proxy)
 {
+    internal override bool PlacesFilesSeparately => true;
+
+    internal override bool TakesSlot => true;
+
+    internal override bool CanSelectFiles => !IsFollowed;
+
+    internal override bool FollowsHead => IsFollowed;
+
+    internal override JobSource CreateSource(HubConnection? access) => new HubDownloadSource(access ?? RestoreAccess());
+
+    internal override HubModel? ReadHubModel(string donation) => GetDownloadFolder(donation).ReadModel();
+
     internal override bool IsSame(StoredDownloadJob other) =>
         other is HubDownloadJob && Model == other.Model && Revision == other.Revision;
 }
 
 /// <summary>Waits out a rate limit to look a model up. It has no donated folder or size.</summary>
-internal sealed record HubLookupJob(string Source, ProxyEnvironmentVariables? Proxy, StoredHubLookup Lookup)
-    : HubJob(Source, Proxy)
+internal sealed record HubLookupJob(string Url, ProxyEnvironmentVariables? Proxy, StoredHubLookup Lookup)
+    : HubJob(Url, Proxy)
 {
+    internal override bool HasFolder => false;
+
+    internal override JobSource CreateSource(HubConnection? access) => new HubLookupSource(access ?? RestoreAccess());
+
     internal override bool IsSame(StoredDownloadJob other) => other is HubLookupJob job && Lookup.IsSame(job.Lookup);
 
     internal override AddOptions GetOptions() =>
         base.GetOptions() with { Revision = Lookup.Revision, Exclude = Lookup.Exclude ?? [] };
+
+    /// <summary>Recreates the user's request after a restart, without its token.</summary>
+    internal HubAddRequest ToRequest() => new(Lookup.Model, GetOptions())
+    {
+        Hub = Url,
+        Files = Lookup.Files,
+        Proxy = Proxy ?? ProxyEnvironmentVariables.None,
+    };
 }
 
 /// <summary>A job that downloads by BitTorrent.</summary>
-internal abstract record TorrentJob(string Source) : StoredDownloadJob(Source)
+internal abstract record TorrentJob(string Url) : StoredDownloadJob(Url)
 {
-    internal override string FolderKey => Source[(Source.LastIndexOf(':') + 1)..];
+    internal override string FolderKey => Url[(Url.LastIndexOf(':') + 1)..];
 
     internal override bool IsSame(StoredDownloadJob other) =>
         other is TorrentJob && Model == other.Model && FolderKey == other.FolderKey;
 }
 
 /// <summary>Downloads any torrent, and adds its files as a new model.</summary>
-internal sealed record ThirdPartyTorrentJob(string Source) : TorrentJob(Source);
-
-/// <summary>Downloads a model that this or another network has catalogued, and keeps its id (in hex).</summary>
-internal sealed record CataloguedTorrentJob(string Source, string ModelId) : TorrentJob(Source)
+internal sealed record ThirdPartyTorrentJob(string Url) : TorrentJob(Url)
 {
-    internal override string FollowKey => ModelId;
+    internal override JobSource CreateSource(HubConnection? access) => new TorrentSource();
 }
 
-/// <summary>Collects a commit from the nodes of any network. Its source is only the first copy found.</summary>
-internal sealed record FoundCommitJob(string Source) : TorrentJob(Source)
+/// <summary>Downloads a model that this or another network has catalogued, and keeps its id (in hex).</summary>
+internal sealed record CataloguedTorrentJob(string Url, string ModelId) : TorrentJob(Url)
+{
+    internal override string FollowKey => ModelId;
+
+    internal override string FollowCommit => ModelId;
+
+    internal override JobSource CreateSource(HubConnection? access) => new CataloguedTorrentSource();
+}
+
+/// <summary>Collects a commit from the nodes of any network. Its URL is only the first copy found.</summary>
+internal sealed record FoundCommitJob(string Url) : TorrentJob(Url)
 {
     /// <summary>Null in a job of an older version, which has a <see cref="SavedFoundCommit"/> instead.</summary>
     public StoredCommitSearch? Search { get; init; }
 
-    internal override string FolderKey => Search?.FolderKey ?? CreateFolderKey($"{Source} {Revision}");
+    internal override string FolderKey => Search?.FolderKey ?? CreateFolderKey($"{Url} {Revision}");
+
+    internal override bool CanSelectFiles => true;
+
+    internal override bool KeepsFilesWithoutSeeder => true;
+
+    internal override JobSource CreateSource(HubConnection? access) => new FoundCommitSource();
+
+    // A found commit grows with each copy that has other files.
+    internal override long CountBytes(IReadOnlyList<HubFile> files) => files.Sum(file => file.Bytes);
 
     internal static string CreateFolderKey(string text) => $"{Hash256.Compute(Encoding.UTF8.GetBytes(text))}"[..40];
 }

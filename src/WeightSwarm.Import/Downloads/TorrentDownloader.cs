@@ -22,7 +22,7 @@ internal sealed record CataloguedTorrentRules(
 
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(
-    TemporaryEngineFactory engines, OriginRegistry origins, WebSeedProxyServer proxy, Clock clock) : IDownloadSource
+    TemporaryEngineFactory engines, OriginRegistry origins, WebSeedProxyServer proxy, Clock clock) : IDownloader
 {
     /// <summary>The wait reason of a job that no seeder is connected to.</summary>
     private const string NoPeer = "no peer has responded";
@@ -128,7 +128,7 @@ internal sealed class TorrentDownloader(
             var phase = status.State == TorrentState.Checking ? AddPhase.Checking : AddPhase.Downloading;
             job.Progress.Set(phase, status.TotalWantedDoneBytes, status.TotalWantedBytes);
             if (status is { State: TorrentState.Downloading, Peers: 0 })
-                job.Progress.SetWaiting(NoPeer);
+                job.Progress.Wait(JobWaitKind.Holder, NoPeer);
             if (!IsComplete(status)) return false;
             await Engine.FlushAsync(key, cancellation);
             return true;

@@ -15,7 +15,7 @@ public sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
         var hub = rules.All
             .FirstOrDefault(one => !one.Rule.IsMirror && one.State.Repositories.ContainsKey(model))?.Rule.Hub;
         hub ??= jobs.List().Select(job => job.Stored).OfType<HubDownloadJob>()
-            .LastOrDefault(job => job.Model == model && job.Outcome == JobOutcome.Succeeded)?.Source;
+            .LastOrDefault(job => job.Model == model && job.Outcome == JobOutcome.Succeeded)?.Url;
         return hub is not null && HubServerUrl.FormatOption(hub).Length > 0 ? hub : "";
     }
 
@@ -33,7 +33,8 @@ public sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
     private IEnumerable<(string Model, HubConnection Access)> ListDownloaded()
     {
         foreach (var job in jobs.List())
-            if (job is { FinalProofError: null, Stored: HubDownloadJob { Outcome: JobOutcome.Succeeded } })
-                yield return (job.Stored.Model, job.Access);
+            if (job.Stored.Outcome == JobOutcome.Succeeded
+                && job.Source is HubDownloadSource { FinalProofError: null } hub)
+                yield return (job.Stored.Model, hub.Access);
     }
 }

@@ -16,7 +16,7 @@ public sealed record FollowJob(StoredDownloadJob Stored, string WaitReason)
     internal bool IsStalled => Stored.Code == ErrorCode.SeederLeft;
 
     /// <summary>The commit or model id being downloaded, as in <see cref="ListedRepository.Commit"/>.</summary>
-    internal string Commit => Stored is CataloguedTorrentJob ? Stored.FollowKey : Stored.Revision;
+    internal string Commit => Stored.FollowCommit;
 }
 
 /// <summary>The state of the catalogue and of this node at one moment, from which every rule is planned.</summary>

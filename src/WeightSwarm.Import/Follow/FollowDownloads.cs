@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
@@ -16,6 +17,9 @@ public sealed class FollowDownloads(
     // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
     private const int MaxBackfills = 4, MaxNewPublications = 8, MaxListedSuccesses = 20;
 
+    // For a superseded job, the monotonic time before which it is not checked again whether its files may go.
+    private readonly ConditionalWeakTable<DownloadJob, StrongBox<long>> _discardAtMs = [];
+
     /// <summary>Set when a rule, a worker or a job has changed.</summary>
     internal WakeSignal Changed { get; } = new();
 
@@ -32,12 +36,12 @@ public sealed class FollowDownloads(
     internal bool HasCapacity(FollowRule rule, AddTrigger trigger)
     {
         var running = jobs.List().Where(job => !job.IsFinished && job.Stored.Trigger == trigger
-            && (rule.IsMirror ? job.Stored is TorrentJob : job.Stored.Source == rule.Hub)).ToList();
+            && (rule.IsMirror ? job.Stored is TorrentJob : job.Stored.Url == rule.Hub)).ToList();
         // Each download from a site has its own torrent engine.
         var max = rule.IsMirror ? FileDescriptorBudget.DownloadEngines
             : trigger == AddTrigger.Backfill ? MaxBackfills : MaxNewPublications;
         // A smaller model may still fit beside those that wait for the owner, but each of those is a reported problem.
-        return running.Count(job => job is { NeedsToken: false, Stall: null }) < max && running.Count < 2 * max;
+        return running.Count(job => !job.Progress.NeedsOwner) < max && running.Count < 2 * max;
     }
 
     /// <summary>Keeps space free for downloads for as long as a rule is in force.</summary>
@@ -99,15 +103,19 @@ public sealed class FollowDownloads(
 
     /// <summary>Lists the downloads that a catalogued model or the download of a later commit has replaced.</summary>
     internal List<DownloadJob> ListSuperseded(FollowContext context) =>
-    [
-        .. jobs.List().Where(job => job.DiscardAtMs <= clock.Now.MonotonicMs && job.Stored switch
-        {
-            HubDownloadJob pinned when store.All.Any(follower => follower.Plan?.Requires(pinned) == true) => false,
-            HubDownloadJob { IsFollowed: true } hub when hub.Outcome is JobOutcome.Running or JobOutcome.Failed =>
-                store.All.Any(follower => follower.Plan?.Supersedes(hub) == true) || IsOutdatedFailure(hub, context),
-            var stored => stored.Code == ErrorCode.SeederLeft && context.IsPreserved(stored),
-        }),
-    ];
+        [.. jobs.List().Where(job => IsDiscardDue(job) && IsSuperseded(job.Stored, context))];
+
+    private bool IsDiscardDue(DownloadJob job) =>
+        !_discardAtMs.TryGetValue(job, out var dueMs) || dueMs.Value <= clock.Now.MonotonicMs;
+
+    private bool IsSuperseded(StoredDownloadJob job, FollowContext context)
+    {
+        if (job is not HubDownloadJob commit) return job.Code == ErrorCode.SeederLeft && context.IsPreserved(job);
+        if (!commit.FollowsHead || commit.Outcome == JobOutcome.Succeeded) return false;
+        if (store.All.Any(follower => follower.Plan?.Requires(commit) == true)) return false;
+        return store.All.Any(follower => follower.Plan?.Supersedes(commit) == true)
+            || IsOutdatedFailure(commit, context);
+    }
 
     private static bool IsOutdatedFailure(HubDownloadJob job, FollowContext context) =>
         job.Outcome == JobOutcome.Failed && context.Models[job.Model].Any(
@@ -119,12 +127,12 @@ public sealed class FollowDownloads(
     /// </summary>
     internal async Task DiscardSupersededAsync(DownloadJob job, long retryMs, CancellationToken cancellation)
     {
-        job.DiscardAtMs = clock.Now.MonotonicMs + retryMs;
+        _discardAtMs.AddOrUpdate(job, new(clock.Now.MonotonicMs + retryMs));
         await job.StopAsync(new CommandException(
             ErrorCode.Unwanted,
             "a later commit has replaced it; the weights that arrived are kept, because they may exist nowhere else"));
         // A torrent is superseded only by the catalogue entry for the same files.
-        var isEmptied = job.Stored is not HubDownloadJob || await cleaner.TryDropWeightsAsync(job.Stored, cancellation);
+        var isEmptied = !job.Stored.FollowsHead || await cleaner.TryDropWeightsAsync(job.Stored, cancellation);
         // The owner may have cancelled or restarted it meanwhile.
         if (isEmptied && jobs.List().Contains(job)) await StopAsync(job, deleteFiles: true);
     }

@@ -120,7 +120,7 @@ public sealed class FollowHubReader(
         if (found.Download is not null && repository.Head is { SameAs: not null })
             follower.Update(repository, now => now with { Head = new(now.Bytes, now.Licence) });
         follower.Update(repository, now => now with { BranchNote = found.BranchNote });
-        clients.GetQuota(found.Access).CountFiles(found.Plan.Model.Files.Length);
+        clients.GetQuota(found.Access).CountFiles(found.Model.Files.Length);
         return found.Download;
     }
 

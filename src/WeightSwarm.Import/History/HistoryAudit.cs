@@ -34,7 +34,7 @@ public sealed class HistoryAudit(
 
     // Read before the loops start, because the first start after a long stop deletes old jobs.
     private readonly List<string> _downloadHubs = store.Values.UnreviewedCommits.Get() is not null ? []
-        : [.. jobs.List().OfType<HubDownloadJob>().Select(job => job.Source)];
+        : [.. jobs.List().OfType<HubDownloadJob>().Select(job => job.Url)];
 
     /// <summary>Lists the unreviewed commits that are still in the catalogue, each with the reason.</summary>
     /// <exception cref="CommandException">The node has no network.</exception>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

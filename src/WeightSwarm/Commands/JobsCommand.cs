@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Downloads;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

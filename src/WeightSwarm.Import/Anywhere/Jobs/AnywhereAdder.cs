@@ -72,7 +72,7 @@ public sealed class AnywhereAdder(
         {
             var job = await StartAsync(download, plan.ProvedBytes, cancellation);
             await watch(job);
-            return (job, null, job.Shortfall);
+            return (job, null, (job.Source as FoundCommitSource)?.Shortfall);
         }
         finally
         {
@@ -86,7 +86,7 @@ public sealed class AnywhereAdder(
     {
         var search = StoredCommitSearch.Create(query);
         var source = plan.Copies is [var first, ..] ? $"magnet:?xt=urn:btmh:1220{first.Commit.ModelId}" : "";
-        var job = new FoundCommitJob(open?.Source ?? source)
+        var job = new FoundCommitJob(open?.Url ?? source)
         {
             Search = search with { FolderKey = open?.FolderKey ?? search.FolderKey },
         };

@@ -22,7 +22,7 @@ internal sealed record EarlierFoundDownload(
         SavedSource.GetKey(Torrent, Files), [.. Files.Select(file => file.Path)], ModelName.IsCommit(Job.Revision),
         Saved.Licence, SourceTrust.HasSent);
 
-    private string Torrent => Job.Source[^(2 * Hash256.Size)..];
+    private string Torrent => Job.Url[^(2 * Hash256.Size)..];
 
     /// <summary>Returns null if the folder has no such download.</summary>
     public static EarlierFoundDownload? Read(FoundCommitJob job, ModelDownloadFolder folder) =>

@@ -19,7 +19,7 @@ namespace WeightSwarm.Import.Anywhere.Jobs;
 /// </summary>
 internal sealed class FoundCommitDownloader(
     CommitSearches searches, PreservedCommits preserved, LocalHubFiles localFiles, TemporaryEngineFactory engines,
-    AttachedFileThrottle throttle, DonationLedger ledger, Clock clock) : IDownloadSource
+    AttachedFileThrottle throttle, DonationLedger ledger, Clock clock) : IDownloader
 {
     private static readonly TimeSpan _forcedTimeout = TimeSpan.FromSeconds(30);
 
@@ -28,11 +28,12 @@ internal sealed class FoundCommitDownloader(
     public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
     {
         var (job, stored) = (attempt.Job, (FoundCommitJob)attempt.Job.Stored);
+        var source = (FoundCommitSource)job.Source;
         var earlier = EarlierFoundDownload.Read(stored, attempt.Folder);
         var wanted = stored.Search ?? earlier?.Search;
         if (wanted is null || !DiskFiles.FolderExists(attempt.Folder.Files)) throw attempt.CreateFolderGoneError();
         var query = wanted.ToQuery(stored.Revision);
-        var target = new JobCommitTarget(attempt);
+        var target = new JobCommitTarget(attempt, source);
         var journal = new SourceJournal(attempt.Folder.SourceJournal);
         job.Progress.Set(AddPhase.Checking, 0, stored.Bytes);
         DiskFiles.CreateFolder(target.Folder);
@@ -49,9 +50,9 @@ internal sealed class FoundCommitDownloader(
                 target.ReportWaiting(paths.First());
             },
         };
-        var collected = job.SkipsAbsentHolders
+        var collected = source.SkipsAbsentHolders
             ? await DownloadOnceAsync(copies, cancellation) : await loop.RunAsync(copies, cancellation);
-        job.IsWaitingForHolder = false;
+        source.HasWaitedForHolder = false;
         if (LacksAllWeights(query, collected.Coverage))
         {
             journal.Clear();
@@ -61,7 +62,7 @@ internal sealed class FoundCommitDownloader(
                 $"{MissingFiles.DescribeLack(query, collected.Coverage)}. Run the same command later to resume");
         }
         target.DeleteOthers(collected.Files);
-        job.Shortfall = AnywhereAddPlan.FindShortfall(query, collected.Coverage);
+        source.Shortfall = AnywhereAddPlan.FindShortfall(query, collected.Coverage);
         return Describe(attempt.CreateAddRequest(target.Folder), query, collected, journal);
 
         async Task<CollectedCommit> DownloadOnceAsync(List<FoundCopy> known, CancellationToken ended)
@@ -74,7 +75,7 @@ internal sealed class FoundCommitDownloader(
                 var downloader = new CommitDownloader(search, recorded, target, clock.Time)
                 {
                     KnownProofs = await ReuseFilesAsync(attempt, query, target, earlier, ended),
-                    Timeout = job.SkipsAbsentHolders ? _forcedTimeout : null,
+                    Timeout = source.SkipsAbsentHolders ? _forcedTimeout : null,
                 };
                 return await downloader.RunAsync(known, ended);
             }

@@ -9,7 +9,7 @@ using WeightSwarm.Platform.Disks;
 namespace WeightSwarm.Import.Anywhere.Jobs;
 
 /// <summary>Collects a commit in a download job's folder, within its reserved space.</summary>
-internal sealed class JobCommitTarget(DownloadAttempt attempt) : ICommitTarget
+internal sealed class JobCommitTarget(DownloadAttempt attempt, FoundCommitSource source) : ICommitTarget
 {
     // The size of the folder once the reserved files have arrived.
     private long _expectedBytes;
@@ -64,7 +64,7 @@ internal sealed class JobCommitTarget(DownloadAttempt attempt) : ICommitTarget
         var phase = progress.Phase == CommitPhase.Verifying ? AddPhase.Checking : AddPhase.Downloading;
         attempt.Job.Progress.Set(phase, progress.Bytes, progress.TotalBytes);
         if (progress.Phase == CommitPhase.Waiting) ReportWaiting(progress.File);
-        else if (progress.BytesPerSecond > 0) attempt.Job.IsWaitingForHolder = false;
+        else if (progress.BytesPerSecond > 0) source.HasWaitedForHolder = false;
         if (progress.Phase == CommitPhase.Fetching && attempt.Reservations is [var reservation])
             reservation.ReportWritten(reservation.Bytes - (_expectedBytes - progress.Bytes));
     }
@@ -73,10 +73,10 @@ internal sealed class JobCommitTarget(DownloadAttempt attempt) : ICommitTarget
     public void ReportWaiting(string file)
     {
         var subject = file.Length > 0 ? $"'{PlainText.Sanitise(file)}'" : "the rest";
-        var advice = attempt.Job.SkipsAbsentHolders
+        var advice = source.SkipsAbsentHolders
             ? "" : "; to add only what is available, repeat the command with --force";
-        attempt.Job.IsWaitingForHolder = true;
-        attempt.Job.Progress.SetWaiting($"searching for a holder that sends {subject}{advice}");
+        source.HasWaitedForHolder = true;
+        attempt.Job.Progress.Wait(JobWaitKind.Holder, $"searching for a holder that sends {subject}{advice}");
     }
 
     /// <summary>Deletes all but the proved files, because the whole folder is published.</summary>

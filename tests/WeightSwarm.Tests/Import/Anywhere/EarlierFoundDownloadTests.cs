@@ -35,7 +35,7 @@ public sealed class EarlierFoundDownloadTests : IDisposable
         var earlier = EarlierFoundDownload.Read(job, folder)!;
         earlier.MoveFiles(target, staging, CancellationToken.None);
 
-        Assert.Equal($"{Hash256.Compute(Encoding.UTF8.GetBytes($"{job.Source} {job.Revision}"))}"[..40], job.FolderKey);
+        Assert.Equal($"{Hash256.Compute(Encoding.UTF8.GetBytes($"{job.Url} {job.Revision}"))}"[..40], job.FolderKey);
         Assert.Equal($"{_commit.Query}", $"{earlier.Search.ToQuery(job.Revision)}");
         Assert.Empty(earlier.Search.Files);
         Assert.Equal(SavedSource.From(copy).Key, earlier.Source.Key);

@@ -32,8 +32,32 @@ public class DownloadJobProgressTests
     [Fact]
     public void WaitingJob_HasNoRate()
     {
-        _progress.SetWaiting("paused");
+        _progress.Wait(JobWaitKind.Pause, "paused");
         Assert.Equal(0, _progress.BytesPerSecond);
+    }
+
+    [Fact]
+    public void Wait_IsReplacedByTheNext_AndEndsWhenDataArrives()
+    {
+        _progress.Wait(JobWaitKind.Disk, "offline");
+        _progress.Wait(JobWaitKind.Hub, "rate limit");
+        _progress.Resume(only: JobWaitKind.Disk);
+        _progress.Add(1, isFetched: false);
+        Assert.Equal(new JobWait(JobWaitKind.Hub, "rate limit"), _progress.Current.Wait);
+
+        _progress.Add(1, isFetched: true);
+        Assert.Null(_progress.Current.Wait);
+    }
+
+    [Fact]
+    public void WaitForTheOwner_OutlastsAPause()
+    {
+        _progress.Wait(JobWaitKind.Token, "set HF_TOKEN");
+        _progress.Wait(JobWaitKind.Pause, "paused");
+        Assert.Equal((true, "paused"), (_progress.NeedsOwner, _progress.Current.WaitReason));
+
+        _progress.Resume(only: JobWaitKind.Token);
+        Assert.False(_progress.NeedsOwner);
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class StoredDownloadJobTests
         Assert.Equal(
             ("org/m", "v1", "MIT", 5, true),
             (options.Name, options.Revision, options.Licence, options.Copies, options.Force));
-        Assert.Equal(source, job.Stored.Source);
+        Assert.Equal(source, job.Stored.Url);
         Assert.Equal(folder, Path.GetFileName(job.Stored.GetDownloadFolder("/donation").Path));
         Assert.Equal(
             fields + ""","Proxy":null,"Lookup":null}""",
@@ -52,6 +52,22 @@ public sealed class StoredDownloadJobTests
 
         Assert.Empty(options.Revision);
         Assert.Empty(options.Exclude);
+    }
+
+    [Fact]
+    public void EndedJob_CannotRunOrSucceedAgain()
+    {
+        var running = Parse(Released + "}");
+        var succeeded = running with { EndedMs = 18 };
+        using var job = DownloadJob.Restore(running, TimeProvider.System);
+
+        job.Update(succeeded);
+        Assert.Equal(JobState.Done, job.ReadState().State);
+        Assert.Throws<InvalidOperationException>(() => job.Update(running));
+
+        job.Update(succeeded.WithError(new CommandException(ErrorCode.Disk, "the result cannot be saved")));
+        Assert.Equal(JobState.Failed, job.ReadState().State);
+        Assert.Throws<InvalidOperationException>(() => job.Update(succeeded));
     }
 
     private static StoredDownloadJob Parse(string json) =>

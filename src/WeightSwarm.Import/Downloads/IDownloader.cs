@@ -8,12 +8,12 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>
-/// Downloads a job's files from one kind of source. Each source also has a planner, which turns its own kind of request
+/// Downloads the files of one kind of job. Each kind also has a planner, which turns the user's request
 /// into a <see cref="DownloadPlan"/>.
 /// </summary>
-public interface IDownloadSource
+public interface IDownloader
 {
-    /// <summary>Whether this source handles the job's kind.</summary>
+    /// <summary>Whether this downloader handles the job's kind.</summary>
     bool CanDownload(StoredDownloadJob job);
 
     /// <summary>Whether the job cannot continue until the owner supplies an access token.</summary>
