@@ -33,6 +33,8 @@ public static class ImportServices
             .AddSingleton<AddModelPlanner>()
             .AddSingleton<ModelSeeder>()
             .AddSingleton<PublishingTurns>()
+            .AddSingleton<ModelCopyAdder>()
+            .AddSingleton<NewModelPublisher>()
             .AddSingleton<ModelAdder>()
             .AddSingleton<LinkFolderSharer>()
             .AddSingleton<ModelVisibilityChecker>()

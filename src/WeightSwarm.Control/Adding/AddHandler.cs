@@ -201,10 +201,9 @@ public sealed class AddHandler(
 
     private async Task<TorrentAddPlan> PlanTorrentAsync(AddRequest request, CancellationToken cancellation)
     {
-        var torrent = new TorrentAddRequest(
-            request.FromTorrent.Magnet, request.FromTorrent.Metainfo.ToByteArray(), ToOptions(request));
-        return await torrents.PlanRepairAsync(torrent, sites.FindAsync, cancellation)
-            ?? await torrents.PlanAsync(torrent, cancellation);
+        var (torrent, options) = (request.FromTorrent, ToOptions(request));
+        return await torrents.PlanRepairAsync(torrent, options, sites.FindAsync, cancellation)
+            ?? await torrents.PlanAsync(torrent, options, cancellation);
     }
 
     // The problem that a rule reports tells the curator to accept a new owner with a plain `add`.

@@ -77,11 +77,12 @@ public sealed record AddModelPlan(
         var sources = ModelLocation.FindAll(request.Path, request.Options.Revision);
         if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
-        var publisher = request.Publisher ?? PublisherFiles.Read(source.Path);
+        var provenance = request.Provenance;
+        var publisher = provenance.Publisher ?? PublisherFiles.Read(source.Path);
         var filter = publisher.ApplyTo(CreateFilter(request.Include, request.Options.Exclude)) with
         {
-            IsPublished = request.HubModel is not null || request.IsFoundByName,
-            FollowsAllLinks = request.FollowsAllLinks,
+            IsPublished = provenance.IsPublished,
+            FollowsAllLinks = provenance.FollowsAllLinks,
         };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
         ModelSizeLimits.Check(scan);
@@ -90,16 +91,14 @@ public sealed record AddModelPlan(
         List<string> notes =
             [.. FileFilterPatternCheck.Run(request, scan), .. WarnOfMalformedConfigs(scan)];
         notes.AddRange(ExcludedFileMessages.WarnOfKeptSecrets(scan));
-        if (request.HubModel is null) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
-        // The daemon's own downloads are in a donated folder, and were verified when they finished.
-        if (request.Donation is null) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Options.Force));
+        if (!provenance.WasReviewed) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
+        if (provenance.IsWrittenByOthers) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Options.Force));
         var found = LicenceDetector.Detect(scan, cancellation);
-        // The plan of a download has already compared them.
-        if (request.HubModel is null) notes.AddRange(LicenceDetector.WarnOfConflict(found, given));
+        if (!provenance.WasReviewed) notes.AddRange(LicenceDetector.WarnOfConflict(found, given));
         var licence = given.Length > 0 ? given : found.Id;
-        if (licence.Length == 0 && request.FallbackLicence.Length > 0)
+        if (licence.Length == 0 && provenance.FallbackLicence.Length > 0)
         {
-            licence = request.FallbackLicence;
+            licence = provenance.FallbackLicence;
             notes.Add($"the files name no licence; {licence} is what the node that sent them says");
         }
         var (revision, extent) = ChooseRevision(request, source, scan, publisher);
@@ -110,7 +109,7 @@ public sealed record AddModelPlan(
         return new AddModelPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
-            Aliases = request.HubModel?.Aliases ?? (extent == ModelFileSetCompleteness.Unknown
+            Aliases = provenance.Aliases ?? (extent == ModelFileSetCompleteness.Unknown
                 ? ModelAliases.None : HubCache.ReadRefs(source.Path, source.Commit)),
             Path = source.Path,
             Filter = filter,
@@ -161,7 +160,7 @@ public sealed record AddModelPlan(
     internal FolderScanResult Rescan(CancellationToken cancellation) =>
         ModelFolderScanner.Run(Path, Filter, cancellation);
 
-    internal CommandException CreateNoNameError() => new CommandException(
+    internal CommandException CreateNoNameError() => new(
         ErrorCode.NoName,
         IsNameGuessed ? GuessedNameMessages.Reject(PartialName, Revision, Path)
         : PartialName.Length == 0
@@ -189,7 +188,7 @@ public sealed record AddModelPlan(
     {
         var detected = DetectRevision(source, scan, publisher, request.Options.Force);
         if (request.Options.Revision.Length > 0 && !source.IsChosen)
-            return detected.Revision == request.Options.Revision && request.Donation is null
+            return detected.Revision == request.Options.Revision && request.Provenance.IsWrittenByOthers
                 ? detected : (request.Options.Revision, ModelFileSetCompleteness.Unknown);
         return request.Options.Name.Length == 0 ? detected
             : (request.Options.Revision.Length > 0 ? source.Commit : "", ModelFileSetCompleteness.Unknown);
@@ -224,9 +223,8 @@ public sealed record AddModelPlan(
     }
 
     private static CommandException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelLocation> sources) =>
-        new CommandException(
-        ErrorCode.SeveralModels,
-        $"'{path}' contains {sources.Count} models: " +
-        $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or omit " +
-        $"--name to add them all");
+        new(ErrorCode.SeveralModels,
+            $"'{path}' contains {sources.Count} models: " +
+            $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; specify one model's folder, or " +
+            "omit --name to add them all");
 }

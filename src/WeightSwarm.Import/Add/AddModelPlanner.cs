@@ -94,12 +94,16 @@ public sealed class AddModelPlanner(
     /// <summary>Names a dataset after its origin, because folders are otherwise taken for models.</summary>
     internal static AddModelRequest NameDataset(AddModelRequest request)
     {
-        if (request.Donation is not null || PublicOrigin.Parse(request.Origin) is not { } origin
+        if (request.Provenance.Donation is not null || PublicOrigin.Parse(request.Origin) is not { } origin
             || DatasetName.ToSource(origin.Repository) is not { } source) return request;
         var (options, name) = (request.Options, DatasetName.ToCatalogueName(origin.Repository));
         if (options.Name.Length > 0 && DatasetName.ToCatalogueName(options.Name) != name) return request;
         var revision = options.Revision.Length > 0 ? options.Revision : origin.Commit;
-        return request with { Source = source, Options = options with { Name = name, Revision = revision } };
+        return request with
+        {
+            Options = options with { Name = name, Revision = revision },
+            Provenance = request.Provenance with { RegistryName = source },
+        };
     }
 
     private Charter Validate(AddModelRequest request)
@@ -122,7 +126,7 @@ public sealed class AddModelPlanner(
         if (request.Options.Licence.Length == 0) plan = await InheritLicenceAsync(plan, cancellation);
         if (await swarm.IsSubstituteAsync(plan.Revision, cancellation))
             plan = await DropSubstituteAsync(plan, cancellation);
-        if (request.HubModel is null)
+        if (!request.Provenance.WasReviewed)
             plan = await CompareWithOlderEntryAsync(plan, cancellation) with
             {
                 // The date of a file in a cache may be in the future.

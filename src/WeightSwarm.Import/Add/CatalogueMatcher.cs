@@ -41,7 +41,7 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         PendingModelAdd add, CancellationToken cancellation)
     {
         // A download was verified against its server.
-        if (add.Request.Extent != ModelFileSetCompleteness.Unknown || add.Plan.Substitute is not null) return [];
+        if (add.Provenance.Extent != ModelFileSetCompleteness.Unknown || add.Plan.Substitute is not null) return [];
         var (named, scan) = (add.Plan.Candidates.Named, add.Scan);
         if (add.Plan.Extent == ModelFileSetCompleteness.Unknown) return named;
         foreach (var entry in named.Where(e => e.Completeness != ModelFileSetCompleteness.Commit).Take(MaxCompared))
@@ -127,7 +127,7 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         var entries = await swarm.ListEntriesAsync(cancellation);
         return entries.FirstOrDefault(entry => entry.ModelId == model.Metainfo.InfoHashV2)
             ?? entries.FirstOrDefault(entry => entry.ManifestHash == model.Manifest.Hash
-                && (add.Request.HubModel is not { } hub || DatasetName.IsDataset(hub.Name) == entry.IsDataset));
+                && (add.Provenance.IsDataset is not { } isDataset || isDataset == entry.IsDataset));
     }
 
     /// <summary>
@@ -180,7 +180,7 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         var models = (await swarm.GetViewAsync(cancellation))?.Models ?? [];
         List<(CatalogueEntry, IReadOnlyList<ManifestFile>)> earlier = [];
         foreach (var model in models.Where(model => names.Contains(model.Entry.Model)
-                || model.Entry.RepositoryId == add.Request.HubModel?.Id)
+                || model.Entry.RepositoryId == add.Provenance.RepositoryId)
             .OrderByDescending(model => model.AddedMs).Take(MaxCompared))
             if (await GetManifestAsync(model.Entry, cancellation) is { } other) earlier.Add((model.Entry, other.Files));
         return SharedFiles.Find(manifest.Files, earlier);

@@ -19,7 +19,7 @@ public sealed class FolderCommitAttacher(
 {
     /// <summary>Whether the names and sizes of the files allow <see cref="TryAddAsync"/> to succeed.</summary>
     internal async Task<bool> MayAddAsync(PendingModelAdd add, CancellationToken cancellation) =>
-        (add.Request.Donation is null || add.Request.IsFoundByName)
+        add.Provenance.MayBeAttached
         && (add.Plan.Source is not null || (await ListSameSizeAsync(add, cancellation)).Any()
             || await FindEntryAsync(
                 add, [.. add.Scan.Files.Select(file => new CommitFile(file.Path, file.Bytes, ""))], cancellation)
@@ -27,7 +27,7 @@ public sealed class FolderCommitAttacher(
 
     /// <summary>Recognises or attaches the commit; null if it needs an entry. The folder is not shared.</summary>
     internal async Task<AddModelResult?> TryAddAsync(
-        PendingModelAdd add, HashedModel model, CommitProofSource source, CancellationToken cancellation)
+        PendingModelAdd add, HashedModel model, CancellationToken cancellation)
     {
         var known = (await ListSameSizeAsync(add, cancellation))
             .FirstOrDefault(one => one.ManifestHash == model.Manifest.Hash);
@@ -51,17 +51,18 @@ public sealed class FolderCommitAttacher(
         }
         store.PutAttached(model.Manifest.ToBytes().Span);
         List<string> notes = [CommitAttacher.FormatNote(content.Entry)];
-        if (add.Request.Donation is null) notes.Add(FormatPinNote($"{content.Entry.ModelId}"[..12]));
+        if (add.Provenance.Donation is null) notes.Add(FormatPinNote($"{content.Entry.ModelId}"[..12]));
         if (known is not null) return new(known, Existing: true, notes, add.Plan.Paths);
 
         var (seen, note) = await attacher.ProtectMainAsync($"{add.Name}", files, add.Plan.Aliases, cancellation);
         var proof = await proofs.BuildAsync(
-            add.Plan.Revision, model.Manifest, source, file => paths[file.Path], isHashed: true, cancellation);
+            add.Plan.Revision, model.Manifest, add.ProofSource, file => paths[file.Path], isHashed: true,
+            cancellation);
         var repository = DatasetName.ToRepository($"{add.Name}", content.Entry.Source);
         var commit = new NewCommit($"{add.Name}", add.Plan.Revision, add.Plan.Licence, files)
         {
             Aliases = seen,
-            WasPublic = add.Request.IsFoundByName
+            WasPublic = add.Provenance.WasPublic
                 || PublicOrigin.Parse(add.Request.Origin)?.Matches(repository, add.Plan.Revision) == true,
         };
         if (attacher.Describe(content, commit, model.Manifest, proof.Hash) is not { } attachment) return null;

@@ -44,9 +44,9 @@ public sealed class ModelSeeder(
     private Task HoldAsync(PendingModelAdd add, ModelContent content, HashedModel model, CancellationToken cancellation)
     {
         // A rule that finds files which are already stored here must not make them eligible for a handover.
-        var (id, isFollowed) = (content.Entry.ModelId, add.Options.Trigger != AddTrigger.Command);
+        var (id, isFollowed) = (content.Entry.ModelId, add.IsUnattended);
         if (!isFollowed || store.Models.ListFolders(id).Count == 0) ledger.Intake.SetFollowed(id, isFollowed);
-        return add.Request.Donation is { } donation
+        return add.Provenance.Donation is { } donation
             ? operations.ImportAsync(content, donation, add.Scan.Root, cancellation)
             : replicas.AdoptAsync(content, add.Scan.Root, [.. model.Files.Select(file => file.Fingerprint)]);
     }

@@ -65,8 +65,7 @@ public sealed class DiscoveredModelSharer(
             revision += $"-{ComputeRevisionSuffix(model)}";
         var request = CreateRequest(new() { Name = model.Name, Licence = licence, Revision = revision }) with
         {
-            Source = model.OllamaName,
-            OllamaLayers = model.OllamaLayers,
+            Provenance = new() { RegistryName = model.OllamaName, OllamaLayers = model.OllamaLayers },
         };
         return await AddViaLinksAsync(
             model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal),
@@ -98,13 +97,11 @@ public sealed class DiscoveredModelSharer(
     {
         // These files have already been chosen, and their checksums are recorded beside the originals.
         var original = await Task.Run(() => PublisherFiles.Read(request.Path), cancellation);
-        request = request with
-        {
-            FollowsAllLinks = true,
-            Publisher = new(
-                files.Keys.Select(path => new PublisherFile(path, Checksum: original.Find(path)?.Checksum))),
-        };
+        var publisher = new PublisherFiles(
+            files.Keys.Select(path => new PublisherFile(path, Checksum: original.Find(path)?.Checksum)));
+        var provenance = request.Provenance with { FollowsAllLinks = true, Publisher = publisher };
         return await links.RunAsync(
-            files, folder => adder.AddAsync(request with { Path = folder }, progress, cancellation));
+            files,
+            folder => adder.AddAsync(request with { Path = folder, Provenance = provenance }, progress, cancellation));
     }
 }

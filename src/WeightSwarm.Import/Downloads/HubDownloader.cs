@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -44,19 +45,39 @@ internal sealed class HubDownloader(
             await SaveProofAsync(attempt, access, model, cancellation);
             await FetchFilesAsync(attempt, access, model, filesUrl, cancellation);
         }
-        return attempt.CreateAddRequest(moved ?? folder.Files) with
+        return new AddModelRequest(moved ?? folder.Files, stored.GetOptions())
         {
             Origin = model.IsGated || !IsAllowedOrigin(filesUrl) ? "" : filesUrl,
-            HubModel = model,
-            // The only links are this node's own, to files in its other donated folders.
-            FollowsAllLinks = moved is null,
-            Publisher = new(model.Files.Select(file => new PublisherFile(file.Path, model.Commit, FileChecksum.FromEtag(
-                file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list")))),
-            Extent = stored.Revision == model.Commit
-                ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
-            FetchProof = async (_, _, ended) =>
-                folder.ReadProof() ?? await FetchProofAsync(_commits, attempt, access, model, ended),
+            Provenance = DescribeFiles(attempt, access, model, isMoved: moved is not null),
         };
+    }
+
+    private FileProvenance DescribeFiles(DownloadAttempt attempt, HubConnection access, HubModel model, bool isMoved)
+    {
+        var isWholeCommit = attempt.Job.Stored.Revision == model.Commit;
+        return attempt.CreateProvenance() with
+        {
+            // The only links are this node's own, to files in its other donated folders.
+            FollowsAllLinks = !isMoved,
+            Publisher = new(model.Files.Select(file => new PublisherFile(file.Path, model.Commit, GetChecksum(file)))),
+            IsPublished = true,
+            MatchesPublisher = model.Files.All(file => file.Sha256.Length > 0 || file.GitId.Length > 0),
+            WasReviewed = true,
+            IsGateKnown = true,
+            Extent = isWholeCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection,
+            FetchProof = async (_, _, ended) =>
+                attempt.Folder.ReadProof() ?? await FetchProofAsync(_commits, attempt, access, model, ended),
+            HubCommit = model.Commit,
+            Aliases = model.Aliases,
+            IsDataset = DatasetName.IsDataset(model.Name),
+            RepositoryId = model.Id,
+            LicenceTag = ModelLicence.ParseTag(model.Licences, model.LicenceName),
+            RegistryName = DatasetName.ToSource(model.Name) ?? "",
+            IsOldCommit = model.IsOldCommit,
+        };
+
+        static FileChecksum? GetChecksum(HubFile file) =>
+            FileChecksum.FromEtag(file.Sha256.Length > 0 ? file.Sha256 : file.GitId, "the server's file list");
     }
 
     private static HubDownloadSource GetSource(DownloadJob job) => (HubDownloadSource)job.Source;

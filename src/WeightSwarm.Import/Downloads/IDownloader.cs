@@ -100,12 +100,9 @@ public sealed class DownloadAttempt(
         ErrorCode.DownloadGone,
         $"the partial download of {Job.Stored.Model} has disappeared from '{Folder.Path}': add it again");
 
-    /// <summary>Creates the request that adds the files at <paramref name="path"/> with the job's options.</summary>
-    internal AddModelRequest CreateAddRequest(string path) => new(path, job.Stored.GetOptions())
-    {
-        Donation = donation.Id,
-        Disks = [.. Reservations.Select(each => space.FindDisk(each.Donation)).OfType<Disk>().Union([Disk])],
-    };
+    /// <summary>Returns the facts that hold for any download in this attempt's folders.</summary>
+    internal FileProvenance CreateProvenance() => FileProvenance.ForDownload(
+        donation.Id, [.. Reservations.Select(each => space.FindDisk(each.Donation)).OfType<Disk>().Union([Disk])]);
 
     /// <summary>Frees the reserved space that was not written.</summary>
     internal void Release()

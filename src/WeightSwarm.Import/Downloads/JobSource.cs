@@ -125,14 +125,14 @@ internal sealed class HubDownloadSource(HubConnection access) : JobSource
 }
 
 /// <summary>The state of a <see cref="ThirdPartyTorrentJob"/>, whose revision is derived from its files.</summary>
-internal class TorrentSource : JobSource
+internal class TorrentJobSource : JobSource
 {
     public override StoredDownloadJob Complete(StoredDownloadJob job, AddModelResult added) =>
         job with { Revision = added.Commit.Revision };
 }
 
 /// <summary>The state of a <see cref="CataloguedTorrentJob"/>.</summary>
-internal sealed class CataloguedTorrentSource : TorrentSource
+internal sealed class CataloguedTorrentSource : TorrentJobSource
 {
     /// <summary>A user's command may name other seeders, so the attempt restarts with them.</summary>
     public override RepeatEffect Repeat(StoredDownloadJob job, DownloadPlan plan, Action<StoredDownloadJob> save) =>

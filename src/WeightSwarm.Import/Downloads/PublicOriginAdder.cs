@@ -27,7 +27,9 @@ public sealed class PublicOriginAdder(
         if (PublicOrigin.Parse(request.Origin) is not { } origin)
             return await adder.AddAsync(request, progress, cancellation);
         var isConfirmed = await hubs.TryConfirmAsync(origin, cancellation);
-        var result = await adder.AddAsync(request with { IsOriginConfirmed = isConfirmed }, progress, cancellation);
+        // The hub has just served the commit without a login, whatever its card says.
+        if (isConfirmed) request = request with { Provenance = request.Provenance with { IsGateKnown = true } };
+        var result = await adder.AddAsync(request, progress, cancellation);
         try
         {
             foreach (var commit in result.Commit.Entry.ListCommits().Where(origin.Matches))

@@ -217,7 +217,7 @@ internal abstract record TorrentJob(string Url) : StoredDownloadJob(Url)
 /// <summary>Downloads any torrent, and adds its files as a new model.</summary>
 internal sealed record ThirdPartyTorrentJob(string Url) : TorrentJob(Url)
 {
-    internal override JobSource CreateSource(HubConnection? access) => new TorrentSource();
+    internal override JobSource CreateSource(HubConnection? access) => new TorrentJobSource();
 }
 
 /// <summary>Downloads a model that this or another network has catalogued, and keeps its id (in hex).</summary>

@@ -8,9 +8,6 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Import.Downloads;
 
-/// <summary>A request to add a third-party torrent from a magnet link or, if that is empty, a .torrent.</summary>
-public sealed record TorrentAddRequest(string Magnet, byte[] Metainfo, AddOptions Options);
-
 /// <summary>
 /// A torrent's .torrent file, tracker URLs and known peers (ADDRESS:PORT), saved so that its download can resume.
 /// Trackers and the DHT supply more peers.
@@ -58,16 +55,16 @@ public sealed record TorrentAddPlan(
         return new DownloadPlan(job, Access: null, Files: [], folder => folder.PrepareTorrent(Source));
     }
 
-    /// <summary>Validates the request before any peer is contacted.</summary>
-    internal static void Validate(TorrentAddRequest request, string torrentName)
+    /// <summary>Validates the options before any peer is contacted.</summary>
+    internal static void Validate(AddOptions options, string torrentName)
     {
-        if (request.Options.Name.Length == 0)
+        if (options.Name.Length == 0)
             throw new CommandException(
                 ErrorCode.NoName,
                 "a torrent does not give the model's full " +
                 $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
                 "add it with --name ORG/MODEL");
-        request.Options.Validate();
+        options.Validate();
     }
 
     /// <summary>
@@ -76,24 +73,24 @@ public sealed record TorrentAddPlan(
     /// </summary>
     /// <exception cref="CommandException">The torrent is invalid or may not be downloaded.</exception>
     internal static TorrentAddPlan Create(
-        TorrentAddRequest request, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
-        DaemonOptions options)
+        AddOptions options, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
+        DaemonOptions daemon)
     {
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
             ?? throw new CommandException(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {reason}");
-        Validate(request, torrent.Name);
+        Validate(options, torrent.Name);
         ModelSizeLimits.Check(
             "this torrent", [.. torrent.Files.Select(file => (file.Path, file.Bytes))],
             "download it, and add its folders separately");
-        var licence = request.Options.ParseLicence();
+        var licence = options.ParseLicence();
         if (licence.Length == 0 && !torrent.Files.Any(file => ModelCardReader.IsCard(file.Path)))
-            throw CatalogueService.CreateNoLicenceError(request.Options.Name, "");
+            throw CatalogueService.CreateNoLicenceError(options.Name, "");
         var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
-            .Where(url => !options.IsLoopbackOnly || IsLoopback(url));
+            .Where(url => !daemon.IsLoopbackOnly || IsLoopback(url));
         var list = new SavedTorrentDownload(
-            metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
+            metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, daemon).Select(peer => peer.ToString())]);
         return new TorrentAddPlan(
-            request.Options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files)
+            options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files)
         {
             Commit = ModelName.IsCommit(torrent.Name) ? torrent.Name : "",
         };

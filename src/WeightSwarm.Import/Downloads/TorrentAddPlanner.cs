@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
@@ -11,16 +12,17 @@ namespace WeightSwarm.Import.Downloads;
 
 /// <summary>Determines what adding a magnet link or .torrent would download. Fetches only metadata.</summary>
 public sealed class TorrentAddPlanner(
-    DaemonOptions options, DownloadJobManager jobs, CatalogueService catalogue, DownloadSpace space, SwarmHandle swarm,
+    DaemonOptions daemon, DownloadJobManager jobs, CatalogueService catalogue, DownloadSpace space, SwarmHandle swarm,
     ModelContentProvider contents, TemporaryEngineFactory engines)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
     /// <exception cref="CommandException">The torrent is invalid or unavailable, or may not be added.</exception>
-    public async Task<TorrentAddPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
+    public async Task<TorrentAddPlan> PlanAsync(
+        V1.TorrentSource source, AddOptions options, CancellationToken cancellation)
     {
-        var plan = await ReadAsync(request, cancellation);
-        var download = plan.ToDownload(request.Options);
+        var plan = await ReadAsync(source, options, cancellation);
+        var download = plan.ToDownload(options);
         if (await FindPreservedAsync(download.Job, cancellation) is { } entry) return plan with { Preserved = entry };
         // Otherwise the licence comes from the model card, once it has been downloaded.
         if (plan.Licence.Length > 0)
@@ -31,16 +33,16 @@ public sealed class TorrentAddPlanner(
     }
 
     /// <summary>
-    /// Plans the download of the catalogued model that a magnet link identifies; null if there is none, or the request
-    /// has a name. <paramref name="askSites"/> returns more seeders, and the metadata if a followed site has it.
+    /// Plans the download of the catalogued model that a magnet link identifies; null if there is none, or the options
+    /// have a name. <paramref name="askSites"/> returns more seeders, and the metadata if a followed site has it.
     /// </summary>
     /// <exception cref="CommandException">The model's metadata is unavailable, or there is no space.</exception>
     public async Task<TorrentAddPlan?> PlanRepairAsync(
-        TorrentAddRequest request,
+        V1.TorrentSource source, AddOptions options,
         Func<CatalogueEntry, CancellationToken, Task<(IPEndPoint[], SiteModelMetadata?)>> askSites,
         CancellationToken cancellation)
     {
-        if (request.Options.Name.Length > 0 || MagnetLink.Parse(request.Magnet) is not { } link) return null;
+        if (options.Name.Length > 0 || MagnetLink.Parse(source.Magnet) is not { } link) return null;
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         if (snapshot?.View?.Models.FirstOrDefault(model => link.InfoHashes.Contains($"{model.Entry.ModelId}"))
             is not { Entry: var entry }) return null;
@@ -58,7 +60,7 @@ public sealed class TorrentAddPlanner(
                 ErrorCode.BadTorrent, $"the torrent of {entry.Model} does not match the catalogue");
         if (ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId).IsEmpty)
             return plan with { Preserved = entry };
-        space.Choose(plan.ToDownload(request.Options));
+        space.Choose(plan.ToDownload(options));
         return plan;
     }
 
@@ -73,22 +75,24 @@ public sealed class TorrentAddPlanner(
             ? known : null;
     }
 
-    private async Task<TorrentAddPlan> ReadAsync(TorrentAddRequest request, CancellationToken cancellation)
+    private async Task<TorrentAddPlan> ReadAsync(
+        V1.TorrentSource source, AddOptions options, CancellationToken cancellation)
     {
-        if (request.Magnet.Length == 0) return TorrentAddPlan.Create(request, request.Metainfo, [], [], options);
-        var link = MagnetLink.Parse(request.Magnet) ?? throw new CommandException(
+        if (source.Magnet.Length == 0)
+            return TorrentAddPlan.Create(options, source.Metainfo.ToByteArray(), [], [], daemon);
+        var link = MagnetLink.Parse(source.Magnet) ?? throw new CommandException(
             ErrorCode.BadMagnet,
-            $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
-        TorrentAddPlan.Validate(request, torrentName: "");
+            $"'{source.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
+        TorrentAddPlan.Validate(options, torrentName: "");
         link = FilterAllowed(link);
         var found = await FetchMetainfoAsync(link, isPrivate: false, cancellation);
-        return TorrentAddPlan.Create(request, found, link.Trackers, link.Peers, options);
+        return TorrentAddPlan.Create(options, found, link.Trackers, link.Peers, daemon);
     }
 
     private MagnetLink FilterAllowed(MagnetLink link) => link with
     {
-        Trackers = [.. link.Trackers.Where(url => !options.IsLoopbackOnly || TorrentAddPlan.IsLoopback(url))],
-        Peers = [.. TorrentAddPlan.FilterAllowed(link.Peers, options)],
+        Trackers = [.. link.Trackers.Where(url => !daemon.IsLoopbackOnly || TorrentAddPlan.IsLoopback(url))],
+        Peers = [.. TorrentAddPlan.FilterAllowed(link.Peers, daemon)],
     };
 
     private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation) =>

@@ -70,14 +70,21 @@ internal sealed class TorrentDownloader(
             await attempt.Disk.RunAsync(() => DiskFiles.FlushFile(file), Disk.NoLimit);
         // A torrent is one file, or one folder.
         var root = DiskFiles.ListFolders(folder.Files).FirstOrDefault() ?? folder.Files;
-        var request = attempt.CreateAddRequest(root);
-        if (ThirdPartyTorrent.Parse(torrent.Metainfo, out _) is not { } parsed) return request;
-        request = request with { SourceTorrents = parsed.InfoHashes };
-        var job = attempt.Job.Stored;
-        if (rules is not null || parsed.Name != job.ParseName().GetTorrentName(job.Revision)) return request;
+        return new AddModelRequest(root, attempt.Job.Stored.GetOptions())
+        {
+            Provenance = DescribeFiles(attempt, torrent, isCatalogued: rules is not null),
+        };
+    }
+
+    private static FileProvenance DescribeFiles(DownloadAttempt attempt, SavedTorrentDownload saved, bool isCatalogued)
+    {
+        var (job, provenance) = (attempt.Job.Stored, attempt.CreateProvenance());
+        if (ThirdPartyTorrent.Parse(saved.Metainfo, out _) is not { } torrent) return provenance;
+        provenance = provenance with { Torrents = torrent.InfoHashes };
+        if (isCatalogued || torrent.Name != job.ParseName().GetTorrentName(job.Revision)) return provenance;
         // Another node has already chosen these files, and leaving one out as junk would change the model's id.
-        var files = parsed.Files.Select(file => new PublisherFile(file.Path) { MayBePrivate = true });
-        return request with { Publisher = new PublisherFiles(files) };
+        var files = torrent.Files.Select(file => new PublisherFile(file.Path) { MayBePrivate = true });
+        return provenance with { Publisher = new PublisherFiles(files) };
     }
 
     private sealed class JobDownload(

@@ -63,7 +63,7 @@ internal sealed class FoundCommitDownloader(
         }
         target.DeleteOthers(collected.Files);
         source.Shortfall = AnywhereAddPlan.FindShortfall(query, collected.Coverage);
-        return Describe(attempt.CreateAddRequest(target.Folder), query, collected, journal);
+        return CreateRequest(attempt, target.Folder, query, collected, journal);
 
         async Task<CollectedCommit> DownloadOnceAsync(List<FoundCopy> known, CancellationToken ended)
         {
@@ -119,20 +119,26 @@ internal sealed class FoundCommitDownloader(
         !DatasetName.IsDataset(query.Repository) && coverage.MissingWanted.Any(ModelFileNames.IsWeightsName)
         && !coverage.Files.Any(file => ModelFileNames.MayBeWeights(file.Path));
 
-    private static AddModelRequest Describe(
-        AddModelRequest request, NameQuery query, CollectedCommit collected, SourceJournal journal)
+    private static AddModelRequest CreateRequest(
+        DownloadAttempt attempt, string folder, NameQuery query, CollectedCommit collected, SourceJournal journal)
     {
         var (revision, extent) = journal.ChooseRevision(query.Commit, collected.Coverage);
-        return request with
+        var provenance = attempt.CreateProvenance() with
         {
-            Options = request.Options with { Revision = revision },
-            IsFoundByName = true,
-            Extent = extent,
-            Source = DatasetName.ToSource(query.Repository) ?? "",
-            FallbackLicence = journal.Licence,
             Publisher = new(collected.Files.Select(file =>
                 new PublisherFile(file.Path, query.Commit, FileChecksum.FromEtag($"{file.Sha256}", "its commit")))),
+            // Strangers hand out only public commits, and every file has matched the commit's proof.
+            IsPublished = true,
+            MatchesPublisher = true,
+            IsGateKnown = true,
+            WasPublic = true,
+            MayBeAttached = true,
+            MayBeCompletedFromHub = false,
+            Extent = extent,
             FetchProof = (_, _, _) => Task.FromResult(GitCommitProof.Parse(collected.Proof)!),
+            FallbackLicence = journal.Licence,
+            RegistryName = DatasetName.ToSource(query.Repository) ?? "",
         };
+        return new(folder, attempt.Job.Stored.GetOptions() with { Revision = revision }) { Provenance = provenance };
     }
 }

@@ -83,8 +83,10 @@ public sealed class ConfigFileEdit : IDisposable
     private void Draft(string sharedFile, Func<IReadOnlyList<string>, IEnumerable<string>> change)
     {
         if (FileAccessCheck.IsWriteDenied(_path) || FileAccessCheck.IsWriteDenied(Path.GetDirectoryName(_path)!))
-            throw new CommandException(ErrorCode.NotWritable, $"this user may not change {_path}: " + (ContainerEnvironment.IsCurrent
-                ? "edit it on the host" : "run the same command with sudo"));
+        {
+            var remedy = ContainerEnvironment.IsCurrent ? "edit it on the host" : "run the same command with sudo";
+            throw new CommandException(ErrorCode.NotWritable, $"this user may not change {_path}: {remedy}");
+        }
         var file = ConfigFile.Read(_path, isRequired: false);
         Reject(file.Errors.Select(error => $"{error}"));
         var bytes = file.Exists ? BoundedFileReader.TryRead(_path, int.MaxValue) : [];

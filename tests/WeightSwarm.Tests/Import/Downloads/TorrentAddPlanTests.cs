@@ -21,7 +21,7 @@ public sealed class TorrentAddPlanTests
     {
         var metainfo = TestTorrent.Create(seed: 1, "model", 16_384, (document, 100), ("weights.bin", 40_000)).Metainfo;
         return TorrentAddPlan.Create(
-            new TorrentAddRequest("", metainfo, new() { Name = "org/m" }), metainfo, [], [],
+            new() { Name = "org/m" }, metainfo, [], [],
             new DaemonOptions { StateFolder = "/nowhere" });
     }
 }
