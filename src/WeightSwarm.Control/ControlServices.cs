@@ -24,6 +24,7 @@ public static class ControlServices
     /// <summary>Registers the control socket and its handlers, which fill in <c>status</c> in this order.</summary>
     public static IServiceCollection AddControl(this IServiceCollection services) => services
         .Add<AddHandler>()
+        .Add<AddPreviewHandler>()
         .Add<AddReplyWriter>()
         .Add<AdoptLocalModelsHandler>()
         .Add<BandwidthLimitHandler>()

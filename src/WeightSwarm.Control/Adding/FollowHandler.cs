@@ -42,7 +42,7 @@ public sealed class FollowHandler(
     public async Task<FollowReply> FollowAsync(
         FollowRequest request, Func<string, Task> report, CancellationToken cancellation)
     {
-        var source = AddHandler.ToHubRequest(new AddRequest { FromHub = request.Source ?? new() });
+        var source = AddRequestMapper.ToHubRequest(new AddRequest { FromHub = request.Source ?? new() });
         if (request is not { Once: true, Gated: true }) source = source with { Token = "" };
         var draft = await service.DraftAsync(source, request.Options ?? new(), request.Once, cancellation);
         if (request.DryRun)

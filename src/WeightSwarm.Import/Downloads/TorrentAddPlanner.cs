@@ -17,8 +17,19 @@ public sealed class TorrentAddPlanner(
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>
+    /// Plans the repair of a catalogued model, or else a new one. For a catalogued model, <paramref name="askSites"/>
+    /// returns more seeders, and the metadata if a followed site has it.
+    /// </summary>
     /// <exception cref="CommandException">The torrent is invalid or unavailable, or may not be added.</exception>
     public async Task<TorrentAddPlan> PlanAsync(
+        V1.TorrentSource source, AddOptions options,
+        Func<CatalogueEntry, CancellationToken, Task<(IPEndPoint[], SiteModelMetadata?)>> askSites,
+        CancellationToken cancellation) =>
+        await PlanRepairAsync(source, options, askSites, cancellation)
+        ?? await PlanNewAsync(source, options, cancellation);
+
+    private async Task<TorrentAddPlan> PlanNewAsync(
         V1.TorrentSource source, AddOptions options, CancellationToken cancellation)
     {
         var plan = await ReadAsync(source, options, cancellation);
@@ -34,10 +45,10 @@ public sealed class TorrentAddPlanner(
 
     /// <summary>
     /// Plans the download of the catalogued model that a magnet link identifies; null if there is none, or the options
-    /// have a name. <paramref name="askSites"/> returns more seeders, and the metadata if a followed site has it.
+    /// have a name.
     /// </summary>
     /// <exception cref="CommandException">The model's metadata is unavailable, or there is no space.</exception>
-    public async Task<TorrentAddPlan?> PlanRepairAsync(
+    private async Task<TorrentAddPlan?> PlanRepairAsync(
         V1.TorrentSource source, AddOptions options,
         Func<CatalogueEntry, CancellationToken, Task<(IPEndPoint[], SiteModelMetadata?)>> askSites,
         CancellationToken cancellation)

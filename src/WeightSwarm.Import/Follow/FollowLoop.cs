@@ -10,6 +10,22 @@ namespace WeightSwarm.Import.Follow;
 /// Carries out the follow rules. Each server has independent workers for checks, new publications and the backfill, so
 /// that no slow server, failing repository or backfill that waits for the rate limit delays a new publication.
 /// </summary>
+/// <remarks>
+/// <c>follow LAB</c> only saves a rule, through <see cref="FollowService"/>. Each round of this loop then takes every
+/// repository of the lab as far as it can go:
+/// <list type="number">
+/// <item>Plan. <see cref="FollowPlanner"/> compares what each rule knows with the catalogue and the jobs. The result is
+/// a <see cref="FollowPlan"/>, which says for each repository whether it is preserved, skipped or next.</item>
+/// <item>Tidy. <see cref="FollowDownloads"/> saves the progress, and stops the jobs that no rule wants.</item>
+/// <item>Check. When that is due, <see cref="FollowReader"/> lists the lab's repositories and their heads.</item>
+/// <item>Inspect. For a new head, it has <see cref="CommitInspector"/> find the size, licence and missing files.</item>
+/// <item>Download. For a head that the plan accepts, <see cref="FollowDownloads"/> charges the budget and starts the
+/// same job as <c>add</c> would.</item>
+/// <item>Survey. <see cref="FollowReader"/> reads the dependencies and branches of known repositories again.</item>
+/// </list>
+/// Steps 3 to 6 run in workers. Each records its result in the rule's <see cref="FollowState"/> and wakes the loop,
+/// whose next plan leads to the next step.
+/// </remarks>
 internal sealed class FollowLoop(
     FollowStore store, FollowPlanner planner, FollowReader reader, FollowDownloads downloads, SwarmHandle swarm,
     NodeStore node, Clock clock) : PeriodicLoop(clock)
@@ -34,16 +50,50 @@ internal sealed class FollowLoop(
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
         // Before planning, so that the plans include the results of every worker that may be started again.
+        await RemoveFinishedWorkersAsync();
+        var followers = store.All;
+        downloads.UpdateHeadroom();
+        var isCatchingUp = await IsCatchingUpAsync(stopping);
+        if (followers.Count == 0 && !await downloads.HasJobsAsync(stopping)) return;
+
+        // 1. Plan.
+        var context = await planner.RefreshAsync(followers, stopping);
+
+        // 2. Tidy.
+        await TidyAsync(context, stopping);
+        if (downloads.IsPaused || isCatchingUp) return;
+
+        foreach (var rules in followers.Where(one => !one.Plan!.IsSuspended).GroupBy(one => one.Rule.Hub))
+        {
+            // 3. Check.
+            StartDueChecks(rules, stopping);
+
+            // 4 and 5. Inspect and download.
+            StartNext(rules, AddTrigger.NewPublication, context, stopping);
+            StartNext(rules, AddTrigger.Backfill, context, stopping);
+
+            // 6. Survey.
+            StartSurvey(rules, stopping);
+        }
+    }
+
+    protected override async Task FinishAsync()
+    {
+        await Task.WhenAll(_workers.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await SaveAsync(() => Task.Run(() => store.Flush(includeCheckTimes: true)));
+    }
+
+    private async Task RemoveFinishedWorkersAsync()
+    {
         foreach (var (key, worker) in _workers.Where(one => one.Value.IsCompleted).ToList())
         {
             _workers.Remove(key);
             await worker;
         }
-        var followers = store.All;
-        downloads.UpdateHeadroom();
-        var isCatchingUp = await IsCatchingUpAsync(stopping);
-        if (followers.Count == 0 && !await downloads.HasJobsAsync(stopping)) return;
-        var context = await planner.RefreshAsync(followers, stopping);
+    }
+
+    private async Task TidyAsync(FollowContext context, CancellationToken stopping)
+    {
         if (Clock.Now.MonotonicMs >= _flushDueMs && node.Writability.Check() is null)
         {
             _flushDueMs = Clock.Now.MonotonicMs + IntervalMs / 2;
@@ -56,24 +106,19 @@ internal sealed class FollowLoop(
         }
         foreach (var job in downloads.ListUnwanted(context).Where(job => !job.IsFinished))
             StartWorker(("", "stop", $"{job.Number}"), () => downloads.StopAsync(job, deleteFiles: false));
-        if (downloads.IsPaused || isCatchingUp) return;
-
-        foreach (var rules in followers.Where(one => !one.Plan!.IsSuspended).GroupBy(one => one.Rule.Hub))
-        {
-            var due = rules.Where(one => !one.Rule.IsOnce && one.NextCheckMs <= Clock.Now.MonotonicMs).ToList();
-            if (due.Count > 0) StartWorker((rules.Key, "check", ""), () => CheckAsync(due, stopping));
-            StartNext(rules, AddTrigger.NewPublication, context, stopping);
-            StartNext(rules, AddTrigger.Backfill, context, stopping);
-            foreach (var follower in rules.Where(one => one.Failures == 0))
-                if (follower.Plan!.ListSurveys().FirstOrDefault() is { } repository)
-                    StartWorker((rules.Key, "survey", ""), () => reader.SurveyAsync(follower, repository, stopping));
-        }
     }
 
-    protected override async Task FinishAsync()
+    private void StartDueChecks(IGrouping<string, Follower> rules, CancellationToken stopping)
     {
-        await Task.WhenAll(_workers.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await SaveAsync(() => Task.Run(() => store.Flush(includeCheckTimes: true)));
+        var due = rules.Where(one => !one.Rule.IsOnce && one.NextCheckMs <= Clock.Now.MonotonicMs).ToList();
+        if (due.Count > 0) StartWorker((rules.Key, "check", ""), () => CheckAsync(due, stopping));
+    }
+
+    private void StartSurvey(IGrouping<string, Follower> rules, CancellationToken stopping)
+    {
+        foreach (var follower in rules.Where(one => one.Failures == 0))
+            if (follower.Plan!.ListSurveys().FirstOrDefault() is { } repository)
+                StartWorker((rules.Key, "survey", ""), () => reader.SurveyAsync(follower, repository, stopping));
     }
 
     /// <summary>

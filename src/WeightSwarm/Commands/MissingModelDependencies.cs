@@ -35,7 +35,7 @@ internal static class MissingModelDependencies
     /// <summary>Creates the requests that add them.</summary>
     public static IEnumerable<AddRequest> CreateRequests(
         IEnumerable<PreviewInfo> needed, AddCommand.Options options, CliSession session) =>
-        needed.Select(model => AddHandler.CreateNeededRequest(
+        needed.Select(model => AddRequestMapper.CreateNeededRequest(
             model.Reference, HubAddRunner.CreateSource("", options.Hub, session), options.Request.Copies));
 
     /// <summary>Previews the dependencies like any other model, and asks whether to add them; false if none.</summary>

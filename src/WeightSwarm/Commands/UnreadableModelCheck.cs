@@ -19,7 +19,7 @@ internal sealed class UnreadableModelCheck(CliSession session, bool asksUser)
     public async Task RunAsync(AddRequest request)
     {
         List<(string Path, CommandException Error)> rejected = [];
-        foreach (var model in ClientModelScan.Split(AddHandler.ToPathRequest(request)))
+        foreach (var model in ClientModelScan.Split(AddRequestMapper.ToPathRequest(request)))
         {
             if (await FindErrorAsync(model, new AddRequest(request) { Path = model.Path }) is not { } error) return;
             rejected.Add((model.Path, error));

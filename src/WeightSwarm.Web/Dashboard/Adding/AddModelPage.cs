@@ -81,7 +81,7 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
         var first = await StartAsync(request, cancellation);
         foreach (var model in needed)
             await StartAsync(
-                AddHandler.CreateNeededRequest(model.Reference, request.FromHub, request.Copies), cancellation);
+                AddRequestMapper.CreateNeededRequest(model.Reference, request.FromHub, request.Copies), cancellation);
         return DashboardActionResult.Redirect(
             first.Result is { } existing && needed.Count == 0 ? new CatalogueQuery(existing.Model.Name).ToUrl() : Path);
     }

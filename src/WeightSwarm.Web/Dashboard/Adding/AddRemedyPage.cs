@@ -17,8 +17,8 @@ namespace WeightSwarm.Web.Dashboard.Adding;
 /// A form can name no other server, tracker or peer.
 /// </summary>
 internal sealed class AddRemedyPage(
-    AddModelPage page, AddHandler adder, RepositoryLookup lookup, CurrentRemedies offered, SwarmHandle swarm,
-    TimeProvider time) : IHttpRouteProvider
+    AddModelPage page, AddPreviewHandler previews, RepositoryLookup lookup, CurrentRemedies remedies,
+    SwarmHandle swarm, TimeProvider time) : IHttpRouteProvider
 {
     private const string Subject = RemedyMarkup.SubjectField;
 
@@ -40,7 +40,7 @@ internal sealed class AddRemedyPage(
     private async Task<DashboardActionResult> ReviewRepositoryAsync(FormValues form, CancellationToken cancellation)
     {
         // A model's page also offers commits that no problem names.
-        var action = await offered.FindAsync(RemedyActionKind.Add, form, cancellation);
+        var action = await remedies.FindAsync(RemedyActionKind.Add, form, cancellation);
         var hub = form[RemedyMarkup.ValueField].TrimEnd('/');
         if (hub.Length > 0 && hub != lookup.Hub.AbsoluteUri.TrimEnd('/'))
             throw new CommandException(
@@ -58,7 +58,7 @@ internal sealed class AddRemedyPage(
 
     private async Task<DashboardActionResult> ReviewTorrentAsync(FormValues form, CancellationToken cancellation)
     {
-        var (name, preview) = await SendTorrentAsync<PreviewReply>(form, adder.PreviewDownloadAsync, cancellation);
+        var (name, preview) = await SendTorrentAsync<PreviewReply>(form, previews.PreviewDownloadAsync, cancellation);
         var model = preview.Models[0];
         if (model.Alike.Length > 0)
             return DashboardActionResult.FromNotes(form, "Nothing to download", [$"The network has all of {name}"]);

@@ -22,7 +22,7 @@ internal sealed record RepositorySelection(HubModel Repository, HashSet<string> 
 /// <summary>Lists the repository that the "Add a model" form names, and previews adding the selected files.</summary>
 internal sealed class RepositoryLookup(
     HubClientFactory clients, HubAdder adder, AddReplyWriter replies, LiveSettings settings,
-    AddHandler handler, TimeProvider time)
+    AddPreviewHandler handler, TimeProvider time)
 {
     // Hugging Face's rate limit lasts minutes, but reverse proxies time out after one minute.
     private static readonly TimeSpan _lookupTimeout = TimeSpan.FromSeconds(50);
@@ -56,7 +56,7 @@ internal sealed class RepositoryLookup(
     private async Task<RepositorySelection> SelectAsync(FormValues form, CancellationToken cancellation)
     {
         var request = AddModelForm.ToRequest(form, Hub);
-        var (choice, access) = clients.Parse(AddHandler.ToHubRequest(request));
+        var (choice, access) = clients.Parse(AddRequestMapper.ToHubRequest(request));
         using var client = clients.Create(choice, access, (wait, stop) => Task.Delay(wait, time, stop));
         var model = await new HubModelReader(client, choice, false).ReadAsync(cancellation);
         model = model with { Files = [.. model.Files.OrderBy(file => file.Path, StringComparer.Ordinal)] };
@@ -65,7 +65,7 @@ internal sealed class RepositoryLookup(
         {
             // The checkboxes hold positions, which have a meaning only within their commit.
             if (form["commit"] == model.Commit) ApplyCheckboxes(selection, choice, [.. form.GetAll("file")]);
-            var (plan, related) = await adder.PreviewAsync(AddHandler.ToHubRequest(request), cancellation);
+            var (plan, related) = await adder.PreviewAsync(AddRequestMapper.ToHubRequest(request), cancellation);
             var preview = await replies.MapAsync([(AddModelPreviewMapper.Map(plan), related)], cancellation);
             preview.Needed = await handler.PreviewNeededAsync(preview, request.FromHub, cancellation);
             return selection with { Ticked = [.. plan.Model.Files.Select(file => file.Path)], Preview = preview };

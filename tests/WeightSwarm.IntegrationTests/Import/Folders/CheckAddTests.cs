@@ -37,7 +37,7 @@ public sealed class CheckAddTests
         var isNew = false;
         try
         {
-            await ClientModelScan.CheckAsync(AddHandler.ToPathRequest(add), AskAsync, default);
+            await ClientModelScan.CheckAsync(AddRequestMapper.ToPathRequest(add), AskAsync, default);
             return isNew ? "new" : "known";
         }
         catch (RpcException e)

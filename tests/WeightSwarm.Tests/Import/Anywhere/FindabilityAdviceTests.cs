@@ -24,7 +24,7 @@ public sealed class FindabilityAdviceTests
         var entry = SwarmFixture.Model(0, slices: 1) with
         {
             Model = request.Options.Name,
-            Source = request.Source,
+            Source = request.Provenance.RegistryName,
             Revision = Commit + selection,
             ProofHash = SwarmFixture.Id(9).Hash,
         };

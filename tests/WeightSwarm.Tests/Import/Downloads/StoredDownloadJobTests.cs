@@ -1,5 +1,6 @@
 using System.Text.Json;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Import.Downloads;
 
