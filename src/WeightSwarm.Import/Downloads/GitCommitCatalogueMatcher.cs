@@ -17,7 +17,7 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed class GitCommitCatalogueMatcher(
     SwarmHandle swarm, ModelContentProvider contents, ModelAliasRecorder aliases, CatalogueService catalogue,
-    CommitAttacher attacher)
+    CommitAttacher attacher, Clock clock)
 {
     /// <summary>Refuses a repository other than the one that is catalogued under its name, unless accepted.</summary>
     /// <exception cref="CommandException">The name has a new owner, or this node has no network.</exception>
@@ -152,8 +152,9 @@ public sealed class GitCommitCatalogueMatcher(
         await RecordHeadAsync(entry, ModelAliases.Create([new GitRef(GitRef.Main, false, seenMs)], []), cancellation);
     }
 
-    private static long GetSeenMs(SwarmSnapshot snapshot, HubAddPlan plan) =>
-        MainHistory.GetNextSeenMs(ListCommits(snapshot, plan), snapshot.Now.UnixMs);
+    // The snapshot's time stands still while the core is idle, and would lose to an earlier add in another network.
+    private long GetSeenMs(SwarmSnapshot snapshot, HubAddPlan plan) =>
+        MainHistory.GetNextSeenMs(ListCommits(snapshot, plan), clock.Now.UnixMs);
 
     private static IEnumerable<ModelCommit> ListCommits(SwarmSnapshot snapshot, HubAddPlan plan) =>
         (snapshot.View?.Models ?? []).Select(model => model.Entry).ListCommitsOf($"{plan.Name}")

@@ -20,8 +20,10 @@ public sealed class DroppedCommitTests
         await using var friends = await Swarm.StartAsync(nodes: 1, copies: 1);
         var (owner, friend) = (lab.Swarm[0], friends[0]);
         await friends.DonateAsync(0, "50MB");
-        var first = await lab.ReleaseAsync((LabUnderTest.Weights, 50_000), (LabUnderTest.Template, 100), ("a.txt", 9));
+        var first = lab.Push((LabUnderTest.Weights, 50_000), (LabUnderTest.Template, 100), ("a.txt", 9));
         await friend.AskAsync("add", Model, "--hub", lab.Hub.Url);
+        // Version 0.5 dates main by its core's last input. Adding after the friend makes the next commit the later one.
+        (await lab.AddAsync()).Succeeded();
         await friend.AskAsync("network", "set", "--copies", "2");
         var dropped = await lab.ReleaseAsync((LabUnderTest.Template, 100));
         await owner.AskAsync("network", "join", await friends.InviteAsync(), "--yes");
