@@ -23,7 +23,7 @@ internal static class AcknowledgeCommand
 
         Command CreateSubcommand(string name, bool isFew, string description)
         {
-            var undo = new Option<bool>("--undo") { Description = $"Turn the {name} warning back on" };
+            var undo = Syntax.Flag("--undo", $"Turn the {name} warning back on");
             var command = new Command(name, description) { undo };
             return commandLine.Bind(
                 command, parsed => new SingleCopyRequest { Acknowledged = !parsed.GetValue(undo), FewCopies = isFew },

@@ -51,36 +51,32 @@ internal static class AddCommand
             "folder, a single file or a Hugging Face cache (never modified); or a magnet link or .torrent file",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var from = CreateTextOption(
+        var from = Syntax.TextOrEmpty(
             "--from", "FILE", "Read Hugging Face models from FILE, one per line; '#' starts a comment");
-        var name = CreateTextOption("--name", "ORG/MODEL", "Model name (default: inferred from the folder)");
-        var licence = CreateTextOption(
+        var name = Syntax.TextOrEmpty("--name", "ORG/MODEL", "Model name (default: inferred from the folder)");
+        var licence = Syntax.TextOrEmpty(
             "--licence", "SPDX", "Licence, such as Apache-2.0 or LicenseRef-Llama (default: from the model card)");
         licence.Aliases.Add("--license");
-        var revision = CreateTextOption(
+        var revision = Syntax.TextOrEmpty(
             "--revision", "R", "Model revision (default: inferred from the folder, or a hash of the files)");
         var (copies, hub, dryRun, yes) = CreateSharedOptions();
-        var force = new Option<bool>("--force")
-        {
-            Description = "Add the model even if a file is broken or fails its checksum, or there are no weights",
-        };
-        var origin = CreateTextOption(
+        var force = Syntax.Flag(
+            "--force", "Add the model even if a file is broken or fails its checksum, or there are no weights");
+        var origin = Syntax.TextOrEmpty(
             "--origin", "URL",
             "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
             "while too few nodes have them. A hub's URL also states that the commit was public");
-        var include = CreateGlobOption(
-            "--include", "Include skipped files, such as .env, or links to outside the model; may be repeated");
-        var exclude = CreateGlobOption("--exclude", "Exclude matching files, such as original/; may be repeated");
-        var files = CreateGlobOption("--files", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
-        var withNeeded = new Option<bool>("--with-needed")
-        {
-            Description = "Also add, from Hugging Face, any required models that the network does not have",
-        };
+        var include = Syntax.Repeated(
+            "--include", "GLOB", "Include skipped files, such as .env, or links to outside the model; may be repeated");
+        var exclude = Syntax.Repeated(
+            "--exclude", "GLOB", "Exclude matching files, such as original/; may be repeated");
+        var files = Syntax.Repeated(
+            "--files", "GLOB", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
+        var withNeeded = Syntax.Flag(
+            "--with-needed", "Also add, from Hugging Face, any required models that the network does not have");
         var limits = new FollowCommand.Limits(" (for a pattern or collection)");
-        var gated = new Option<bool>("--gated")
-        {
-            Description = "Also publish the gated models that your token can read (for a pattern or collection)",
-        };
+        var gated = Syntax.Flag(
+            "--gated", "Also publish the gated models that your token can read (for a pattern or collection)");
         var anywhere = StandaloneSession.CreateAnywhereOption(
             "Get ORG/MODEL@COMMIT from any public node instead of Hugging Face");
         var command = new Command("add", "Add a model from Hugging Face, a folder or a torrent")
@@ -129,7 +125,7 @@ internal static class AddCommand
     public static (Option<uint> Copies, Option<string> Hub, Option<bool> DryRun, Option<bool> Yes)
         CreateSharedOptions() => (
         CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)"),
-        CreateTextOption(
+        Syntax.TextOrEmpty(
             "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)"),
         new("--dry-run") { Description = "Show what would be published without publishing it" },
         new("--yes", "-y") { Description = "Publish without asking for confirmation" });
@@ -259,18 +255,4 @@ internal static class AddCommand
             return result ?? throw DaemonErrorMapper.NoResult("add");
         });
     }
-
-    private static Option<string> CreateTextOption(string name, string helpName, string description) => new(name)
-    {
-        Description = description,
-        HelpName = helpName,
-        DefaultValueFactory = _ => "",
-    };
-
-    public static Option<string[]> CreateGlobOption(string name, string description) => new(name)
-    {
-        Description = description,
-        HelpName = "GLOB",
-        Arity = ArgumentArity.OneOrMore,
-    };
 }

@@ -25,20 +25,11 @@ internal static class AdoptLocalModelsCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var models = new Argument<string[]>("MODEL")
-        {
-            Description = "Models to share: names listed by --scan, or a PATH to search",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
-        var scan = new Option<bool>("--scan")
-        {
-            Description = "List the models on this machine without changing anything",
-        };
-        var yes = new Option<bool>("--yes", "-y")
-        {
-            Description = "Share without asking for confirmation; if no MODEL is given, share every model that needs " +
-                "more copies, except private ones",
-        };
+        var models = Syntax.OptionalArguments("MODEL", "Models to share: names listed by --scan, or a PATH to search");
+        var scan = Syntax.Flag("--scan", "List the models on this machine without changing anything");
+        var yes = Syntax.Flag(
+            "--yes", "Share without asking for confirmation; if no MODEL is given, share every model that needs " +
+            "more copies, except private ones", alias: "-y");
         var licence = new Option<string>("--licence", "--license")
         {
             Description = "Licence to use if neither the model card nor the files specify one",

@@ -6,23 +6,14 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary>Options, arguments and value parsers shared by several commands.</summary>
 internal static class CommonOptions
 {
-    public static Argument<string> Model() => new("MODEL")
-    {
-        Description = "Name, name@revision, or the first 8 or more characters of an info-hash",
-    };
+    public static Argument<string> Model() =>
+        Syntax.Argument("MODEL", "Name, name@revision, or the first 8 or more characters of an info-hash");
 
-    public static Argument<string[]> Models() => new("MODEL")
-    {
-        Description = $"{Model().Description}; may be repeated",
-        Arity = ArgumentArity.OneOrMore,
-    };
+    public static Argument<string[]> Models() => Syntax.Arguments("MODEL", $"{Model().Description}; may be repeated");
 
-    public static Option<string[]> Files() => new("--files")
-    {
-        Description = "Only files whose relative path matches (* within a folder, ** across folders); may be repeated",
-        HelpName = "GLOB",
-        Arity = ArgumentArity.OneOrMore,
-    };
+    public static Option<string[]> Files() => Syntax.Repeated(
+        "--files", "GLOB",
+        "Only files whose relative path matches (* within a folder, ** across folders); may be repeated");
 
     /// <summary>Returns the --files globs or, if there are none, a glob for the path in the model's URL.</summary>
     public static string[] SelectFiles(string model, string[]? globs) =>
@@ -35,7 +26,7 @@ internal static class CommonOptions
     /// <summary>The --copies option; 0 if omitted.</summary>
     public static Option<uint> Copies(string description)
     {
-        var option = new Option<uint>("--copies") { Description = description, HelpName = "N" };
+        var option = Syntax.Value<uint>("--copies", "N", description);
         option.Validators.Add(result =>
         {
             if (result.Tokens.Count != 1) return;
@@ -47,14 +38,10 @@ internal static class CommonOptions
     }
 
     /// <summary>The --deadline option, in seconds; 0 if omitted.</summary>
-    public static Option<ulong> Deadline() => new("--deadline")
-    {
-        Description =
-            "After this time, such as 36h or 7d, delete the data being handed over even if other nodes have not " +
-            "copied it yet",
-        HelpName = "DURATION",
-        CustomParser = ParseDuration,
-    };
+    public static Option<ulong> Deadline() => Syntax.Duration(
+        "--deadline",
+        "After this time, such as 36h or 7d, delete the data being handed over even if other nodes have not " +
+        "copied it yet");
 
     /// <summary>Parses a duration such as 90s, 30min, 36h or 7d into seconds, or adds a parse error.</summary>
     public static ulong ParseDuration(ArgumentResult result)

@@ -10,7 +10,7 @@ internal static class CompletionCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh or fish" };
+        var shell = Syntax.Argument("SHELL", "Shell: bash, zsh or fish");
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
         var command = new Command("completion", "Print a shell completion script") { shell };
         return commandLine.Bind(command, parsed => parsed.GetRequiredValue(shell), (name, session) =>

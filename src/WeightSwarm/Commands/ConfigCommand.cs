@@ -10,14 +10,11 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>config</c>: shows, changes, checks and reloads the settings.</summary>
 internal static class ConfigCommand
 {
-    public static Option<string?> CreateFileOption() => new("--config")
-    {
-        Description =
-            $"Configuration file (default: {DaemonConfigSources.FileVariable}, else {DaemonConfigSources.SystemFile} " +
-            "for the system service, ~/.config/weightswarm/weightswarm.toml for a user's daemon, or weightswarm.toml " +
-            "in any other state folder)",
-        HelpName = "FILE",
-    };
+    public static Option<string?> CreateFileOption() => Syntax.Value<string?>(
+        "--config", "FILE",
+        $"Configuration file (default: {DaemonConfigSources.FileVariable}, else {DaemonConfigSources.SystemFile} " +
+        "for the system service, ~/.config/weightswarm/weightswarm.toml for a user's daemon, or weightswarm.toml " +
+        "in any other state folder)");
 
     public static Command Create(CommandLine commandLine)
     {
@@ -150,11 +147,8 @@ internal static class ConfigCommand
 
     private static Command CreateGet(CommandLine commandLine)
     {
-        var name = new Argument<string?>("SETTING")
-        {
-            Description = "A name that 'weightswarm config' lists (default: list them all)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var name = Syntax.OptionalArgument(
+            "SETTING", "A name that 'weightswarm config' lists (default: list them all)");
         var file = CreateFileOption();
         var command = new Command("get", "Print the value of a setting") { name, file };
         return commandLine.Bind(command, (parsed, session) => parsed.GetValue(name) is { } given
@@ -171,11 +165,7 @@ internal static class ConfigCommand
 
     private static Command CreateCheck(CommandLine commandLine)
     {
-        var file = new Argument<string?>("FILE")
-        {
-            Description = "Configuration file (default: the daemon's)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var file = Syntax.OptionalArgument("FILE", "Configuration file (default: the daemon's)");
         var command = new Command("check", "Check the configuration and report all errors") { file };
         return commandLine.Bind(command, parsed => parsed.GetValue(file), CheckAsync);
     }

@@ -18,14 +18,14 @@ internal static class ConfigSetCommand
 {
     public static Command Create(CommandLine commandLine, bool isUnset)
     {
-        var name = new Argument<string>("SETTING") { Description = "A name that 'weightswarm config' lists" };
+        var name = Syntax.Argument("SETTING", "A name that 'weightswarm config' lists");
         var values = new Argument<string[]>("VALUE")
         {
             Description = (isUnset ? "Items to remove from a list (default: all)" : "The value, or a list's items") +
                 "; - reads a secret from standard input",
             Arity = isUnset ? ArgumentArity.ZeroOrMore : ArgumentArity.OneOrMore,
         };
-        var add = new Option<bool>("--add") { Description = "Add to a list instead of replacing it" };
+        var add = Syntax.Flag("--add", "Add to a list instead of replacing it");
         var file = ConfigCommand.CreateFileOption();
         var command = isUnset
             ? new Command("unset", "Remove a setting from the configuration file") { name, values, file }

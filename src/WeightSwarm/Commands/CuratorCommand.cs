@@ -23,26 +23,14 @@ internal static class CuratorCommand
     private static Command CreateAdd(CommandLine commandLine)
     {
         var node = CreateNodeArgument();
-        var scope = new Option<string>("--scope")
-        {
-            Description = "Allow only models whose name starts with PREFIX, such as mistralai/ (default: all)",
-            HelpName = "PREFIX",
-            DefaultValueFactory = _ => "",
-        };
-        var budget = new Option<ulong>("--budget")
-        {
-            Description = "Maximum total size of the models that the curator adds, such as 2TB; the network makes no " +
-                "copies of models over this limit (default: no limit)",
-            HelpName = "SIZE",
-            CustomParser = CommonOptions.ParseSize,
-        };
-        var term = new Option<ulong>("--for")
-        {
-            Description = "How long the node may add models, such as 365d; the models it added stay in the catalogue " +
-                "after that time (default: no expiry)",
-            HelpName = "DURATION",
-            CustomParser = CommonOptions.ParseDuration,
-        };
+        var scope = Syntax.TextOrEmpty(
+            "--scope", "PREFIX", "Allow only models whose name starts with PREFIX, such as mistralai/ (default: all)");
+        var budget = Syntax.Size(
+            "--budget", "Maximum total size of the models that the curator adds, such as 2TB; the network makes no " +
+            "copies of models over this limit (default: no limit)");
+        var term = Syntax.Duration(
+            "--for", "How long the node may add models, such as 365d; the models it added stay in the catalogue " +
+            "after that time (default: no expiry)");
         var command = new Command(
             "add", "Let a node add models, or change its limits (requires the founder's key)")
         {
@@ -79,13 +67,11 @@ internal static class CuratorCommand
     private static Command CreateRemove(CommandLine commandLine)
     {
         var node = CreateNodeArgument();
-        var since = new Option<ulong>("--since")
-        {
-            Description = "Also remove the models that the curator added since TIME, such as 2027-03-01T12:00Z; use " +
-                "this if its key was stolen (default: all stay in the catalogue, as if the founder had added them)",
-            HelpName = "TIME",
-            CustomParser = ParseTime,
-        };
+        var since = Syntax.Value(
+            "--since", "TIME",
+            "Also remove the models that the curator added since TIME, such as 2027-03-01T12:00Z; use " +
+            "this if its key was stolen (default: all stay in the catalogue, as if the founder had added them)",
+            ParseTime);
         var command = new Command(
             "remove", "Revoke a curator's rights immediately (requires the founder's key)") { node, since };
         return commandLine.Bind(command, parsed => new RemoveCuratorRequest
@@ -95,10 +81,8 @@ internal static class CuratorCommand
         }, RemoveAsync);
     }
 
-    private static Argument<string> CreateNodeArgument() => new("NODE")
-    {
-        Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'",
-    };
+    private static Argument<string> CreateNodeArgument() =>
+        Syntax.Argument("NODE", "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'");
 
     private static ulong ParseTime(ArgumentResult result)
     {

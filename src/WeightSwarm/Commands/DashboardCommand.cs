@@ -11,11 +11,8 @@ internal static class DashboardCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var address = new Argument<string?>("ADDRESS")
-        {
-            Description = $"IP address, port or both to listen on (default: {SettingTable.DashboardListen.Example})",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var address = Syntax.OptionalArgument(
+            "ADDRESS", $"IP address, port or both to listen on (default: {SettingTable.DashboardListen.Example})");
         var command = new Command("dashboard", "Show, turn on or turn off access from other machines")
         {
             commandLine.Bind(
@@ -128,7 +125,7 @@ internal static class DashboardCommand
         CommandLine commandLine, string name, string description, string removal,
         Func<bool, CliSession, Task<ExitCode>> run)
     {
-        var remove = new Option<bool>("--remove") { Description = removal };
+        var remove = Syntax.Flag("--remove", removal);
         var command = new Command(name, description) { remove };
         return commandLine.Bind(command, parsed => parsed.GetValue(remove), run);
     }

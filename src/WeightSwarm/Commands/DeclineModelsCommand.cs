@@ -13,23 +13,20 @@ internal static class DeclineModelsCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var licence = CreateTextOption(
+        var licence = Syntax.Value<string>(
             "--licence", "PATTERN", "Match by licence: an SPDX identifier, or a pattern such as CC-BY-NC-*");
-        var larger = new Option<ulong>("--larger-than")
-        {
-            Description = "Match models larger than SIZE, such as 200GB",
-            HelpName = "SIZE",
-            CustomParser = CommonOptions.ParseSize,
-        };
-        var name = CreateTextOption("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
-        var hazard = CreateTextOption(
+        var larger = Syntax.Size("--larger-than", "Match models larger than SIZE, such as 200GB");
+        var name = Syntax.Value<string>("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
+        var hazard = Syntax.Value<string>(
             "--hazard", "LABEL",
             "Match models that may run code when loaded: contains-pickle, dangerous-pickle, contains-code");
         hazard.CompletionSources.Add(
             "contains-pickle", "dangerous-pickle", "contains-code", "unknown", "safe-formats-only");
-        var infoHash = CreateTextOption("--info-hash", "HASH", "Match the model with this ID (a v1 or v2 info-hash)");
-        var fileHash = CreateTextOption("--file-hash", "SHA256", "Match every model that has this file, by any name");
-        var reason = CreateTextOption("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
+        var infoHash = Syntax.Value<string>(
+            "--info-hash", "HASH", "Match the model with this ID (a v1 or v2 info-hash)");
+        var fileHash = Syntax.Value<string>(
+            "--file-hash", "SHA256", "Match every model that has this file, by any name");
+        var reason = Syntax.Value<string>("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
         var command = new Command(
             "decline", "Add a rule for models that this node must not store; a model must match every condition given")
         {
@@ -86,9 +83,6 @@ internal static class DeclineModelsCommand
         text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
         if (reply.Rules.Count > 0) WriteList(text, reply);
     }
-
-    private static Option<string> CreateTextOption(string name, string help, string description) =>
-        new(name) { Description = description, HelpName = help };
 
     /// <summary>Prints a new rule, the models that it matches, and how to remove any that are already stored.</summary>
     private static void WriteNewRule(TextOutput text, DeclinedReply reply)

@@ -22,29 +22,18 @@ internal static class DonateCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var size = new Argument<string>("SIZE")
-        {
-            Description = "Space to donate: a size (500GB) or a share of the free space (50%, all). 0 hands the data " +
-                "over to other nodes and empties the folder. Omit SIZE to list the donated folders",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var path = new Argument<string>("PATH")
-        {
-            Description = "Folder to use (default: 'donation' in the state folder, or /data in a container)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var size = Syntax.OptionalArgument(
+            "SIZE", "Space to donate: a size (500GB) or a share of the free space (50%, all). 0 hands the data " +
+            "over to other nodes and empties the folder. Omit SIZE to list the donated folders");
+        var path = Syntax.OptionalArgument(
+            "PATH", "Folder to use (default: 'donation' in the state folder, or /data in a container)");
         // `donate 500 GB PATH` has a third argument.
         var last = new Argument<string>("LAST") { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
         var deadline = CommonOptions.Deadline();
-        var takeOver = new Option<bool>("--take-over")
-        {
-            Description = "Take over the donated folder of a lost node, including its models",
-            Arity = ArgumentArity.Zero,
-        };
-        var yes = new Option<bool>("--yes", "-y")
-        {
-            Description = "Give the system service access to PATH without asking (requires sudo)",
-        };
+        var takeOver = Syntax.BareFlag(
+            "--take-over", "Take over the donated folder of a lost node, including its models");
+        var yes = Syntax.Flag(
+            "--yes", "Give the system service access to PATH without asking (requires sudo)", alias: "-y");
         var command = new Command("donate", "Donate disk space, change the amount, or stop donating")
         {
             size, path, last, deadline, takeOver, yes,

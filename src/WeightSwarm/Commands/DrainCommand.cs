@@ -10,7 +10,7 @@ internal static class DrainCommand
     public static Command Create(CommandLine commandLine)
     {
         var deadline = CommonOptions.Deadline();
-        var yes = new Option<bool>("--yes", "-y") { Description = "Start without asking for confirmation" };
+        var yes = Syntax.Flag("--yes", "Start without asking for confirmation", alias: "-y");
         var command = new Command("drain", "Hand all copies in the donated folders over to other nodes")
         {
             deadline, yes,

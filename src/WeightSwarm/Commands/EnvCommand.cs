@@ -31,12 +31,9 @@ internal static class EnvCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var tool = new Argument<string?>("TOOL")
-        {
-            Description = "Tool to print settings for. Omit it to print the variables that most tools read, and " +
-                "apply them with eval \"$(weightswarm env)\"",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var tool = Syntax.OptionalArgument(
+            "TOOL", "Tool to print settings for. Omit it to print the variables that most tools read, and " +
+            "apply them with eval \"$(weightswarm env)\"");
         tool.AcceptOnlyFromAmong([.. _tools.Select(one => one.Tool)]);
         var command = new Command("env", "Print environment variables that point tools at this node") { tool };
         return commandLine.Bind(command, parsed => parsed.GetValue(tool), RunAsync);

@@ -44,11 +44,8 @@ internal static class ExportCommand
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var folder = new Argument<string?>("DIR")
-        {
-            Description = "Model folder of the program named by --to (default: its standard location)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var folder = Syntax.OptionalArgument(
+            "DIR", "Model folder of the program named by --to (default: its standard location)");
         var to = new Option<string>("--to")
         {
             Description =
@@ -58,10 +55,8 @@ internal static class ExportCommand
         };
         to.AcceptOnlyFromAmong([.. _targets.Keys]);
         var files = CommonOptions.Files();
-        var copy = new Option<bool>("--copy")
-        {
-            Description = "Copy files instead of linking them (required if DIR is on another file system)",
-        };
+        var copy = Syntax.Flag(
+            "--copy", "Copy files instead of linking them (required if DIR is on another file system)");
         var command = new Command("export", "Link a model into Ollama, LM Studio or the Hugging Face cache")
         {
             model, folder, to, files, copy,

@@ -17,12 +17,10 @@ internal static class FindCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var query = new Argument<string>("WHAT")
-        {
-            Description =
-                "A model's current or former name, commit, magnet link or old download URL; the name or SHA-256 of " +
-                "one of its files; or the path of a local file to match by content",
-        };
+        var query = Syntax.Argument(
+            "WHAT",
+            "A model's current or former name, commit, magnet link or old download URL; the name or SHA-256 of " +
+            "one of its files; or the path of a local file to match by content");
         var from = StandaloneSession.CreateOption();
         (from.Description, from.HelpName) = ("Search these published sites, without a daemon or invite", "URL");
         var anywhere = StandaloneSession.CreateAnywhereOption(

@@ -17,12 +17,12 @@ internal static class FollowCommand
     internal sealed class Limits(string suffix)
     {
         public Option<ulong> Budget { get; } =
-            CreateSizeOption("--budget", $"Add at most this much in total, such as 5TB; 0 is unlimited{suffix}");
+            Syntax.Size("--budget", $"Add at most this much in total, such as 5TB; 0 is unlimited{suffix}");
 
-        public Option<ulong> MaxSize { get; } = CreateSizeOption("--max-size", $"Skip larger models{suffix}");
+        public Option<ulong> MaxSize { get; } = Syntax.Size("--max-size", $"Skip larger models{suffix}");
 
         public Option<uint> MinLikes { get; } =
-            new("--min-likes") { Description = $"Skip models until they have this many likes{suffix}", HelpName = "N" };
+            Syntax.Value<uint>("--min-likes", "N", $"Skip models until they have this many likes{suffix}");
 
         public FollowOptions Read(ParseResult parsed)
         {
@@ -32,28 +32,21 @@ internal static class FollowCommand
             if (parsed.GetResult(MinLikes) is not null) options.MinLikes = parsed.GetValue(MinLikes);
             return options;
         }
-
-        private static Option<ulong> CreateSizeOption(string name, string description) =>
-            new(name) { Description = description, HelpName = "SIZE", CustomParser = CommonOptions.ParseSize };
     }
 
     public static Command Create(CommandLine commandLine)
     {
-        var source = new Argument<string?>("SOURCE")
-        {
-            Description = "ORG, 'ORG/GLOB' or a collection's URL on Hugging Face, or the URL of another network's " +
-                "published catalogue; omit it to list the rules",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var source = Syntax.OptionalArgument(
+            "SOURCE", "ORG, 'ORG/GLOB' or a collection's URL on Hugging Face, or the URL of another network's " +
+            "published catalogue; omit it to list the rules");
         var limits = new Limits("");
-        var licence = AddCommand.CreateGlobOption(
-            "--licence", "Accept only these licences, such as 'llama*'; may be repeated; 'default' means the " +
+        var licence = Syntax.Repeated(
+            "--licence", "GLOB", "Accept only these licences, such as 'llama*'; may be repeated; 'default' means the " +
             "permissive ones, such as MIT and Apache-2.0");
         licence.Aliases.Add("--license");
-        var exclude =
-            AddCommand.CreateGlobOption("--exclude", "Skip matching names, such as '*-GGUF'; may be repeated");
+        var exclude = Syntax.Repeated("--exclude", "GLOB", "Skip matching names, such as '*-GGUF'; may be repeated");
         var (copies, hub, dryRun, yes) = AddCommand.CreateSharedOptions();
-        var now = new Option<bool>("--now") { Description = "Check all rules now, and retry failed models" };
+        var now = Syntax.Flag("--now", "Check all rules now, and retry failed models");
         var command = new Command("follow", "Preserve a lab's or a network's models, now and later")
         {
             source, limits.Budget, limits.MaxSize, limits.MinLikes, licence, exclude, copies, hub, now, dryRun, yes,
@@ -76,7 +69,7 @@ internal static class FollowCommand
 
     public static Command CreateUnfollow(CommandLine commandLine)
     {
-        var source = new Argument<string>("SOURCE") { Description = "A rule, as listed by 'weightswarm follow'" };
+        var source = Syntax.Argument("SOURCE", "A rule, as listed by 'weightswarm follow'");
         return commandLine.BindCall(
             new Command("unfollow", "Remove a follow rule; its models stay in the catalogue") { source },
             (daemon, parsed) =>

@@ -15,7 +15,7 @@ internal static class HistoryCommand
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
         var (since, until) = (CreateTimeOption("--since", "from"), CreateTimeOption("--until", "before"));
-        var kind = new Option<string>("--kind") { Description = "Only events of this kind", HelpName = "KIND" };
+        var kind = Syntax.Value<string>("--kind", "KIND", "Only events of this kind");
         kind.CompletionSources.Add([.. HistoryFormatter.Kinds]);
         var command = new Command("history", "List what has happened to models and nodes")
         {
@@ -36,11 +36,8 @@ internal static class HistoryCommand
         });
     }
 
-    private static Option<string> CreateTimeOption(string name, string relation) => new(name)
-    {
-        Description = $"Only events {relation} this time: an age such as 36h or 7d, or a date such as 2027-01-31",
-        HelpName = "TIME",
-    };
+    private static Option<string> CreateTimeOption(string name, string relation) => Syntax.Value<string>(
+        name, "TIME", $"Only events {relation} this time: an age such as 36h or 7d, or a date such as 2027-01-31");
 
     /// <summary>Returns Unix milliseconds, or 0 for no text. A time without a zone is local.</summary>
     private static ulong ParseTime(string? text, TimeProvider clock)

@@ -10,7 +10,7 @@ internal static class JobsCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var job = new Argument<string>("JOB") { Description = "Job number or model name" };
+        var job = Syntax.Argument("JOB", "Job number or model name");
         var cancel = new Command("cancel", "Cancel a job and delete its partial download") { job };
         commandLine.BindCall(
             cancel,

@@ -11,18 +11,10 @@ internal static class KeysCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var file = new Argument<string>("FILE")
-        {
-            Description = $"The backup, or a folder for {BackupPath.DefaultName}",
-        };
-        var replace = new Option<bool>("--replace")
-        {
-            Description = "Set aside the key and the settings that this node has now",
-        };
-        var founder = new Option<bool>("--founder")
-        {
-            Description = "Save only the founder's key, for someone you trust to restore on their own node",
-        };
+        var file = Syntax.Argument("FILE", $"The backup, or a folder for {BackupPath.DefaultName}");
+        var replace = Syntax.Flag("--replace", "Set aside the key and the settings that this node has now");
+        var founder = Syntax.Flag(
+            "--founder", "Save only the founder's key, for someone you trust to restore on their own node");
         return new Command("keys", "Back up or restore this node: its keys, network and settings")
         {
             commandLine.Bind(

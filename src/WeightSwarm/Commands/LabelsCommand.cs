@@ -23,17 +23,16 @@ internal static class LabelsCommand
 
     private static Command CreateSet(CommandLine commandLine)
     {
-        var name = CreateLabelOption("--name", "Name that other nodes show beside this node's id; '' removes it");
-        var owner = CreateLabelOption("--operator", "Who runs the node; use the same name on all your nodes");
-        var site = CreateLabelOption(
-            "--site", "Where the node is; use the same name for nodes that one fire or power cut would affect");
-        var asn = new Option<uint?>("--asn")
-        {
-            Description = "Autonomous system of the node's internet provider, such as AS3320; 0 removes the label",
-            HelpName = "NUMBER",
-            CustomParser = ParseAsn,
-        };
-        var country = CreateLabelOption("--country", "Country code, such as DE", "CODE");
+        var name = Syntax.Value<string?>(
+            "--name", "NAME", "Name that other nodes show beside this node's id; '' removes it");
+        var owner = Syntax.Value<string?>(
+            "--operator", "NAME", "Who runs the node; use the same name on all your nodes");
+        var site = Syntax.Value<string?>(
+            "--site", "NAME", "Where the node is; use the same name for nodes that one fire or power cut would affect");
+        var asn = Syntax.Value(
+            "--asn", "NUMBER",
+            "Autonomous system of the node's internet provider, such as AS3320; 0 removes the label", ParseAsn);
+        var country = Syntax.Value<string?>("--country", "CODE", "Country code, such as DE");
         var command = new Command("set", "Set this node's labels; copies on nodes with the same operator or site " +
             "count as one copy, and the network spreads copies across internet providers and countries")
         {
@@ -65,12 +64,6 @@ internal static class LabelsCommand
         return commandLine.Bind(
             command, _ => new SetLabelsRequest { Operator = "", Site = "", Asn = 0, Country = "" }, SetAsync);
     }
-
-    private static Option<string?> CreateLabelOption(string name, string description, string help = "NAME") => new(name)
-    {
-        Description = description,
-        HelpName = help,
-    };
 
     private static uint? ParseAsn(ArgumentResult result)
     {

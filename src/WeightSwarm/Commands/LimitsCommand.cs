@@ -24,12 +24,9 @@ internal static class LimitsCommand
         var when = CreateWhenOption(
             "Apply only at these local times, such as \"mon-fri 08:00-18:00\", \"sat,sun\" or " +
             "\"22:00-06:00\"; may be repeated (default: all times that no other rule covers)");
-        var monthly = new Option<ulong?>("--monthly")
-        {
-            Description = "Cap on upload plus download per calendar month, such as 500GB, or unlimited",
-            HelpName = "SIZE",
-            CustomParser = ParseMonthly,
-        };
+        var monthly = Syntax.Value(
+            "--monthly", "SIZE",
+            "Cap on upload plus download per calendar month, such as 500GB, or unlimited", ParseMonthly);
         var command = new Command("set", "Set upload and download limits, or a monthly traffic cap")
         {
             up, down, when, monthly,
@@ -76,7 +73,7 @@ internal static class LimitsCommand
     }
 
     private static Option<string[]> CreateWhenOption(string description) =>
-        new("--when") { Description = description, HelpName = "TIMES", Arity = ArgumentArity.OneOrMore };
+        Syntax.Repeated("--when", "TIMES", description);
 
     private static Option<string?> CreateRateOption(string name, string label) => new(name)
     {

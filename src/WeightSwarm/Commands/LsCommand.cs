@@ -12,26 +12,13 @@ internal static class LsCommand
     public static Command Create(CommandLine commandLine)
     {
         var from = StandaloneSession.CreateOption();
-        var verify = new Option<bool>("--verify")
-        {
-            Description = "With --from: read all data on the disks and verify its hashes",
-            Arity = ArgumentArity.Zero,
-        };
-        var sort = new Option<string>("--sort")
-        {
-            Description = "Sort by name, or put the largest size, most space used here or highest risk first",
-        }.AcceptOnlyFromAmong(ModelListQuery.Orders);
-        var here = new Option<bool>("--here") { Description = "Only models of which this node stores anything" };
-        var atRisk = new Option<bool>("--at-risk")
-        {
-            Description = "Only models that are endangered, critical, unreachable or lost",
-        };
-        var minSize = new Option<ulong>("--min-size")
-        {
-            Description = "Only models of at least this size",
-            HelpName = "SIZE",
-            CustomParser = CommonOptions.ParseSize,
-        };
+        var verify = Syntax.BareFlag("--verify", "With --from: read all data on the disks and verify its hashes");
+        var sort = Syntax.Choice(
+            "--sort", ModelListQuery.Orders,
+            "Sort by name, or put the largest size, most space used here or highest risk first");
+        var here = Syntax.Flag("--here", "Only models of which this node stores anything");
+        var atRisk = Syntax.Flag("--at-risk", "Only models that are endangered, critical, unreachable or lost");
+        var minSize = Syntax.Size("--min-size", "Only models of at least this size");
         var command = new Command("ls", "List the catalogued models") { sort, here, atRisk, minSize, from, verify };
         command.Validators.Add(result =>
         {

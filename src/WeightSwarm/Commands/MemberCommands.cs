@@ -43,11 +43,8 @@ internal static class MemberCommands
 
     private static Command Bind(CommandLine commandLine, Command command, Change change, bool undo)
     {
-        var nodes = new Argument<string[]>("NODE")
-        {
-            Description = "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        var nodes = Syntax.Arguments(
+            "NODE", "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'");
         command.Add(nodes);
         return commandLine.BindCall(
             command,

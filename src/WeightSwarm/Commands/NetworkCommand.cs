@@ -124,7 +124,7 @@ internal static class NetworkCommand
 
     private static Command CreateCreate(CommandLine commandLine)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the network" };
+        var name = Syntax.Argument("NAME", "Name of the network");
         var copies = CommonOptions.Copies("Number of copies to keep of each model, 1 to 64 (default: 5)");
         var pace = new Option<string>("--pace")
         {
@@ -138,22 +138,14 @@ internal static class NetworkCommand
                 "one; with 'node', every node's copy counts (default: subnet)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("subnet", "node");
-        var slice = new Option<ulong>("--slice")
-        {
-            Description = "Size of the parts that large models are split into, such as 64MiB (default: 1GiB)",
-            HelpName = "SIZE",
-            CustomParser = CommonOptions.ParseSize,
-        };
-        var isPrivate = new Option<bool>("--private")
-        {
-            Description = "Keep models off the public DHT, peer exchange and local discovery; otherwise anyone can " +
-            "find and download them over BitTorrent",
-        };
-        var fromCurrent = new Option<bool>("--from-current")
-        {
-            Description = "Leave the current network and create a successor with the same catalogue and, unless " +
-            "overridden by other options, the same rules",
-        };
+        var slice = Syntax.Size(
+            "--slice", "Size of the parts that large models are split into, such as 64MiB (default: 1GiB)");
+        var isPrivate = Syntax.Flag(
+            "--private", "Keep models off the public DHT, peer exchange and local discovery; otherwise anyone can " +
+            "find and download them over BitTorrent");
+        var fromCurrent = Syntax.Flag(
+            "--from-current", "Leave the current network and create a successor with the same catalogue and, unless " +
+            "overridden by other options, the same rules");
         var yes = NetworkLeaveCommand.CreateYesOption();
         var command = new Command("create", "Create a network; this node keeps the key that controls its rules")
         {
@@ -174,23 +166,14 @@ internal static class NetworkCommand
     private static Command CreateJoin(CommandLine commandLine)
     {
         // The shell splits a pasted invite that contains spaces or is preceded by a command.
-        var invite = new Argument<string[]>("INVITE")
-        {
-            Description = "Output of 'weightswarm invite' on another node; quote it if it spans several lines",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        var invite = Syntax.Arguments(
+            "INVITE", "Output of 'weightswarm invite' on another node; quote it if it spans several lines");
         var yes = NetworkLeaveCommand.CreateYesOption();
-        var offer = new Option<string[]>("--offer")
-        {
-            Description = "Submit this local model to the new network's catalogue; may be repeated",
-            HelpName = "MODEL",
-        };
-        var at = new Option<string[]>("--at")
-        {
-            Description = "Address or DNS name of a node to try, and remember, besides those in the invite " +
-                "(default port: 6890); may be repeated",
-            HelpName = "HOST:PORT",
-        };
+        var offer = Syntax.Value<string[]>(
+            "--offer", "MODEL", "Submit this local model to the new network's catalogue; may be repeated");
+        var at = Syntax.Value<string[]>(
+            "--at", "HOST:PORT", "Address or DNS name of a node to try, and remember, besides those in the invite " +
+            "(default port: 6890); may be repeated");
         var (all, includePrivate) = OfferModelsCommand.CreateAllOptions("--offer-all");
         var command = new Command("join", "Join a network using an invite; this node keeps all its files")
         {

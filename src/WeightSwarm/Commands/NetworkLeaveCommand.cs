@@ -18,7 +18,7 @@ internal static class NetworkLeaveCommand
     }
 
     public static Option<bool> CreateYesOption() =>
-        new("--yes", "-y") { Description = "Leave the current network without asking" };
+        Syntax.Flag("--yes", "Leave the current network without asking", alias: "-y");
 
     /// <summary>
     /// Prints the consequences of leaving the network, plus the calling command's own warnings, and asks for

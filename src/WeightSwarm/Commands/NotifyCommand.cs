@@ -48,17 +48,12 @@ internal static class NotifyCommand
 
     private static Command CreateAdd(CommandLine commandLine)
     {
-        var address = new Argument<string>("ADDRESS")
-        {
-            Description = "An email address, an https:// webhook, or the path of a program that reads the message " +
-            "from standard input",
-        };
-        var alive = new Option<bool>("--alive")
-        {
-            Description =
-                "Call this webhook every five minutes as a heartbeat, for a service that alerts you when the calls " +
-                "stop",
-        };
+        var address = Syntax.Argument(
+            "ADDRESS", "An email address, an https:// webhook, or the path of a program that reads the message " +
+            "from standard input");
+        var alive = Syntax.Flag(
+            "--alive",
+            "Call this webhook every five minutes as a heartbeat, for a service that alerts you when the calls stop");
         var command = new Command("add", "Add a recipient for problem notifications") { address, alive };
         return commandLine.Bind(command, parsed => new AddReceiverRequest
         {
@@ -69,7 +64,7 @@ internal static class NotifyCommand
 
     private static Command CreateTest(CommandLine commandLine)
     {
-        var address = CreateAddressArgument("Test only this recipient (its address or part of it)");
+        var address = Syntax.Argument("ADDRESS", "Test only this recipient (its address or part of it)");
         address.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("test", "Send a test message and show the result") { address };
         return commandLine.Bind(command, parsed => parsed.GetValue(address) ?? "", TestAsync);
@@ -77,7 +72,7 @@ internal static class NotifyCommand
 
     private static Command CreateRemove(CommandLine commandLine)
     {
-        var address = CreateAddressArgument("Address of the recipient, or a unique part of it");
+        var address = Syntax.Argument("ADDRESS", "Address of the recipient, or a unique part of it");
         var command = new Command("remove", "Remove a recipient") { address };
         return commandLine.BindCall(
             command,
@@ -85,9 +80,6 @@ internal static class NotifyCommand
                 new() { Address = parsed.GetRequiredValue(address) }, daemon.Unary()),
             WriteText);
     }
-
-    private static Argument<string> CreateAddressArgument(string description) =>
-        new("ADDRESS") { Description = description };
 
     private static string ResolveAddress(string text) =>
         text.StartsWith("./", StringComparison.Ordinal) || text.StartsWith("../", StringComparison.Ordinal)

@@ -22,12 +22,8 @@ internal static class OfferModelsCommand
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (all, includePrivate) = CreateAllOptions("--all");
-        var since = new Option<ulong>("--withdrawn-since")
-        {
-            Description = "Undo every withdrawal of the last DURATION, such as 7d (requires the founder's key)",
-            HelpName = "DURATION",
-            CustomParser = CommonOptions.ParseDuration,
-        };
+        var since = Syntax.Duration(
+            "--withdrawn-since", "Undo every withdrawal of the last DURATION, such as 7d (requires the founder's key)");
         var command = new Command("offer", "Submit this node's models to the catalogue, or undo withdrawals")
         {
             models, all, includePrivate, since,
@@ -46,15 +42,11 @@ internal static class OfferModelsCommand
 
     public static (Option<bool> All, Option<bool> IncludePrivate) CreateAllOptions(string name)
     {
-        var all = new Option<bool>(name)
-        {
-            Description = "Offer all of this node's models to the catalogue, except withdrawn ones and those from a " +
-                "private network",
-        };
-        var includePrivate = new Option<bool>("--include-private")
-        {
-            Description = $"With {name}, also offer the models that come from a private network",
-        };
+        var all = Syntax.Flag(
+            name, "Offer all of this node's models to the catalogue, except withdrawn ones and those from a " +
+            "private network");
+        var includePrivate = Syntax.Flag(
+            "--include-private", $"With {name}, also offer the models that come from a private network");
         includePrivate.Validators.Add(result =>
         {
             if (!result.Implicit && !result.GetValue(all)) result.AddError($"--include-private requires {name}");

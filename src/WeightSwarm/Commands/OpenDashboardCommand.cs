@@ -23,7 +23,7 @@ internal static class OpenDashboardCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var print = new Option<bool>("--print") { Description = "Print the link without starting a browser" };
+        var print = Syntax.Flag("--print", "Print the link without starting a browser");
         var command = new Command(
             "open", "Open the dashboard in a browser; you are signed in, and can make changes") { print };
         return commandLine.Bind(

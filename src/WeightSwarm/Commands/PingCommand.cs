@@ -14,12 +14,7 @@ internal static class PingCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var timeout = new Option<ulong>("--timeout")
-        {
-            Description = $"How long to wait for the answer (default: {DefaultSeconds}s)",
-            HelpName = "DURATION",
-            CustomParser = CommonOptions.ParseDuration,
-        };
+        var timeout = Syntax.Duration("--timeout", $"How long to wait for the answer (default: {DefaultSeconds}s)");
         var command = new Command("ping", "Check that the daemon responds; exits with 0 if it does, otherwise with 1")
         {
             timeout,

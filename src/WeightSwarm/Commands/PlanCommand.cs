@@ -12,13 +12,10 @@ internal static class PlanCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var whatIf = new Option<string>("--what-if")
-        {
-            Description =
-                "Simulate a scenario and show how many copies each model would have and how much data would be " +
-                $"copied: {WhatIfArgumentValidator.Forms}",
-            HelpName = "QUESTION",
-        };
+        var whatIf = Syntax.Value<string>(
+            "--what-if", "QUESTION",
+            "Simulate a scenario and show how many copies each model would have and how much data would be " +
+            $"copied: {WhatIfArgumentValidator.Forms}");
         whatIf.Validators.Add(result =>
         {
             if (result.Tokens.Count == 1 && !WhatIfArgumentValidator.IsValid(result.Tokens[0].Value))

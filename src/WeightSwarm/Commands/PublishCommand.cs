@@ -10,32 +10,21 @@ internal static class PublishCommand
 {
     public static Command Create(CommandLine commandLine)
     {
-        var folder = new Argument<string>("DIR")
-        {
-            Description = "Folder for the site (default: show the site that is kept current)",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        var folder = Syntax.OptionalArgument(
+            "DIR", "Folder for the site (default: show the site that is kept current)");
         var url = new Option<string>("--url")
         {
             Description = "Address at which the site is served, for its commands and feeds; it is remembered",
         };
-        var seeders = new Option<string[]>("--seeder")
-        {
-            Description = "List this BitTorrent address, so that visitors do not need the DHT; may be repeated",
-            HelpName = "HOST:PORT",
-        };
-        var gateways = new Option<string[]>("--gateway")
-        {
-            Description = "Link to the files at this public gateway; may be repeated, and is remembered",
-            HelpName = "URL",
-        };
-        var invite = new Option<bool>("--invite")
-        {
-            Description = "Show an invite, which lets anyone join and contains nodes' addresses",
-        };
-        var keep = new Option<bool>("--keep") { Description = "Have the daemon keep the site current" };
-        var stop = new Option<bool>("--stop") { Description = "Stop keeping the site current; its files stay" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Give the service access to DIR without asking" };
+        var seeders = Syntax.Value<string[]>(
+            "--seeder", "HOST:PORT",
+            "List this BitTorrent address, so that visitors do not need the DHT; may be repeated");
+        var gateways = Syntax.Value<string[]>(
+            "--gateway", "URL", "Link to the files at this public gateway; may be repeated, and is remembered");
+        var invite = Syntax.Flag("--invite", "Show an invite, which lets anyone join and contains nodes' addresses");
+        var keep = Syntax.Flag("--keep", "Have the daemon keep the site current");
+        var stop = Syntax.Flag("--stop", "Stop keeping the site current; its files stay");
+        var yes = Syntax.Flag("--yes", "Give the service access to DIR without asking", alias: "-y");
         var command = new Command("publish", "Write the catalogue as a static web site")
         {
             folder, url, gateways, seeders, invite, keep, stop, yes,

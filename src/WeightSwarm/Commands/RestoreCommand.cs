@@ -276,72 +276,44 @@ internal static class RestoreCommand
     {
         public Argument<string> Model { get; } = CommonOptions.Model();
 
-        public Argument<string> Folder { get; } = new("DIR")
-        {
-            Description = "Target folder",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
+        public Argument<string?> Folder { get; } = Syntax.OptionalArgument("DIR", "Target folder");
 
         /// <summary>The arguments after the second, of which the last is the real DIR.</summary>
         public Argument<string[]> More { get; } = new("MORE") { Hidden = true };
 
         public Option<string[]> Files { get; } = CommonOptions.Files();
 
-        public Option<bool> Verify { get; } = new("--verify")
-        {
-            Description = "Compare the files in DIR with the model, without downloading",
-            Arity = ArgumentArity.Zero,
-        };
+        public Option<bool> Verify { get; } =
+            Syntax.BareFlag("--verify", "Compare the files in DIR with the model, without downloading");
 
-        public Option<bool> Drill { get; } = new("--drill")
-        {
-            Description = "Test a restore of MODEL (default: any model) in a temporary folder that is then removed",
-            Arity = ArgumentArity.Zero,
-        };
+        public Option<bool> Drill { get; } = Syntax.BareFlag(
+            "--drill", "Test a restore of MODEL (default: any model) in a temporary folder that is then removed");
 
-        public Option<string> Into { get; } = new("--into")
-        {
-            Description = "With --drill: create the temporary folder in DIR (default: the state folder)",
-            HelpName = "DIR",
-        };
+        public Option<string> Into { get; } = Syntax.Value<string>(
+            "--into", "DIR", "With --drill: create the temporary folder in DIR (default: the state folder)");
 
         public Option<string[]> From { get; } = StandaloneSession.CreateOption();
 
         public Option<bool> Anywhere { get; } = StandaloneSession.CreateAnywhereOption(
             "Get ORG/MODEL@COMMIT from any public node, without a daemon or invite");
 
-        public Option<bool> Archive { get; } = new("--archive")
-        {
-            Description = "Write or repair a shelf copy that --from can read; takes several MODELs or patterns",
-            Arity = ArgumentArity.Zero,
-        };
+        public Option<bool> Archive { get; } = Syntax.BareFlag(
+            "--archive", "Write or repair a shelf copy that --from can read; takes several MODELs or patterns");
 
-        public Option<bool> All { get; } = new("--all")
-        {
-            Description = "With --archive: every model; give only DIR",
-            Arity = ArgumentArity.Zero,
-        };
+        public Option<bool> All { get; } = Syntax.BareFlag("--all", "With --archive: every model; give only DIR");
 
-        public Option<string[]> Peers { get; } = new("--peer")
-        {
-            Description = "With a site, magnet link or --anywhere: also download from this seeder; may be repeated",
-            HelpName = "HOST:PORT",
-        };
+        public Option<string[]> Peers { get; } = Syntax.Value<string[]>(
+            "--peer", "HOST:PORT",
+            "With a site, magnet link or --anywhere: also download from this seeder; may be repeated");
 
-        public Option<string[]> DhtNodes { get; } = new("--dht-node")
-        {
-            Description = "With a site, magnet link or --anywhere: use this DHT bootstrap node; may be repeated",
-            HelpName = "HOST:PORT",
-        };
+        public Option<string[]> DhtNodes { get; } = Syntax.Value<string[]>(
+            "--dht-node", "HOST:PORT",
+            "With a site, magnet link or --anywhere: use this DHT bootstrap node; may be repeated");
 
-        public Option<ulong> Timeout { get; } = new("--timeout")
-        {
-            Description =
-                "With a site, magnet link or --anywhere: give up after this long without data (default: 60s; " +
-                "with --anywhere, 15m for a holder that has sent data or gone offline)",
-            HelpName = "DURATION",
-            CustomParser = CommonOptions.ParseDuration,
-        };
+        public Option<ulong> Timeout { get; } = Syntax.Duration(
+            "--timeout",
+            "With a site, magnet link or --anywhere: give up after this long without data (default: 60s; " +
+            "with --anywhere, 15m for a holder that has sent data or gone offline)");
 
         public RestoreCommandSyntax() => Model.Arity = ArgumentArity.ZeroOrOne;
 

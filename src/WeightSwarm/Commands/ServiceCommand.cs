@@ -51,20 +51,14 @@ internal static class ServiceCommand
 
     private static Command CreateInstall(CommandLine commandLine)
     {
-        var folders = new Option<string[]>("--folder")
-        {
-            Description =
-                "Create a folder the daemon can write to at PATH, for example on another volume; may be repeated",
-            HelpName = "PATH",
-        };
-        var reads = new Option<string[]>("--read")
-        {
-            Description =
-                "Let the daemon read a folder inside a home folder, so you can add models from it; may be repeated",
-            HelpName = "PATH",
-        };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Print the systemd unit without changing anything" };
-        var noStart = new Option<bool>("--no-start") { Description = "Do not enable, start or restart the service" };
+        var folders = Syntax.Value<string[]>(
+            "--folder", "PATH",
+            "Create a folder the daemon can write to at PATH, for example on another volume; may be repeated");
+        var reads = Syntax.Value<string[]>(
+            "--read", "PATH",
+            "Let the daemon read a folder inside a home folder, so you can add models from it; may be repeated");
+        var dryRun = Syntax.Flag("--dry-run", "Print the systemd unit without changing anything");
+        var noStart = Syntax.Flag("--no-start", "Do not enable, start or restart the service");
         var command = new Command("install", "Install and start the service (requires root)")
         {
             folders, reads, dryRun, noStart,

@@ -12,36 +12,27 @@ internal static class SetNetworkRulesCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var copies = new Option<string>("--copies")
-        {
-            Description = "Number of copies to keep, 1 to 64; with --model, 'default' reverts to the network's number",
-            HelpName = "N",
-        };
+        var copies = Syntax.Value<string>(
+            "--copies", "N",
+            "Number of copies to keep, 1 to 64; with --model, 'default' reverts to the network's number");
         var domains = new Option<string>("--domains")
         {
             Description = "How to count copies: with 'subnet', copies that share a subnet, operator or site count as " +
                 "one; with 'node', every node's copy counts",
         }.AcceptOnlyFromAmong("subnet", "node");
-        var makeRoom = new Option<string>("--make-room")
-        {
-            Description = "Let nodes with full disks delete copies of well-replicated models to make room for models " +
-                "with fewer copies. Each model keeps at least 3 copies and at least half its target, except " +
-                "with --rescue",
-        }.AcceptOnlyFromAmong("on", "off");
-        var rescue = new Option<string>("--rescue")
-        {
-            Description = "Let --make-room leave a model with 2 copies, to make a second copy of a model that has 1",
-        }.AcceptOnlyFromAmong("on", "off");
-        var approval = new Option<string>("--approval")
-        {
-            Description = "Count copies only on nodes that the founder or a curator has approved",
-        }.AcceptOnlyFromAmong("on", "off");
-        var model = new Option<string>("--model")
-        {
-            Description =
-                "Change the number of copies of this model only; the founder or whoever added it may do this",
-            HelpName = "MODEL",
-        };
+        var makeRoom = Syntax.Choice(
+            "--make-room", ["on", "off"],
+            "Let nodes with full disks delete copies of well-replicated models to make room for models " +
+            "with fewer copies. Each model keeps at least 3 copies and at least half its target, except " +
+            "with --rescue");
+        var rescue = Syntax.Choice(
+            "--rescue", ["on", "off"],
+            "Let --make-room leave a model with 2 copies, to make a second copy of a model that has 1");
+        var approval = Syntax.Choice(
+            "--approval", ["on", "off"], "Count copies only on nodes that the founder or a curator has approved");
+        var model = Syntax.Value<string>(
+            "--model", "MODEL",
+            "Change the number of copies of this model only; the founder or whoever added it may do this");
         var command = new Command(
             "set", "Change the network rules or a model's number of copies (requires the founder's key)")
         {

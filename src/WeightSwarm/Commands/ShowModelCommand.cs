@@ -22,28 +22,14 @@ internal static class ShowModelCommand
     public static Command Create(CommandLine commandLine, string description, bool isProposal)
     {
         var model = CommonOptions.Model();
-        var magnet = new Option<bool>("--magnet")
-        {
-            Description = "Print only the magnet link, for any BitTorrent client",
-        };
-        var torrent = new Option<string?>("--torrent")
-        {
-            Description = "Write the .torrent to FILE, for any BitTorrent client",
-            HelpName = "FILE",
-        };
-        var version1 = new Option<bool>("--v1")
-        {
-            Description = "With --magnet or --torrent: use BitTorrent v1, for Transmission, aria2 and rtorrent",
-        };
-        var proof = new Option<bool>("--proof")
-        {
-            Description = "Verify that the files match the model's commit, and show the proof",
-        };
-        var objects = new Option<string?>("--objects")
-        {
-            Description = "With --proof: write the proof to a new folder DIR that git can verify",
-            HelpName = "DIR",
-        };
+        var magnet = Syntax.Flag("--magnet", "Print only the magnet link, for any BitTorrent client");
+        var torrent = Syntax.Value<string?>(
+            "--torrent", "FILE", "Write the .torrent to FILE, for any BitTorrent client");
+        var version1 = Syntax.Flag(
+            "--v1", "With --magnet or --torrent: use BitTorrent v1, for Transmission, aria2 and rtorrent");
+        var proof = Syntax.Flag("--proof", "Verify that the files match the model's commit, and show the proof");
+        var objects = Syntax.Value<string?>(
+            "--objects", "DIR", "With --proof: write the proof to a new folder DIR that git can verify");
         var command = new Command("show", description) { model, magnet, torrent, version1, proof, objects };
         command.Validators.Add(result =>
         {

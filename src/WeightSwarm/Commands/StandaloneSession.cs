@@ -50,8 +50,7 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
         return option;
     }
 
-    public static Option<bool> CreateAnywhereOption(string description) =>
-        new("--anywhere") { Description = description, Arity = ArgumentArity.Zero };
+    public static Option<bool> CreateAnywhereOption(string description) => Syntax.BareFlag("--anywhere", description);
 
     /// <summary>Reads the address to use and the DHT bootstrap nodes from the daemon's variables.</summary>
     public static StandaloneOptions ReadOptions(Terminal terminal)

@@ -15,14 +15,9 @@ internal static class UnshareCommand
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Models();
-        var now = new Option<bool>("--now")
-        {
-            Description = "Delete the model from donated folders without waiting for other nodes to copy it",
-        };
-        var yes = new Option<bool>("--yes", "-y")
-        {
-            Description = "With --now: delete without asking for confirmation",
-        };
+        var now = Syntax.Flag(
+            "--now", "Delete the model from donated folders without waiting for other nodes to copy it");
+        var yes = Syntax.Flag("--yes", "With --now: delete without asking for confirmation", alias: "-y");
         var command = new Command(
             "unshare", "Stop sharing a model and remove it from donated folders; your own files are kept")
         {

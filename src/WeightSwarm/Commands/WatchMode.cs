@@ -19,10 +19,7 @@ internal static class WatchMode
     public static Command Bind(
         CommandLine commandLine, Command command, Func<ParseResult, CliSession, Task<ExitCode>> run)
     {
-        var watch = new Option<bool>("--watch", "-w")
-        {
-            Description = "Refresh every 2 seconds until Ctrl-C (terminal only)",
-        };
+        var watch = Syntax.Flag("--watch", "Refresh every 2 seconds until Ctrl-C (terminal only)", alias: "-w");
         command.Add(watch);
         return commandLine.Bind(command, (parsed, session) =>
             parsed.GetValue(watch) ? RunAsync(session, screen => run(parsed, screen)) : run(parsed, session));

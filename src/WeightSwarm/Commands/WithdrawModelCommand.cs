@@ -12,11 +12,9 @@ internal static class WithdrawModelCommand
     {
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
-        var unreviewed = new Option<bool>("--unreviewed")
-        {
-            Description = "Instead of MODEL: the earlier commits that version 0.6 published without review",
-        };
-        var dryRun = new Option<bool>("--dry-run") { Description = "With --unreviewed: only list the commits" };
+        var unreviewed = Syntax.Flag(
+            "--unreviewed", "Instead of MODEL: the earlier commits that version 0.6 published without review");
+        var dryRun = Syntax.Flag("--dry-run", "With --unreviewed: only list the commits");
         var command = new Command(
             "withdraw", "Remove a model from the catalogue; existing copies are kept, but no new ones are made")
         {

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Cli.Commands;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Common.Identity;
@@ -18,16 +19,11 @@ internal static class SetupCommand
     public static Command Create(CommandLine commandLine)
     {
         var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
-        var at = new Option<string[]>("--at")
-        {
-            Description = "Address or DNS name of a node to try besides those in the invite; may be repeated",
-            HelpName = "HOST:PORT",
-        };
+        var at = Syntax.Value<string[]>(
+            "--at", "HOST:PORT", "Address or DNS name of a node to try besides those in the invite; may be repeated");
         var create = CreateOption("--create", "NAME", "Create a network with this name");
-        var isPrivate = new Option<bool>("--private")
-        {
-            Description = "Let only the new network's nodes download its models; otherwise anyone can",
-        };
+        var isPrivate = Syntax.Flag(
+            "--private", "Let only the new network's nodes download its models; otherwise anyone can");
         var donate = CreateOption(
             "--donate", "SIZE", "Space to donate: a size (500GB), a share of the free space (50%, all), or 'none'");
         var folder = CreateOption(
@@ -35,16 +31,13 @@ internal static class SetupCommand
                 "state folder)");
         var user = CreateOption("--user", "USER", "Let USER control the service without sudo; 'none' skips this step");
         var name = CreateOption("--name", "NAME", "Name that other nodes show beside this node's id (default: none)");
-        var singleCopy = new Option<string>("--single-copy")
-        {
-            Description = "'yes' stops the warning that each model has only one copy, for a node that is alone",
-        }.AcceptOnlyFromAmong("yes", "no");
-        var yes = new Option<bool>("--yes", "-y")
-        {
-            Description = "Do not ask questions. Unless other options or an earlier setup say otherwise, create a " +
-                "public network, donate half of the free space and let the user who ran sudo control the service. " +
-                "The service also gets write access to --folder",
-        };
+        var singleCopy = Syntax.Choice(
+            "--single-copy", ["yes", "no"],
+            "'yes' stops the warning that each model has only one copy, for a node that is alone");
+        var yes = Syntax.Flag(
+            "--yes", "Do not ask questions. Unless other options or an earlier setup say otherwise, create a " +
+            "public network, donate half of the free space and let the user who ran sudo control the service. " +
+            "The service also gets write access to --folder", alias: "-y");
         var command = new Command("setup", "Set up this node: its network, its disk space and your access to it")
         {
             invite, at, create, isPrivate, donate, folder, user, name, singleCopy, yes,
@@ -66,7 +59,7 @@ internal static class SetupCommand
 
     private static Option<string> CreateOption(string name, string helpName, string description)
     {
-        var option = new Option<string>(name) { Description = description, HelpName = helpName };
+        var option = Syntax.Value<string>(name, helpName, description);
         // An unset shell variable must not turn into a default.
         option.Validators.Add(result =>
         {
