@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -43,6 +44,7 @@ public static class NodeServices
         .AddNetworking(options)
         .AddStorage()
         .AddCatalogue()
+        .AddDiagnosticSources()
         .AddMonitoring()
         .AddLifecycle()
         .AddHosting()
@@ -77,19 +79,20 @@ public static class NodeServices
         .AddSingleton<AttachmentFetcher>()
         .AddSingleton<CommitProofProvider>();
 
-    private static IServiceCollection AddMonitoring(this IServiceCollection services) => services
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<AttachmentKeeper>())
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<FindableSetting>())
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DhtLimit>())
+    /// <summary>Registers the diagnostic sources of every layer, in the order in which they are checked.</summary>
+    private static IServiceCollection AddDiagnosticSources(this IServiceCollection services) => services
+        .AddWithRoles<RecoveryMetadataUpdateLoop>(typeof(IDiagnosticSource), typeof(IModelFolderObserver))
+        .AddSharedSource<AttachmentKeeper>()
+        .AddSharedSource<FindableSetting>()
+        .AddSharedSource<DhtLimit>()
         .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ReplicaWarnings>())
+        .AddSharedSource<ReplicaWarnings>()
         .AddSingleton<IDiagnosticSource, StateFolderDiagnostics>()
         .AddSingleton<IDiagnosticSource, BackedUpKeyList>()
         .AddSingleton<IDiagnosticSource, ContainerVolumeDiagnostics>()
         .AddSingleton<IDiagnosticSource, DiskSpeedDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<CheckProgress>())
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OriginRegistry>())
+        .AddSharedSource<CheckProgress>()
+        .AddSharedSource<OriginRegistry>()
         .AddSingleton<IDiagnosticSource, NodeSelfCheckDiagnostics>()
         .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()
         .AddSingleton<IDiagnosticSource, UnreachableHolderDiagnostics>()
@@ -97,34 +100,37 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource, AuditDiagnostics>()
         .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
         .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<StartupNetworkJoiner>())
+        .AddSharedSource<StartupNetworkJoiner>()
         .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
         .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
         .AddSingleton<IDiagnosticSource, WithdrawalDiagnostics>()
         .AddSingleton<IDiagnosticSource, FounderDiagnostics>()
-        .AddSingleton<OutsiderReachDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<OutsiderReachDiagnostics>())
-        .AddSingleton<PortDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<PortDiagnostics>())
+        .AddSharedSource<OutsiderReachDiagnostics>()
+        .AddSharedSource<PortDiagnostics>()
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
-        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<NotificationFailureTracker>())
-        .AddSingleton<IDiagnosticSource, BackgroundFailureDiagnostics>()
+        .AddSharedSource<NotificationFailureTracker>()
+        .AddSingleton<IDiagnosticSource, BackgroundFailureDiagnostics>();
+
+    /// <summary>Registers a diagnostic source that other services can also depend on.</summary>
+    private static IServiceCollection AddSharedSource<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services)
+        where T : class, IDiagnosticSource => services.AddWithRoles<T>(typeof(IDiagnosticSource));
+
+    private static IServiceCollection AddMonitoring(this IServiceCollection services) => services
         .AddSingleton<DiagnosticCollector>()
         .AddSingleton<PortForwardingAdvice>()
         .AddSingleton<CopyCountAcknowledgement>()
         .AddSingleton<DiagnosticResultCache>()
-        .AddSingleton<NotificationFailureTracker>()
         .AddSingleton<NotificationReceivers>()
         .AddSingleton<RecipientNotifier>()
         .AddSingleton<NotificationSender>();
 
     private static IServiceCollection AddLifecycle(this IServiceCollection services) => services
-        .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<RecoveryMetadataUpdateLoop>())
         .AddSingleton<NetworkMembershipManager>()
         .AddSingleton<NetworkRuleEditor>()
         .AddSingleton<StateFileRepairer>()
-        .AddSingleton<RequiredFileVerifier>()
-        .AddSingleton<IRequiredFileVerifier>(s => s.GetRequiredService<RequiredFileVerifier>())
+        .AddWithRoles<RequiredFileVerifier>(typeof(IRequiredFileVerifier))
         .AddSingleton<RecoveryMetadataWriter>()
         .AddSingleton<WithdrawnCommitFiles>()
         .AddSingleton<RecoveryMetadataImporter>()
@@ -191,7 +197,7 @@ public static class NodeServices
             .AddHosted<WithdrawnCommitDeleter>(StartupOrder.Jobs)
             .AddHosted<StartupNetworkJoiner>(StartupOrder.Commands)
             .AddHosted<SettingsReloadLoop>(StartupOrder.Settings)
-        .AddHosted<LateVolumeLoop>(StartupOrder.Monitoring)
+            .AddHosted<LateVolumeLoop>(StartupOrder.Monitoring)
             .AddHosted<DatabaseBackupLoop>(StartupOrder.Ready)
             .AddHosted<RecentModelsLoop>(StartupOrder.Ready)
             .AddHosted<ClockAgreementMonitor>(StartupOrder.Ready)

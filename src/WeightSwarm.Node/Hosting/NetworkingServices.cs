@@ -4,7 +4,6 @@ using WeightSwarm.Node.Networking.Dht;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Node.Networking.Torrents;
@@ -17,7 +16,7 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>Registers the services of the networking layer.</summary>
+/// <summary>Registers the services of the networking layer, except its diagnostic sources.</summary>
 internal static class NetworkingServices
 {
     public static IServiceCollection AddNetworking(this IServiceCollection services, DaemonOptions options) => services
@@ -39,8 +38,6 @@ internal static class NetworkingServices
         .AddSingleton<PeerMetadataFetcher>()
         .AddSingleton<GossipAdmissionControl>()
         .AddSingleton<DhtAnnouncer>()
-        .AddSingleton<DhtLimit>()
-        .AddSingleton<FindableSetting>()
         .AddSingleton<FindableModels>()
         .AddSingleton<FinderLimiter>()
         .AddSingleton<FinderGateway>()
@@ -54,7 +51,6 @@ internal static class NetworkingServices
         .AddSingleton<ModelContentProvider>()
         .AddSingleton<ManifestFileSearcher>()
         .AddSingleton<DeclinedHashMatcher>()
-        .AddSingleton<OriginRegistry>()
         .AddSingleton<WorkPauseGate>()
         .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
         .AddSingleton<TemporaryEngineFactory>()
@@ -81,15 +77,13 @@ internal static class NetworkingServices
         .AddSingleton<RelayedModelPolicy>()
         .AddSingleton<Relay>()
         .AddSingleton<ITunnelListener, TunnelListener>()
-        .AddSingleton<PeerConnector>()
-        .AddSingleton<IPeerConnector>(s => s.GetRequiredService<PeerConnector>())
+        .AddWithRoles<PeerConnector>(typeof(IPeerConnector))
         .AddSingleton<NatConnectBackRequester>()
         .AddSingleton<ReplicaPeerConnector>();
 
     private static IServiceCollection AddPauseSources(this IServiceCollection services, DaemonOptions options)
     {
-        services.AddSingleton<ManualPauseCondition>()
-            .AddSingleton<IPauseCondition>(s => s.GetRequiredService<ManualPauseCondition>())
+        services.AddWithRoles<ManualPauseCondition>(typeof(IPauseCondition))
             .AddSingleton<IPauseCondition, MonthlyCapPauseCondition>();
         // A loopback-only daemon is for testing, so it ignores metered links and the battery.
         if (!options.IsLoopbackOnly)

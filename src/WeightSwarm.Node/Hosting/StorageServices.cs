@@ -16,10 +16,11 @@ using WeightSwarm.Node.Storage.Replicas.Moves;
 using WeightSwarm.Node.Storage.Replicas.Repair;
 using WeightSwarm.Node.Storage.Replicas.Seeding;
 using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>Registers the services that store, verify and audit replicas.</summary>
+/// <summary>Registers the services that store, verify and audit replicas, except the diagnostic sources.</summary>
 internal static class StorageServices
 {
     public static IServiceCollection AddStorage(this IServiceCollection services) => services
@@ -34,10 +35,8 @@ internal static class StorageServices
         .AddSingleton<IVolumeInspector, LinuxVolumeInspector>()
         .AddSingleton<IStoredModelSource, ScrubberReplicaAdapter>()
         .AddSingleton<ReplicaWorkQueue>()
-        .AddSingleton<ReplicaTable>()
-        .AddSingleton<IReadOnlyReplicaTable>(provider => provider.GetRequiredService<ReplicaTable>())
+        .AddWithRoles<ReplicaTable>(typeof(IReadOnlyReplicaTable))
         .AddSingleton<IReplicaOperations, ReplicaOperations>()
-        .AddSingleton<ReplicaWarnings>()
         .AddSingleton<StoredSliceTracker>()
         .AddSingleton<ReplicaReporter>()
         .AddSingleton<CapacityReporter>()
@@ -50,7 +49,6 @@ internal static class StorageServices
         .AddSingleton<SliceFlusher>()
         .AddSingleton<UnrecordedSliceScanner>()
         .AddSingleton<UncheckedSliceTracker>()
-        .AddSingleton<CheckProgress>()
         .AddSingleton<SliceTrashBin>()
         .AddSingleton<LeftoverPieceScanner>()
         .AddSingleton<EmptyReplicaCreator>()
