@@ -1,4 +1,5 @@
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Control.Replies;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
@@ -54,7 +55,7 @@ internal static class WhyCommand
         if (reply.Verdict is null && reply.Slices.Any(slice => slice.Durable == 0 && !slice.Restorable))
             remedy = LostModelRemedy.Format(reply.Model.InfoHashV2, reply.AwaitsHolders).Text;
         if (obstacle.Length + remedy.Length > 0) text.Line();
-        if (obstacle.Length > 0) text.Line($"Copies are missing: {obstacle}.");
+        if (obstacle.Length > 0) text.Line($"{ModelStatusText.DescribeMissingCopies(obstacle)}.");
         if (remedy.Length > 0) text.Line($"{remedy}.");
     }
 

@@ -211,12 +211,12 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         var isExplained = lacksSource && unrestorable is not null;
         if (unrestorable is not null) yield return unrestorable + (isExplained ? FormatRemedy(model) : "");
         else if (model.Online < model.Counted && (showsOnline || !isShort))
-            yield return $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online"
-                + (model.Fetching > 0 && model.NextCopy is null ? ", and another copy is in progress" : "")
+            yield return ModelStatusText.DescribeOnline(model)
+                + (model.Fetching > 0 && model.NextCopy is null ? $", and {ModelStatusText.CopyInProgress}" : "")
                 + (condition == ModelCondition.OneOnline && !isShort ? FormatCause(model) : "");
         if (isShort && !isExplained) yield return DescribeShortfall(model);
         else if (LossProbabilityFormatter.IsFragile(model)) yield return DescribeFragile(model);
-        if (model.HasWhole && model.Whole < model.Counted) yield return WholeCopyFormatter.Describe(model);
+        if (model.HasWhole && model.Whole < model.Counted) yield return ModelStatusText.DescribeWholeCopies(model);
     }
 
     private IEnumerable<string> GetRemarksOnFiles(ModelHealth model)
@@ -238,17 +238,18 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
 
     private string DescribeShortfall(ModelHealth model)
     {
-        var copies = $"{model.Counted} of {model.TargetCopies} copies";
-        if (model.Leaving > 0) copies += $", {model.Leaving} about to be deleted";
-        var (condition, cause) = (model.GetCondition(), FormatCause(model));
+        var condition = model.GetCondition();
+        var (state, cause) = (ModelStatusText.DescribeState(model), FormatCause(model));
         var why = $"`weightswarm why {ShellQuoting.Quote(GetNamedCommit(model) ?? model.Name)}`";
-        if (condition == ModelCondition.Checking) return "found on a node's disks, and not verified yet";
-        if (condition == ModelCondition.Lost) return $"some of its data is lost{cause}";
-        if (condition == ModelCondition.Uncounted && model.NextCopy is null)
-            return "a copy exists, but does not count" + (cause.Length > 0 ? cause : $"; {why} shows why");
-        if (model.NextCopy is { } next) copies += $", {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
-        if (model.WantedByNobody.Length > 0) return $"{copies}, and no other node can take one{cause}";
-        if (model.NextCopy is not null) return copies;
+        if (condition == ModelCondition.Checking) return state;
+        if (condition == ModelCondition.Lost) return state + cause;
+        var next = ModelStatusText.DescribeNextCopy(model, clock.GetUtcNow(), ms => FriendlyTime.Format(ms, clock));
+        if (condition == ModelCondition.Uncounted && next is null)
+            return state + (cause.Length > 0 ? cause : $"; {why} shows why");
+        var copies = ModelStatusText.FormatCopiesAndLeaving(model);
+        if (next is not null) copies += $", {next}";
+        if (model.WantedByNobody.Length > 0) return $"{copies}, and {ModelStatusText.NoNodeCanCopy}{cause}";
+        if (next is not null) return copies;
         // An older daemon sends no remedy.
         if (model is { Verdict: null, HasSpareNode: false }) return $"{copies}, and no node can take another: {Invite}";
         return copies + (cause.Length > 0 ? cause : $"; {why} shows what happens next");
@@ -261,7 +262,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private string FormatRemedy(ModelHealth model)
     {
         var isPrintedBelow = model.StalledBy.Length > 0 && reply.Troubles.Count > 0;
-        return !isPrintedBelow && model.GetRemedy() is { Length: > 0 } remedy ? $". {remedy}" : "";
+        return !isPrintedBelow && ModelStatusText.DescribeRemedy(model) is { Length: > 0 } remedy ? $". {remedy}" : "";
     }
 
     private string DescribeFragile(ModelHealth model)
@@ -274,22 +275,6 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (model.GetObstacle().Length > 0) return $"no node could replace a lost copy{FormatCause(model)}";
         if (model.Counted == 1) return $"one failed disk loses it, so it needs a second node: {Invite}";
         return $"{(model.Counted == 2 ? "a third" : "one more")} node could replace a lost copy: {Invite}";
-    }
-
-    private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)
-    {
-        if (next.BeginsMs > 0)
-            return $"another copy will start by {FriendlyTime.Format(next.BeginsMs, clock)}; for now, {next.WaitsFor}";
-        var (amount, now) = (CopyProgressFormatter.FormatAmount(next), clock.GetUtcNow());
-        if (next.WaitsFor.Length > 0)
-            return $"another copy is queued{(next.BytesDone > 0 ? $" at {amount}" : "")}: {next.WaitsFor}";
-        if (next.BytesDone == 0 && !next.Running)
-            return hasStarted ? "another copy is in progress" : "another copy is about to start";
-        if (next is { HasRunning: true, Running: false }) return $"another copy is waiting to continue at {amount}";
-        return $"another copy is in progress, {amount}"
-            + (next.ExpectedMs == 0 ? "" : $", should finish around {FriendlyTime.Format(next.ExpectedMs, clock)}")
-            + CopyProgressFormatter.FormatTimeLeft(next.ExpectedMs, now)
-            + CopyProgressFormatter.FormatTarget(next, now);
     }
 
     private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);
@@ -325,8 +310,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
     private static string DescribeOriginChange(ModelHealth model, DateTimeOffset now) =>
         $"{model.Origin.Words}, first noticed {DisplayFormatter.FormatAge(model.Origin.SinceMs, now)}. The network " +
             $"now aims for {model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}." +
-            (!model.MakingRoom ? "" : " Nodes are making room for it by deleting copies of models that are still " +
-                "hosted. Each of those keeps at least 3 copies.");
+            (!model.MakingRoom ? "" : $" {ModelStatusText.MakingRoom}. Each of those keeps at least 3 copies.");
 
     /// <summary>Formats the model's status at its download origin for a table cell; a dash if unknown.</summary>
     private static string FormatOriginState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";

@@ -51,7 +51,7 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
             .ToHaveCountAsync(1);
         await tab.PressAsync("All 60 models");
         await tab.ExpectAsync("1–20 of 60");
-        await Assertions.Expect(tab.Page.GetByText("No node is making another copy")).ToHaveCountAsync(0);
+        await Assertions.Expect(tab.Page.GetByText("No other node can take a copy")).ToHaveCountAsync(0);
         await CheckPageAsync(tab, "catalogue-60");
 
         await tab.PressAsync("Size");

@@ -32,7 +32,7 @@ internal static class ModelStatusHeadline
             {RenderRemedy(health, controls)}
             <p class="small">{ByteSize.Format(show.Model.Bytes)}; {DescribeLocalShare(show.Model)}{(
                 health is { Counted: > 0, SlicesUnreachable: 0 }
-                    ? $"; {WholeCopyFormatter.Describe(health)}" : "")}.</p>
+                    ? $"; {ModelStatusText.DescribeWholeCopies(health)}" : "")}.</p>
             </section>
             """);
     }
@@ -53,32 +53,11 @@ internal static class ModelStatusHeadline
     {
         var unrestorable = UnreachableNodeFormatter.ExplainUnrestorable(health);
         if (health.GetCondition() == ModelCondition.DiskMissing) return $"This model {unrestorable}.";
-        var (counted, wanted) = (health.Counted, health.TargetCopies);
-        var commit = health.IsCommit ? "This commit" : "Its latest commit";
-        var state = health.GetCondition() switch
-        {
-            _ when health.WeightsRisk.Length > 0 =>
-                $"{commit} is not safe. The weights have {counted} of {wanted} copies.",
-            ModelCondition.Lost => "This model is lost: some of its data has no usable copy left.",
-            ModelCondition.Checking => "It is being checked on a node's disks, and counts once it is verified.",
-            ModelCondition.Uncounted => "A copy exists, but does not count.",
-            ModelCondition.LastCopy => "Only one copy is left.",
-            ModelCondition.AtTarget =>
-                wanted == 1 ? "The target is one copy, and it exists." : $"The target of {wanted} copies is met.",
-            _ => $"{counted} of {wanted} copies exist.",
-        };
-        if (counted > 0)
-            state += health.Online == counted ? counted == 1 ? " It is online." : " All are online."
-                : health.Online == 0 ? " None is online."
-                : $" Only {health.Online} {(health.Online == 1 ? "is" : "are")} online.";
-        if (health.Leaving > 0)
-            state += $" {health.Leaving} {(health.Leaving == 1 ? "is" : "are")} about to be deleted.";
-        var fetching = health.StalledBy == UnreachableNodeFormatter.NoPath ? 0 : health.Fetching;
-        var next = fetching == 1 ? " Another copy is being made." : fetching > 1 ? " More copies are being made."
-            : health.MakingRoom ? " Nodes are making room for it by deleting copies of models that are still hosted."
-            : health.DescribeObstacle() is { } obstacle ? $" {obstacle}." : "";
-        return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next
-            + (unrestorable is null ? "" : $" It {unrestorable}.");
+        var text = ModelStatusText.DescribeStateInFull(health);
+        if (health.Origin is { ExtraCopies: > 0 } origin) text = $"It {origin.Words}. {text}";
+        if (ModelStatusText.DescribeOutlook(health) is { } outlook) text += $" {outlook}.";
+        if (unrestorable is not null) text += $" It {unrestorable}.";
+        return text;
     }
 
     private static string DescribeLocalShare(ModelInfo model) =>

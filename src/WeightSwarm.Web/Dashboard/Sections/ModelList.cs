@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -89,28 +88,11 @@ internal static class ModelList
         return string.Join(" · ", facts.Where(fact => fact.Length > 0));
     }
 
-    private static string DescribeCopies(ModelHealth model)
-    {
-        if (model.WeightsRisk.Length > 0)
-            return model.GetRisk() == ModelLossRisk.Lost ? "its latest commit is lost" : "fewer of its latest commit";
-        var online = $"{model.Online} online";
-        return model.GetCondition() switch
-        {
-            ModelCondition.Lost => "lost: no complete copy is left",
-            ModelCondition.Checking => "being checked",
-            ModelCondition.DiskMissing => "only on a missing disk",
-            ModelCondition.Offline => "no copy online",
-            ModelCondition.Uncounted => "no copy counts",
-            ModelCondition.Leaving => $"{model.Leaving} about to be deleted, {online}",
-            ModelCondition.LastCopy => $"the last copy, {online}",
-            _ => model.Fetching > 0 ? $"{model.Fetching} downloading, {online}" : online,
-        };
-    }
-
     private static Html RenderCopies(ModelRow row, DashboardActionControls controls) =>
         row.Health is { } model ? Html.Of($"""
             {ModelReplicaCountDiagram.Render(model, row.Read)}
-            <p class="copies">{model.Counted} of {model.TargetCopies} copies<span>{DescribeCopies(model)}</span></p>
+            <p class="copies">{ModelStatusText.FormatCopies(model)}<span>{
+                ModelStatusText.DescribeStateBriefly(model)}</span></p>
             """)
         : IsCatalogued(row.Model) ? Html.Of($"""<p class="copies small">Copies not tracked by this node</p>""")
         : controls.IsOwner ? RenderRemoveButton(row.Model, controls) : Html.None;

@@ -47,6 +47,6 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
         if (model.Missing is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
         if (isDiskMissing || (IsSingleCopyAccepted && model.Counted > 0)) yield break;
-        if (model.DescribeObstacle() is { } obstacle) yield return obstacle;
+        if (ModelStatusText.DescribeObstacle(model) is { } obstacle) yield return obstacle;
     }
 }

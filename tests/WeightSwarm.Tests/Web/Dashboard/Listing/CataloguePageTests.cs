@@ -53,7 +53,7 @@ public class CataloguePageTests
         var page = Render([CreateRow(1, "all are full"), CreateRow(2, "all are full"), CreateRow(3, "declined")], "");
         Assert.Equal(1, Regex.Count(page, "all are full"));
         Assert.Equal(2, Regex.Count(page, "href=\"#warning-1\""));
-        Assert.Contains("<p class=\"why\">No node is making another copy: declined", page, StringComparison.Ordinal);
+        Assert.Contains("<p class=\"why\">No other node can take a copy: declined", page, StringComparison.Ordinal);
     }
 
     [Fact]
