@@ -39,7 +39,7 @@ internal sealed record RestoreSource(ModelContent Content, byte[]? Proof, Restor
     public ModelInfo? Model { get; init; }
 }
 
-/// <summary>A restore or verification in the CLI's process, whether from a daemon, disks or seeders.</summary>
+/// <summary>Runs a <see cref="RestorePipeline"/> in the CLI's process, from a daemon, disks or a site.</summary>
 /// <param name="Request">The model, the files and the absolute path of the folder.</param>
 /// <param name="User">The user whose permissions apply to the folder; null for this process's own.</param>
 /// <param name="Report">Receives the progress.</param>
@@ -52,12 +52,14 @@ public sealed record ClientRestore(
 
     internal ImmutableArray<FileGlob> Globs => [.. Request.Files.Select(RestoreHandler.ParseGlob)];
 
+    private bool WritesShelf => IsArchive && !Request.Verify;
+
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
     internal Task<RestoreResult> RunAsync(RestoreSource source) => RunAsUserAsync(
         source.Content.Commit.Model,
         // A shelf copy is the torrent, with every commit beside it.
-        async () => await RestoreAsync(IsArchive && !Request.Verify ? source : await OpenCommitAsync(source)));
+        async () => await RestoreAsync(WritesShelf ? source : await OpenCommitAsync(source)));
 
     /// <summary>Runs a restore with the user's permissions, and explains a failed engine or a full disk.</summary>
     internal async Task<RestoreResult> RunAsUserAsync(string model, Func<Task<RestoreResult>> restore)
@@ -97,8 +99,7 @@ public sealed record ClientRestore(
     private async Task<RestoreResult> RestoreAsync(RestoreSource source)
     {
         var content = source.Content;
-        var shelf = IsArchive && !Request.Verify
-            ? new ShelfCopyWriter(Request.Folder, content, source.Proof, source.Read) : null;
+        var shelf = WritesShelf ? new ShelfCopyWriter(Request.Folder, content, source.Proof, source.Read) : null;
         var selection = RestoreFileSelection.Create(content, shelf is null ? source.Globs : []);
         var folder = shelf?.DataFolder ?? Request.Folder;
         var files = new ModelRestoreSource(

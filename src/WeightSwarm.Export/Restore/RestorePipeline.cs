@@ -7,11 +7,36 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Restore;
 
-/// <summary>
-/// Every restore, whatever its source and whichever process writes the target folder. The pieces are collected in a
-/// staging folder inside the target, and each file is verified before it gets its final name. The staging folder is
-/// kept after a failure so that the next attempt resumes. Intact files already in the target are kept.
-/// </summary>
+/// <summary>The steps of <c>restore</c>, which writes a commit's files to a target folder.</summary>
+/// <remarks>
+/// <para>The caller has chosen the commit and read its file list, and passes them as an <see cref="IRestoreSource"/>.
+/// </para>
+/// <list type="number">
+/// <item>Keep the intact files that the target already has (<see cref="RestoreTargetFolderCheck"/>).</item>
+/// <item>Check the file list against the commit proof, which may save the download (<see cref="CommitProofPolicy"/>).
+/// </item>
+/// <item>Lock a staging folder inside the target, and check the free space (<see cref="RestoreStagingFolder"/>). That
+/// folder is kept after a failure, so that the next attempt resumes.</item>
+/// <item>Fetch the missing files into it (<see cref="IRestoreSource.FetchAsync"/>), and verify their hashes
+/// (<see cref="ManifestFileVerifier"/>).</item>
+/// <item>Check the files' contents against the commit proof (<see cref="CommitProofProvider"/>).</item>
+/// <item>Give the files their final names (<see cref="RestoredFileMover"/>), and delete the staging folder.</item>
+/// </list>
+/// <para><c>RestoreCommand</c> chooses one of these ways in. All but the last start at step 1.</para>
+/// <list type="bullet">
+/// <item>The daemon writes the files (the <c>Restore</c> RPC, also for <c>--drill</c>): <see cref="ModelRestorer"/>
+/// runs the steps, and <see cref="RestorePieceFetcher"/> fetches.</item>
+/// <item>The CLI writes what the daemon streams (the <c>Transfer</c> RPC): <c>ClientRestore</c> runs the steps, and
+/// <see cref="PieceReceiver"/> fetches.</item>
+/// <item><c>--from</c>: <c>ClientRestore</c> runs the steps. <see cref="StandaloneDownloader"/> fetches for a site, and
+/// <c>OfflineDiskRestorer</c> for disks.</item>
+/// <item>A magnet link that the daemon does not restore: <c>RestoreFromMagnetHandler</c> runs the steps, and
+/// <see cref="StandaloneDownloader"/> fetches. There is no manifest or proof, so <see cref="MagnetRestoreSource"/>
+/// verifies the torrent's piece hashes instead, and steps 2 and 5 look only for Git LFS pointers.</item>
+/// <item><c>--anywhere</c> does not use this class, because it collects the files one by one from several torrents.
+/// Its <see cref="CommitRestoreTarget"/> uses the classes of steps 1, 3 and 6.</item>
+/// </list>
+/// </remarks>
 public sealed class RestorePipeline(
     IRestoreSource source, string folder, IVolumeInspector volumes, Action<RestoreProgress> report,
     CancellationToken cancellation)
@@ -28,29 +53,49 @@ public sealed class RestorePipeline(
     public async Task<RestoreOutcome> RunAsync(bool onlyVerifies)
     {
         var files = source.Files;
-        var outcome = new RestoreOutcome(files.Length, files.Sum(file => file.Bytes));
-        if (onlyVerifies)
-        {
-            var verdicts = await VerifyAsync(files, folder, RestorePhase.Verifying);
-            var intact = SelectIntact(verdicts);
-            return outcome with { Verdicts = verdicts, Proof = await CheckProofAsync(intact, GetTargetPath) };
-        }
+        if (onlyVerifies) return await VerifyTargetAsync(files);
 
+        // 1. Keep the intact files.
         var kept = await FindIntactAsync(files);
         ImmutableArray<ManifestFile> missing = [.. files.Except(kept)];
-        // The list of files alone may contradict the proof, which saves the download.
-        var (fetchedBytes, proof) = (0L, await CheckProofAsync(missing, stagingRoot: null));
-        var hasStaging = Directory.Exists(RestoreStagingFolder.GetFolder(source.Id, folder));
-        if (!missing.IsEmpty || hasStaging) (fetchedBytes, proof) = await RestoreAsync(missing);
-        return outcome with
+        var outcome = CreateOutcome(files) with
         {
-            FetchedBytes = fetchedBytes,
             Kept = kept.Length,
             Created = [.. missing.Select(file => file.Path)],
             Paths = [.. files.Select(file => file.Path)],
-            Proof = proof,
         };
+
+        // 2. Check the file list against the proof.
+        var proof = await CheckProofAsync(missing, stagingRoot: null);
+        var hasStagingFolder = Directory.Exists(RestoreStagingFolder.GetFolder(source.Id, folder));
+        if (missing.IsEmpty && !hasStagingFolder) return outcome with { Proof = proof };
+
+        // 3. Prepare the staging folder.
+        using var staging = RestoreStagingFolder.Open(source.Id, source.Name, folder);
+        staging.CheckSpace(missing, volumes);
+        var damaged = Repairs ? missing.Where(file => File.Exists(GetTargetPath(file))).ToList() : [];
+        if (damaged.Count > 0) await source.SalvageAsync(missing, folder, staging, report, cancellation);
+
+        // 4. Fetch and verify the missing files.
+        var fetchedBytes = await FetchAndVerifyAsync(missing, staging);
+
+        // 5. Check their contents against the proof.
+        proof = await CheckProofAsync(missing, GetRoot(staging));
+
+        // 6. Move them into place.
+        await PublishAsync(missing, damaged, staging);
+        return outcome with { FetchedBytes = fetchedBytes, Proof = proof };
     }
+
+    private async Task<RestoreOutcome> VerifyTargetAsync(ImmutableArray<ManifestFile> files)
+    {
+        var verdicts = await VerifyAsync(files, folder, RestorePhase.Verifying);
+        var proof = await CheckProofAsync(SelectIntact(verdicts), GetTargetPath);
+        return CreateOutcome(files) with { Verdicts = verdicts, Proof = proof };
+    }
+
+    private static RestoreOutcome CreateOutcome(ImmutableArray<ManifestFile> files) =>
+        new(files.Length, files.Sum(file => file.Bytes));
 
     private async Task<ImmutableArray<ManifestFile>> FindIntactAsync(ImmutableArray<ManifestFile> files)
     {
@@ -58,41 +103,42 @@ public sealed class RestorePipeline(
         RestoreTargetFolderCheck.RequireFolder(folder);
         var present = files.RemoveAll(file => !RestoreTargetFolderCheck.IsPresent(folder, file));
         if (FindFault(await VerifyAsync(present, folder, RestorePhase.Comparing)) is { } other)
-            throw RestoreTargetFolderCheck.CreateDiffersError(Path.Combine(folder, other.File.Path));
+            throw RestoreTargetFolderCheck.CreateDiffersError(GetTargetPath(other.File));
         return present;
     }
 
-    private async Task<(long FetchedBytes, CommitProofResult? Proof)> RestoreAsync(ImmutableArray<ManifestFile> files)
+    /// <summary>Stages the files, and tries once more if one is corrupt. Returns the bytes downloaded.</summary>
+    private async Task<long> FetchAndVerifyAsync(ImmutableArray<ManifestFile> files, RestoreStagingFolder staging)
     {
-        using var staging = RestoreStagingFolder.Open(source.Id, source.Name, folder);
-        staging.CheckSpace(files, volumes);
-        var damaged = files.Where(file => Repairs && File.Exists(Path.Combine(folder, file.Path))).ToList();
-        if (damaged.Count > 0) await source.SalvageAsync(files, folder, staging, report, cancellation);
-
-        var root = Path.Combine(staging.Files, source.TorrentName);
-        var (bytes, fetchedBytes) = (files.Sum(file => file.Bytes), 0L);
+        var root = GetRoot(staging);
+        var hasData = files.Any(file => file.Bytes > 0);
+        var fetchedBytes = 0L;
         for (var isRetry = false; ; isRetry = true)
         {
-            if (bytes > 0) fetchedBytes += await source.FetchAsync(files, staging);
+            if (hasData) fetchedBytes += await source.FetchAsync(files, staging);
             CreateEmptyFiles(files, root);
             var results = await VerifyAsync([.. files.Except(staging.HashedFiles)], root, RestorePhase.Verifying);
-            if (FindFault(results) is not { } bad) break;
+            if (FindFault(results) is not { } bad) return fetchedBytes;
             if (isRetry) throw source.CreateMismatchError(bad, staging);
             // After a system crash, the saved progress may include data that never reached the disk.
             staging.Pieces.Delete();
             staging.HashedFiles.Clear();
         }
-        var proof = await CheckProofAsync(files, root);
+    }
 
+    private async Task PublishAsync(
+        ImmutableArray<ManifestFile> files, List<ManifestFile> damaged, RestoreStagingFolder staging)
+    {
+        var root = GetRoot(staging);
+        var bytes = files.Sum(file => file.Bytes);
         report(new RestoreProgress(RestorePhase.Publishing, bytes, bytes, 0, 0, ""));
         foreach (var file in damaged)
         {
             FileFlusher.FlushFile(Path.Combine(root, file.Path));
-            File.Delete(Path.Combine(folder, file.Path));
+            File.Delete(GetTargetPath(file));
         }
         await Task.Run(() => RestoredFileMover.Publish(root, folder, files), CancellationToken.None);
         staging.Delete();
-        return (fetchedBytes, proof);
     }
 
     private Task<ImmutableArray<FileVerificationResult>> VerifyAsync(
@@ -116,9 +162,13 @@ public sealed class RestorePipeline(
     {
         if (files.IsEmpty) return null;
         var result = await source.CheckProofAsync(files, getPath);
-        return result?.Proof is null && GitCommitFileVerifier.FindLfsPointer(files, getPath) is { } pointer
-            ? CommitProofResult.Create(null, new(0, 0) { LfsPointer = pointer }) : result;
+        if (result?.Proof is not null) return result;
+        // Even without a proof, an LFS pointer in place of a file can be recognised.
+        if (GitCommitFileVerifier.FindLfsPointer(files, getPath) is not { } pointer) return result;
+        return CommitProofResult.Create(null, new(0, 0) { LfsPointer = pointer });
     }
+
+    private string GetRoot(RestoreStagingFolder staging) => Path.Combine(staging.Files, source.TorrentName);
 
     private string GetTargetPath(ManifestFile file) => Path.Combine(folder, file.Path);
 

@@ -15,7 +15,8 @@ namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
 /// <c>restore MODEL DIR</c>: writes a model as verified plain files. <c>--verify</c> checks existing files instead, and
-/// <c>--drill</c> runs a test restore.
+/// <c>--drill</c> runs a test restore. This class chooses the source and the process that writes the files;
+/// <see cref="RestorePipeline"/> lists the steps.
 /// </summary>
 internal static class RestoreCommand
 {
@@ -66,21 +67,19 @@ internal static class RestoreCommand
                     || (model.GetState() == ModelState.Local && model.SlicesHeld == model.Slices));
             return await RunHereAsync(models, job => StreamAsync(daemon, job, session));
         }
-        if (request.Drill || !MagnetLink.IsMagnetLink(request.Model)) return await RunAsync(request, session);
+        if (request.Drill || !MagnetLink.IsMagnetLink(request.Model))
+            return await RunWithDaemonAsync(request, session);
         try
         {
             // The owner may have confined BitTorrent to a VPN, and the link may be that of a private model.
             var status = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary()));
             options = options with { IsPrivate = status.Network is { Private: true } };
-            if (options.Peers.Count == 0) return await RunAsync(request, session);
+            if (options.Peers.Count == 0) return await RunWithDaemonAsync(request, session);
         }
-        catch (CommandException e) when (e.ExitCode == ExitCode.DaemonUnreachable
-            || e.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong)
+        catch (CommandException e) when (IsDaemonUnavailable(e))
         {
             // A magnet link needs no daemon, but one that cannot be asked may be in a private network.
-            if (e.Code == ErrorCode.DaemonNotPermitted
-                || (e.Code == ErrorCode.DaemonUnreachable
-                    && File.Exists(Path.Combine(session.DaemonFolder, "node.key"))))
+            if (MachineHasNode(e, session))
             {
                 options = options with { IsPrivate = true };
                 session.PrintHint(
@@ -88,12 +87,9 @@ internal static class RestoreCommand
                     "If the model is public, add --state /nonexistent to ignore the node.");
             }
         }
-        catch (RpcException e)
-            when (DaemonErrorMapper.From(e).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter
-                || (!options.IsPrivate
-                    && DaemonErrorMapper.From(e).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo))
+        catch (RpcException e) when (NetworkLacksModel(e) || (!options.IsPrivate && NetworkHasLostModel(e)))
         {
-            // The daemon's network lacks the model, or has lost it.
+            // Seeders outside the daemon's network may have it.
         }
         options = await standalone.ConfineAsync(options);
         return await RunHereAsync([], job => RestoreFromMagnetHandler.RunAsync(job, options));
@@ -106,7 +102,20 @@ internal static class RestoreCommand
         }
     }
 
-    private static async Task<ExitCode> RunAsync(RestoreRequest request, CliSession session)
+    private static bool IsDaemonUnavailable(CommandException error) => error.ExitCode == ExitCode.DaemonUnreachable
+        || error.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong;
+
+    private static bool MachineHasNode(CommandException error, CliSession session) =>
+        error.Code == ErrorCode.DaemonNotPermitted
+        || (error.Code == ErrorCode.DaemonUnreachable && File.Exists(Path.Combine(session.DaemonFolder, "node.key")));
+
+    private static bool NetworkLacksModel(RpcException error) =>
+        DaemonErrorMapper.From(error).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter;
+
+    private static bool NetworkHasLostModel(RpcException error) =>
+        DaemonErrorMapper.From(error).Code is ErrorCode.Incomplete or ErrorCode.NoMetainfo;
+
+    private static async Task<ExitCode> RunWithDaemonAsync(RestoreRequest request, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
         var leavesFiles = request is { Verify: false, Drill: false };
