@@ -35,8 +35,9 @@ internal sealed class ArchiveRunner(CliSession session, StandaloneSession standa
                 Add(result);
                 pending.AddRange(result.Model.AlsoCovers.Select(id => (id, $"{label} ({id[..12]})")));
             }
-            catch (Exception e) when (e is CommandException or RpcException or IOException or UnauthorizedAccessException
-                && !session.Cancellation.IsCancellationRequested)
+            catch (Exception e)
+                when (e is CommandException or RpcException or IOException or UnauthorizedAccessException
+                    && !session.Cancellation.IsCancellationRequested)
             {
                 AddFailure(label, e as CommandException
                     ?? (e is RpcException rpc

@@ -36,7 +36,8 @@ internal static class ConfigSetCommand
             List<string> given = [.. (parsed.GetValue(values) ?? []).Select(
                 value => value == "-" ? session.Terminal.In.ReadLine()?.Trim() ?? "" : value)];
             if (!setting.IsList && (isAdd || (isUnset && given.Count > 0)))
-                throw CommandException.Usage($"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
+                throw CommandException.Usage(
+                    $"{setting.Name} is not a list: leave out {(isAdd ? "--add" : "the value")}");
             var isRate = !isUnset && setting.Kind == SettingValueType.Rate;
             if (isRate) given = [RateUnitPrompt.Ask(session, string.Join(' ', given))];
             var exit = await RunAsync(setting, parsed.GetValue(file), session, old =>

@@ -34,7 +34,8 @@ internal static class DaemonCommand
             (options, session) => RunAsync(options, session, commandLine.RunDaemon));
     }
 
-    /// <exception cref="CommandException">The daemon cannot start; the message gives the cause and a remedy.</exception>
+    /// <exception cref="CommandException">The daemon cannot start; the message gives the cause and a remedy.
+    /// </exception>
     private static async Task<ExitCode> RunAsync(Options options, CliSession session, DaemonRunner daemon)
     {
         var input = DaemonConfigSources.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);

@@ -61,7 +61,8 @@ internal static class LsCommand
         var warnings = standalone.Warnings;
         if (!standalone.HasSites)
         {
-            if (query.NeedsRisk) throw CommandException.Usage("disks record no risk: leave out --at-risk and --sort risk");
+            if (query.NeedsRisk)
+                throw CommandException.Usage("disks record no risk: leave out --at-risk and --sort risk");
             var models = await standalone.RunAsync(report => Task.FromResult(
                 ModelCompletenessReport.List(sources, verify, report, warnings.Add, session.Cancellation)));
             var shown = query.Apply(
@@ -70,7 +71,8 @@ internal static class LsCommand
             OfflineDiskReport.Print(session, shown, verify, warnings);
             return verify && shown.Any(model => model.HasFault) ? ExitCode.VerificationFailed : ExitCode.Ok;
         }
-        if (verify) throw CommandException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
+        if (verify)
+            throw CommandException.Usage("--verify reads disks; leave it out, as a catalogue is always verified");
         if (query is { Here: true } or { Sort: "here" })
             throw CommandException.Usage("--here and --sort here apply to this node or to disks, not to a site");
         var sites = await standalone.OpenSitesAsync();

@@ -41,7 +41,8 @@ internal static class PublishCommand
                 Stop = parsed.GetValue(stop),
             };
             if (parsed.GetValue(url) is { } address) request.Url = address;
-            if (parsed.GetValue(folder) is "") throw CommandException.Usage("DIR is empty; specify a folder for the site");
+            if (parsed.GetValue(folder) is "")
+                throw CommandException.Usage("DIR is empty; specify a folder for the site");
             return RunAsync(request, session, new(session, commandLine.Machine, parsed.GetValue(yes)));
         });
     }
@@ -49,7 +50,8 @@ internal static class PublishCommand
     private static async Task<ExitCode> RunAsync(PublishRequest request, CliSession session, FolderAccessGranter access)
     {
         var writes = request.Folder.Length > 0;
-        if (writes && request.Stop) throw CommandException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
+        if (writes && request.Stop)
+            throw CommandException.Usage("--stop takes no DIR: run `weightswarm publish --stop`");
         var hasSiteOptions = request.HasUrl || request.Invite || request.Keep || request.Seeders.Count > 0
             || request.Gateways.Count > 0;
         if (!writes && hasSiteOptions)

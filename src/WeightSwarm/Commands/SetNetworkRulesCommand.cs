@@ -50,7 +50,8 @@ internal static class SetNetworkRulesCommand
     private static async Task<ExitCode> SetRulesAsync(Options options, CliSession session)
     {
         if (options is { Copies: null, Domains: null, MakeRoom: null, Rescue: null, Approval: null })
-            throw CommandException.Usage("specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
+            throw CommandException.Usage(
+                "specify what to change: --copies N, --domains subnet|node, --make-room on|off, " +
                 "--rescue on|off, --approval on|off, or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
@@ -73,7 +74,8 @@ internal static class SetNetworkRulesCommand
     {
         var option = options.Domains is not null ? "--domains" : options.MakeRoom is not null ? "--make-room"
             : options.Rescue is not null ? "--rescue" : options.Approval is not null ? "--approval" : null;
-        if (option is not null) throw CommandException.Usage($"{option} applies to the whole network: leave out --model");
+        if (option is not null)
+            throw CommandException.Usage($"{option} applies to the whole network: leave out --model");
         if (options.Copies is null) throw CommandException.Usage("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {

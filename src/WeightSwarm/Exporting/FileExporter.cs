@@ -52,7 +52,8 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopy, ExportFolderTre
     /// Verifies a file from an earlier export. If it is a hard link to a large replica file, also makes it read-only.
     /// </summary>
     /// <returns>False if it is an unrelated file with different content.</returns>
-    /// <exception cref="CommandException">It is a hard link to the file that this node shares, and is damaged.</exception>
+    /// <exception cref="CommandException">It is a hard link to the file that this node shares, and is damaged.
+    /// </exception>
     public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, SymlinkSafeFolder folder)
     {
         var stamp = FileChangeStamp.Read(existing);

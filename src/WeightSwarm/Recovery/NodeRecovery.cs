@@ -28,7 +28,8 @@ internal sealed class NodeRecovery(CliSession session)
         (backup.Keys.Count == 1 ? "" : $" and {Plural.Format(backup.Keys.Count - 1, "founder's key")}");
 
     /// <summary>Restores the backup that was read from an absolute path, and prints the result.</summary>
-    /// <exception cref="CommandException">The node has another key, or its daemon runs. Nothing has changed.</exception>
+    /// <exception cref="CommandException">The node has another key, or its daemon runs. Nothing has changed.
+    /// </exception>
     public async Task<ExitCode> RunAsync(BackupFile backup, string path, bool replace)
     {
         var restorer = new NodeRestorer(session.DaemonFolder, backup, session.Terminal.Clock);

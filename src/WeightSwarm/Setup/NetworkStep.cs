@@ -25,7 +25,8 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         }
         if (options is { Create: null, Private: false } && await AskToJoinAsync(options.At) is { } outcome)
             return outcome;
-        if (options.At.Count > 0) throw CommandException.Usage("--at requires --invite, because this node has no network");
+        if (options.At.Count > 0)
+            throw CommandException.Usage("--at requires --invite, because this node has no network");
         if (options.Create is { } name) await CreateAsync(name, options.Private);
         else await AskToCreateAsync(options.Private ? true : null);
         return null;

@@ -66,7 +66,8 @@ public sealed class RestoredFileOwnerChangerTests : IDisposable
     [Fact]
     public void InvokingUser_NotNumeric_IsRejected() =>
         Assert.Equal(
-            ExitCode.Usage, Assert.Throws<CommandException>(() => InvokingSudoUser.Find(_ => "me", isRoot: true)).ExitCode);
+            ExitCode.Usage,
+            Assert.Throws<CommandException>(() => InvokingSudoUser.Find(_ => "me", isRoot: true)).ExitCode);
 
     private string CreateFile(string path)
     {
