@@ -93,7 +93,7 @@ public sealed class ChurnTests
             for (var slice = 0; slice < model.Entry.Slices; slice++)
             {
                 var number = world.Catalogue.GetModel(model.Entry.ModelId).FirstSlice + slice;
-                var (counted, own) = (counter.TallySlice(model, slice), policy.GetTally(number));
+                var (counted, own) = (counter.CountSlice(model, slice).Tally, policy.GetTally(number));
                 Assert.Equal((counted.Counts, counted.Need, counted.Urgency), (own.Counts, own.Need, own.Urgency));
                 if (counted.Need > 0) deficits++;
             }

@@ -92,11 +92,11 @@ public sealed class AuditFreshnessEvaluator(
         var min = int.MaxValue;
         for (var slice = 0; slice < model.Entry.Slices && min > 0; slice++)
         {
-            counter.Count(slice, withOwnClaim: true);
+            var counted = counter.Count(slice, withOwnClaim: true);
             var verified = 0;
-            for (var i = 0; i < counter.Statuses.Length; i++)
+            for (var i = 0; i < counted.Statuses.Length; i++)
             {
-                if (counter.Statuses[i] != ReplicaCountingDecision.Counted) continue;
+                if (counted.Statuses[i] != ReplicaCountingDecision.Counted) continue;
                 var copy = new ReplicaKey(model.Holders[i].Node, model.Entry.ModelId, slice);
                 if (copy.Holder == view.Self ? !counter.IsAway(i, slice) : IsVerified(copy)) verified++;
             }

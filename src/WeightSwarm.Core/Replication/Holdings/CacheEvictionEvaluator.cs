@@ -46,12 +46,13 @@ internal sealed class CacheEvictionEvaluator(SwarmView view, ReplicationState re
 
     private RepairUrgency GetNeed(ModelView model, int slice)
     {
-        var (tally, nodes) = (_counter.TallySlice(model, slice), _counter.Nodes);
+        var counted = _counter.CountSlice(model, slice);
+        var (tally, self) = (counted.Tally, _counter.Nodes.Self);
         // Without another source, even a replica that does not count lets other nodes repair the slice.
         if (tally.Sources == 0) return tally.NeedBeforeClaims > 0 ? tally.UrgencyBeforeClaims : RepairUrgency.None;
         var acceptsModel = !replication.Draining && replication.Declines.FindMatchingRule(model.Entry) is null;
         if (!acceptsModel) return RepairUrgency.None;
-        var wouldCount = nodes.Self < 0 || nodes.FindOccupiedConflict(nodes.Self, out _) < 0;
+        var wouldCount = self < 0 || counted.Marks.FindOccupiedConflict(self, out _) < 0;
         return tally.Need > 0 && wouldCount ? tally.Urgency : RepairUrgency.None;
     }
 }

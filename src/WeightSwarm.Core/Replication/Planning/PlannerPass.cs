@@ -99,16 +99,17 @@ internal sealed class PlannerPass
         var (needsRepair, nextMissing) = (false, -1);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
-            var tally = counter.Count(slice, withOwnClaim: false);
+            var counted = counter.Count(slice, withOwnClaim: false);
+            var tally = counted.Tally;
             needsRepair |= tally.NeedBeforeClaims > 0;
-            if (nextMissing < 0 && !held.IsEmpty && !held.Contains(slice) && FindObstacle(model.Entry, tally) is null)
+            if (nextMissing < 0 && !held.IsEmpty && !held.Contains(slice) && FindObstacle(counted) is null)
                 nextMissing = slice;
             if (!model.Claims.IsEmpty && _own.TrustsView)
-                SelectClaimsToCheck(counter, slice, tally, fetching.Contains(slice) || held.Contains(slice));
+                SelectClaimsToCheck(counted, fetching.Contains(slice) || held.Contains(slice));
             if (fetching.Contains(slice))
-                ReviewFetch(counter, slice, tally, held.Contains(slice), committed.Contains(slice));
+                ReviewFetch(counted, held.Contains(slice), committed.Contains(slice));
             else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model, slice, tally);
-            else if (tally.Need > 0) AddDeficit(counter, slice, tally, held.Contains(slice));
+            else if (tally.Need > 0) AddDeficit(counted, held.Contains(slice));
             else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, tally));
         }
         if (!needsRepair && nextMissing >= 0 && committed.IsEmpty) AddPartialCopy(model, held, nextMissing);
@@ -167,26 +168,25 @@ internal sealed class PlannerPass
             new PartialCopy(model, slice, _ranker.OwnScore, ModelFetchProgress.GetBytes(model.Entry, missing)));
     }
 
-    private void SelectClaimsToCheck(ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool mine)
+    private void SelectClaimsToCheck(CountedSlice counted, bool mine)
     {
-        var model = counter.Model.Entry;
-        _proofSelector.Examine(counter, slice, tally, () => !mine && FindObstacle(model, tally) is null &&
+        var (model, slice) = (counted.Model.Entry, counted.Slice);
+        _proofSelector.Examine(counted, () => !mine && FindObstacle(counted) is null &&
             _own.FreeBytesByModel.GetValueOrDefault(model.ModelId, _own.FreeBytes) >= model.GetSliceBytes(slice));
     }
 
-    private void ReviewFetch(
-        ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool held, bool isCommitted)
+    private void ReviewFetch(CountedSlice counted, bool held, bool isCommitted)
     {
-        var model = counter.Model.Entry;
+        var (model, slice, tally) = (counted.Model.Entry, counted.Slice, counted.Tally);
         _ranker.SelectGroup(model, slice);
         var bytes = model.GetSliceBytes(slice);
-        var fetch = _limiter.Add(bytes, tally.UrgencyBeforeClaims, GetSource(counter.Model, slice));
-        var claim = FetchCancellationRule.GetOwnClaim(_nodes, counter, slice, _ranker.OwnScore);
+        var fetch = _limiter.Add(bytes, tally.UrgencyBeforeClaims, GetSource(counted.Model, slice));
+        var claim = FetchCancellationRule.GetOwnClaim(_nodes, counted, _ranker.OwnScore);
         // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
-            _nodes, counter, tally, claim, _own, isCommitted || _completer.IsFetching(model.ModelId, slice));
+            _nodes, counted, claim, _own, isCommitted || _completer.IsFetching(model.ModelId, slice));
         if (why is null && !held && !isCommitted && _own.TrustsView && FetchCancellationRule.MayCancel(claim)
-            && _ranker.HasLostRace(counter, tally, bytes))
+            && _ranker.HasLostRace(counted, bytes))
             why = "other nodes started copying this model at the same time";
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
         var pace = _own.TrustsView ? _own.Paces.GetValueOrDefault(model.ModelId) : FetchPace.Unknown;
@@ -195,15 +195,15 @@ internal sealed class PlannerPass
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, tally.UrgencyBeforeClaims, bytes, claim.Score, 0,
             why ?? $"fetching, {claim.ProgressPercent} % done{note}"));
-        _allocator.Add(counter, slice, counter.Count(slice, withOwnClaim: true));
+        _allocator.Add(counted.Counter.Count(slice, withOwnClaim: true));
     }
 
-    private void AddDeficit(ModelReplicaCounter counter, int slice, SliceReplicaTally tally, bool held)
+    private void AddDeficit(CountedSlice counted, bool held)
     {
-        var model = counter.Model.Entry;
+        var (model, slice, tally) = (counted.Model.Entry, counted.Slice, counted.Tally);
         var bytes = model.GetSliceBytes(slice);
         _ranker.SelectGroup(model, slice);
-        var obstacle = held ? "already held by this node" : FindObstacle(model, tally);
+        var obstacle = held ? "already held by this node" : FindObstacle(counted);
         _deficits.Add(new ReplicaDeficit
         {
             Model = model,
@@ -213,23 +213,23 @@ internal sealed class PlannerPass
             LinkableBytes = _ranker.OwnLinkableBytes,
             Score = _ranker.OwnScore,
             Order = (_ranker.OwnModelScore, _ranker.GetPosition(slice)),
-            Candidates = obstacle is null ? _ranker.Count(bytes) : default,
-            Workers = obstacle is null ? _ranker.FindWorkersAhead(counter, tally, bytes) : default,
+            Candidates = obstacle is null ? _ranker.Count(counted.Marks, bytes) : default,
+            Workers = obstacle is null ? _ranker.FindWorkersAhead(counted, bytes) : default,
             IsStarted = _ranker.IsWorking,
-            Source = obstacle is null ? GetSource(counter.Model, slice) : FetchSource.Unknown,
+            Source = obstacle is null ? GetSource(counted.Model, slice) : FetchSource.Unknown,
             JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
-            Priority = RepairPriority.Compute(_nodes, counter.Model, tally, tally.Urgency),
+            Priority = RepairPriority.Compute(_nodes, counted.Model, tally, tally.Urgency),
         });
-        _allocator.Add(counter, slice, tally);
+        _allocator.Add(counted);
     }
 
-    private string? FindObstacle(CatalogueEntry model, SliceReplicaTally tally)
+    private string? FindObstacle(CountedSlice counted)
     {
-        if (FindOwnObstacle(model, tally) is { } obstacle) return obstacle;
+        if (FindOwnObstacle(counted.Model.Entry, counted.Tally) is { } obstacle) return obstacle;
         if (_nodes.Self >= 0 && _nodes.Nodes[_nodes.Self] is { IsCounted: false } self)
             return $"a copy would not count: this node is {MemberRoster.Describe(self.Standing)}";
-        var clash = _nodes.Self < 0 ? -1 : _nodes.FindOccupiedConflict(_nodes.Self, out _);
+        var clash = _nodes.Self < 0 ? -1 : counted.Marks.FindOccupiedConflict(_nodes.Self, out _);
         return clash < 0 ? null : $"there is already a copy in the same {_nodes.GetDomainName(clash)}";
     }
 

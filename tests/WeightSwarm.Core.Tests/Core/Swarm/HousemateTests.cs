@@ -55,11 +55,11 @@ public sealed class HousemateTests
         Join(2, Home, Mate(3, round));
         Join(3, Cafe, Mate(2));
         var nodes = new PlannerNodeTable(_net.Core.View!, _net.Rig.Now);
-        nodes.ClearMarks(target: 3);
+        var marks = nodes.StartSlice(target: 3);
 
-        nodes.MarkOccupied(nodes.Find(MemberRig.Key(3).Id));
+        marks.MarkOccupied(nodes.Find(MemberRig.Key(3).Id));
 
-        Assert.Equal(isPrevented, nodes.FindOccupiedConflict(nodes.Find(MemberRig.Key(2).Id), out _) >= 0);
+        Assert.Equal(isPrevented, marks.FindOccupiedConflict(nodes.Find(MemberRig.Key(2).Id), out _) >= 0);
     }
 
     [Theory]

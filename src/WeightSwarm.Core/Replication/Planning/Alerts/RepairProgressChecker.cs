@@ -24,9 +24,10 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
         (RepairProgress Progress, PlacementFailure? Obstacle) result = (RepairProgress.NotNeeded, null);
         foreach (var (slice, _) in ColocatedSliceRange.Split(model, reach.View))
         {
-            var tally = counter.Count(slice, withOwnClaim: true);
+            var counted = counter.Count(slice, withOwnClaim: true);
+            var tally = counted.Tally;
             if (tally.IsLost) return (RepairProgress.Lost, null);
-            var copies = reach.CountCopies(counter, slice);
+            var copies = reach.CountCopies(counted);
             var enough = acceptsSingleCopy ? Math.Clamp(tally.Counts.Durable, 1, needed) : needed;
             if (result.Progress == RepairProgress.Blocked || copies.Expected >= enough) continue;
             var (obstacle, isFetching) = (_placement.Find(model, slice), tally.Counts.Claims > 0);

@@ -131,7 +131,8 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var (staying, risk) = (most, model.Entry.Slices == 0 ? ModelLossRisk.Lost : ModelLossRisk.Safe);
         foreach (var (slice, slices) in ColocatedSliceRange.Split(model, reach.View))
         {
-            var tally = counter.Count(slice, withOwnClaim: true);
+            var countedSlice = counter.Count(slice, withOwnClaim: true);
+            var tally = countedSlice.Tally;
             var counts = tally.Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
             bool AwaitsDiskCheck() => reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
@@ -141,7 +142,7 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             staying = Math.Min(staying, counts.StayingDurable);
             if (counts.StayingDurable < target) below += slices;
             fetching = Math.Min(fetching, counts.Claims);
-            var copies = reach.CountCopies(counter, slice);
+            var copies = reach.CountCopies(countedSlice);
             online = Math.Min(online, copies.Online);
             expected = Math.Min(expected, copies.Expected);
             usable = Math.Min(usable, copies.Expected - copies.NoPath);
@@ -176,9 +177,9 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
         var isExcluded = new bool[complete.Length];
         foreach (var run in ColocatedSliceRange.Split(counter.Model, nodes.View))
         {
-            counter.Count(run.First, withOwnClaim: true);
+            var statuses = counter.Count(run.First, withOwnClaim: true).Statuses;
             for (var holder = 0; holder < complete.Length; holder++)
-                isExcluded[holder] |= counter.Statuses[holder] != ReplicaCountingDecision.Counted;
+                isExcluded[holder] |= statuses[holder] != ReplicaCountingDecision.Counted;
         }
         return isExcluded.AsSpan().Count(false);
     }

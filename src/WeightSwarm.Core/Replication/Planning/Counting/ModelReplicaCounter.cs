@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Collections;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Proofs;
 
@@ -51,10 +50,8 @@ internal readonly record struct SliceReplicaTally(
 }
 
 /// <summary>
-/// Counts the replicas of one model, a slice at a time, without allocating per slice. The slice last passed to
-/// <see cref="Count"/> is the <i>current slice</i>, which the other members describe. <para>Only one replica counts per
-/// failure domain, so trusted and recently seen holders are considered first. Counting also marks, in the
-/// <see cref="PlannerNodeTable"/>, the nodes and failure domains that already have the slice or are fetching it.</para>
+/// Counts the replicas of one model, a slice at a time, without allocating per slice. Only one replica counts per
+/// failure domain, so trusted and recently seen holders are considered first.
 /// </summary>
 internal sealed class ModelReplicaCounter
 {
@@ -67,7 +64,10 @@ internal sealed class ModelReplicaCounter
     private readonly ReplicaCountingDecision[] _statuses;
     private readonly int[] _order;
     private readonly List<(FetchClaim Claim, int Node)> _valid = [];
+    private readonly CountedSlice.Results _results;
     private Predicate<(FetchClaim Claim, int Node)>? _doesNotFit, _isOnProbation;
+    // The state of the count that is in progress.
+    private SliceMarks _marks;
     private int _physical, _holders, _sources, _located, _unlocated, _justUnmounted;
     private long _shortestAbsence;
 
@@ -80,6 +80,7 @@ internal sealed class ModelReplicaCounter
         _nodeIndexes = new int[model.Holders.Length];
         _statuses = new ReplicaCountingDecision[model.Holders.Length];
         _order = new int[model.Holders.Length];
+        _results = new CountedSlice.Results(this, _statuses, _valid, _limit);
         for (var i = 0; i < _nodeIndexes.Length; i++)
         {
             _nodeIndexes[i] = nodes.Find(model.Holders[i].Node);
@@ -92,34 +93,17 @@ internal sealed class ModelReplicaCounter
 
     public ModelView Model { get; }
 
-    /// <summary>
-    /// How many more replicas on untrusted nodes (on probation) may count towards the replica target.
-    /// </summary>
-    public int ProbationLeft => _limit.Remaining;
-
-    /// <summary>The slice's <see cref="UntrustedNodeReplicaLimit"/>, which includes replicas in progress.</summary>
-    public int ProbationMax => _limit.GetMax();
-
-    /// <summary>Whether only an unlocated replica counts, so that the next located one adds nothing.</summary>
-    public bool ReliesOnUnlocated => _located == 0 && _unlocated > 0;
-
-    /// <summary>For each of the model's holders, whether its replica counts towards the target.</summary>
-    public ReadOnlySpan<ReplicaCountingDecision> Statuses => _statuses;
-
     /// <summary>Each holder's index in the <see cref="PlannerNodeTable"/>; -1 for an unknown node.</summary>
     public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
-    /// <summary>The fetch claims that count as replicas in progress, best first, with node indexes.</summary>
-    public IReadOnlyList<(FetchClaim Claim, int Node)> ValidClaims => _valid;
-
     /// <summary>
-    /// Counts the replicas of a slice. <paramref name="withOwnClaim"/> is whether to count the one that this node is
-    /// fetching.
+    /// Counts the replicas of a slice, which makes every earlier <see cref="CountedSlice"/> of the same table stale.
+    /// <paramref name="withOwnClaim"/> is whether to count the replica that this node is fetching.
     /// </summary>
-    public SliceReplicaTally Count(int slice, bool withOwnClaim)
+    public CountedSlice Count(int slice, bool withOwnClaim)
     {
-        _nodes.ClearMarks(_target);
-        _limit.StartSlice(slice);
+        _marks = _nodes.StartSlice(_target);
+        _limit.StartSlice(slice, _marks);
         var (counted, withUnlocated) = CountHolders(slice);
         var counts = _nodes.PlacesOnUnlocated ? withUnlocated : counted;
         CountClaims(slice, ReplicaDeficitCalculator.GetClass(counts), withOwnClaim);
@@ -128,7 +112,7 @@ internal sealed class ModelReplicaCounter
         var before = ReplicaDeficitCalculator.ComputeNeed(counts);
         // PoorSpread needs a candidate that stays on for a day, which a small network may not have.
         var physical = _nodes.View.IsSmall ? 0 : _physical;
-        return new SliceReplicaTally(
+        _results.Tally = new SliceReplicaTally(
             counted with { Claims = _valid.Count }, need, before,
             ReplicaDeficitCalculator.GetUrgency(claimed, need, physical),
             ReplicaDeficitCalculator.GetUrgency(counts, before, physical), _holders, _sources, _shortestAbsence)
@@ -136,18 +120,11 @@ internal sealed class ModelReplicaCounter
             Placed = claimed,
             JustUnmounted = _justUnmounted,
             Unlocated = withUnlocated.Durable - counted.Durable,
-            IsLost = counted.Durable == 0 && _sources == 0 && !Statuses.Contains(ReplicaCountingDecision.Standing)
-                && !Statuses.Contains(ReplicaCountingDecision.Probation),
+            IsLost = counted.Durable == 0 && _sources == 0 && !_statuses.Contains(ReplicaCountingDecision.Standing)
+                && !_statuses.Contains(ReplicaCountingDecision.Probation),
         };
-    }
-
-    /// <summary>Whether a node's fetch claim is among the <see cref="ValidClaims"/>.</summary>
-    public bool HasValidClaim(NodeId node)
-    {
-        foreach (var (claim, _) in _valid)
-            if (claim.Node == node)
-                return true;
-        return false;
+        _results.ReliesOnUnlocated = _located == 0 && _unlocated > 0;
+        return new CountedSlice(_results, _marks, slice);
     }
 
     /// <summary>Returns all fetch claims for a slice, whether or not they count.</summary>
@@ -160,9 +137,9 @@ internal sealed class ModelReplicaCounter
     }
 
     /// <summary>Decides whether a node's announced fetch can be expected to finish. Ignores failure domains.</summary>
-    public FetchClaimStatus EvaluateClaim(FetchClaim claim, int node, RepairUrgency urgency) =>
+    public FetchClaimStatus EvaluateClaim(SliceMarks marks, FetchClaim claim, int node, RepairUrgency urgency) =>
         node < 0 ? FetchClaimStatus.NoRecord
-        : _nodes.IsHolding(node) ? FetchClaimStatus.Holds
+        : marks.IsHolding(node) ? FetchClaimStatus.Holds
         : !_nodes.Nodes[node].IsCounted ? FetchClaimStatus.Standing
         : _nodes.Presences[node] != NodeOnlineStatus.Present ? FetchClaimStatus.Absent
         : _nodes.Nodes[node].BreaksClaims ? FetchClaimStatus.Broken
@@ -284,7 +261,7 @@ internal sealed class ModelReplicaCounter
         if (node < 0)
             return _statuses[holder] = _nodes.View.OverLimit.ContainsKey(holding.Node) && !IsAway(holder, slice)
                 ? ReplicaCountingDecision.Standing : ReplicaCountingDecision.NoRecord;
-        _nodes.MarkHolding(node);
+        _marks.MarkHolding(node);
         // A replica that failed an audit is not a source either.
         if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = ReplicaCountingDecision.FailedAudit;
         var absent = IsAway(holder, slice) ? Math.Max(GetAwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
@@ -317,10 +294,10 @@ internal sealed class ModelReplicaCounter
         if (!_nodes.Nodes[node].IsCounted) return ReplicaCountingDecision.Standing;
         if (_nodes.OnProbation[node] && _limit.Remaining <= 0) return ReplicaCountingDecision.Probation;
         if (!isLeaving) _physical++;
-        if (_nodes.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;
-        _nodes.MarkCounted(node);
+        if (_marks.FindCountedConflict(node, out _) >= 0) return ReplicaCountingDecision.Duplicate;
+        _marks.MarkCounted(node);
         // A departing replica leaves its failure domain open for the replacement.
-        if (!isLeaving) _nodes.MarkOccupied(node);
+        if (!isLeaving) _marks.MarkOccupied(node);
         if (!TryAddLocation(node)) return ReplicaCountingDecision.Unlocated;
         if (_nodes.OnProbation[node]) _limit.Add();
         return ReplicaCountingDecision.Counted;
@@ -347,11 +324,11 @@ internal sealed class ModelReplicaCounter
         {
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
             var node = _nodes.Find(claim.Node);
-            var status = EvaluateClaim(claim, node, urgency);
+            var status = EvaluateClaim(_marks, claim, node, urgency);
             if (status == FetchClaimStatus.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
             else if (status is FetchClaimStatus.Stalled or FetchClaimStatus.Overdue or FetchClaimStatus.Disproved)
-                _nodes.MarkStalled(node);
+                _marks.MarkStalled(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
         // Compute the limit before the claims of established nodes mark them as occupied.
@@ -365,15 +342,15 @@ internal sealed class ModelReplicaCounter
     /// </summary>
     private bool DoesNotFit((FetchClaim Claim, int Node) claim)
     {
-        if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
+        if (_marks.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
         if (_nodes.OnProbation[claim.Node])
         {
             var isOneTooMany = _limit.Remaining <= 0;
             _limit.Add();
             if (isOneTooMany) return true;
         }
-        _nodes.MarkOccupied(claim.Node);
-        _nodes.MarkHolding(claim.Node);
+        _marks.MarkOccupied(claim.Node);
+        _marks.MarkHolding(claim.Node);
         return false;
     }
 }

@@ -124,15 +124,16 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     }
 
     /// <summary>
-    /// Classifies the counted replicas of the slice that <paramref name="counter"/> counted last. <c>Expected</c> ones
-    /// are staying, and online or away as usual; <c>NoPath</c> ones are expected, but cannot be read from here.
+    /// Classifies the replicas of a slice that count. <c>Expected</c> ones are staying, and online or away as usual;
+    /// <c>NoPath</c> ones are expected, but cannot be read from here.
     /// </summary>
-    internal (int Online, int Expected, int NoPath) CountCopies(ModelReplicaCounter counter, int slice)
+    internal (int Online, int Expected, int NoPath) CountCopies(CountedSlice counted)
     {
+        var (counter, slice) = (counted.Counter, counted.Slice);
         int online = 0, expected = 0, noPath = 0;
-        for (var at = 0; at < counter.Statuses.Length; at++)
+        for (var at = 0; at < counted.Statuses.Length; at++)
         {
-            if (counter.Statuses[at] != ReplicaCountingDecision.Counted || counter.IsAway(at, slice)) continue;
+            if (counted.Statuses[at] != ReplicaCountingDecision.Counted || counter.IsAway(at, slice)) continue;
             var node = counter.Model.Holders[at].Node;
             if (IsOnline(node)) online++;
             if (counter.IsLeaving(at, slice)) continue;

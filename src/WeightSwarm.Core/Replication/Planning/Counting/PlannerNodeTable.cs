@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
@@ -30,26 +29,14 @@ internal enum NodeOnlineStatus : byte
 }
 
 /// <summary>
-/// A mark on a node: it has or is fetching the slice (<c>Holding</c>), its fetch timed out (<c>Idle</c>), or no other
-/// node in its failure domains may be chosen (<c>Occupied</c>).
-/// </summary>
-internal enum NodeExclusionKind { Holding, Idle, Occupied }
-
-/// <summary>
-/// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Also holds marks for the
-/// <i>current slice</i>, the one that <see cref="ModelReplicaCounter"/> counted last: which nodes and failure domains
-/// have a replica. Marks are cleared by incrementing a generation number. Valid for one planner pass. Not thread-safe.
+/// All known nodes, as parallel arrays ordered by node id, for fast replica counting. Valid for one planner pass. Not
+/// thread-safe.
 /// </summary>
 internal sealed class PlannerNodeTable
 {
-    // Every replica occupies this domain, and only unlocated nodes conflict with it.
-    private const int Anywhere = 0;
-
+    // The first name is that of the domain that every replica occupies.
     private readonly List<string> _domainNames = [FailureDomains.Unlocated];
-    private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
-    private readonly int[] _countedBy, _occupiedBy;
-    private readonly List<(int Node, NodeExclusionKind Kind)> _marks = [];
-    private int _mark;
+    private readonly SliceMarks.Storage _marks;
 
     public PlannerNodeTable(SwarmView view, Instant now)
     {
@@ -71,14 +58,8 @@ internal sealed class PlannerNodeTable
         MarkCorrelatedFailures();
         Self = Find(view.Self);
         Declines = new DeclinedModelIndex(Nodes);
-        Locations = view.Policy.Domains == FailureDomainRule.Subnet ? LocationReplicaCounts.FromNodes(Nodes) : null;
-        _holding = new int[count];
-        _idle = new int[count];
-        _counted = new int[_domainNames.Count];
-        _occupied = new int[_domainNames.Count];
-        _reserved = new int[_domainNames.Count];
-        _countedBy = new int[_domainNames.Count];
-        _occupiedBy = new int[_domainNames.Count];
+        var locations = view.Policy.Domains == FailureDomainRule.Subnet ? LocationReplicaCounts.FromNodes(Nodes) : null;
+        _marks = new SliceMarks.Storage(this, _domainNames.Count, locations);
     }
 
     public SwarmView View { get; }
@@ -142,117 +123,11 @@ internal sealed class PlannerNodeTable
     /// <summary>Returns a label such as "subnet 203.0.113.0/24", "operator acme" or "site attic".</summary>
     public string GetDomainName(int domain) => _domainNames[domain];
 
-    /// <summary>Replica counts by autonomous system and country; null if unused or no location is known.</summary>
-    public LocationReplicaCounts? Locations { get; }
+    /// <summary>Whether replicas are also spread over autonomous systems and countries.</summary>
+    public bool HasLocations => _marks.Locations is not null;
 
-    /// <summary>Forgets the current slice, to start counting another with the given replica target.</summary>
-    public void ClearMarks(int target)
-    {
-        _mark++;
-        _marks.Clear();
-        Locations?.StartSlice(target);
-    }
-
-    /// <summary>The nodes excluded for the current slice. Slices with equal lists have the same candidates.</summary>
-    public ReadOnlySpan<(int Node, NodeExclusionKind Kind)> Marks => CollectionsMarshal.AsSpan(_marks);
-
-    public void MarkHolding(int node)
-    {
-        _holding[node] = _mark;
-        _marks.Add((node, NodeExclusionKind.Holding));
-    }
-
-    /// <summary>Whether the node stores the slice last counted, or has a valid fetch claim for it.</summary>
-    public bool IsHolding(int node) => _holding[node] == _mark;
-
-    public void MarkStalled(int node)
-    {
-        _idle[node] = _mark;
-        _marks.Add((node, NodeExclusionKind.Idle));
-    }
-
-    /// <summary>
-    /// Whether the node announced a fetch of the slice last counted, but stalled or failed to prove it.
-    /// </summary>
-    public bool IsStalled(int node) => _idle[node] == _mark;
-
-    /// <summary>Marks the node's failure domains as having a replica that counts towards the target.</summary>
-    public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
-
-    /// <summary>
-    /// Records that the node keeps or fetches the slice, so that no other node in its failure domains is chosen. Also
-    /// updates <see cref="Locations"/>.
-    /// </summary>
-    public void MarkOccupied(int node)
-    {
-        Mark(node, _occupied, _occupiedBy);
-        (_occupied[Anywhere], _occupiedBy[Anywhere]) = (_mark, node);
-        _marks.Add((node, NodeExclusionKind.Occupied));
-        Locations?.Add(node);
-    }
-
-    /// <summary>Finds a failure domain that the node shares with an already counted replica; -1 if none.</summary>
-    public int FindCountedConflict(int node, out int by) => FindConflict(node, isCounting: true, out by);
-
-    /// <summary>
-    /// Finds a failure domain that the node shares with another node that stores or fetches the current model slice; -1
-    /// if there is none. <paramref name="by"/> is that other node.
-    /// </summary>
-    public int FindOccupiedConflict(int node, out int by)
-    {
-        var domain = FindConflict(node, isCounting: false, out by);
-        if (domain >= 0 || PlacesOnUnlocated || !Nodes[node].IsUnlocated || _occupied[Anywhere] != _mark) return domain;
-        by = _occupiedBy[Anywhere];
-        return Anywhere;
-    }
-
-    /// <summary>
-    /// Claims the node's failure domains for a possible replica of the current slice. Returns false if one of them
-    /// already has a real or possible replica.
-    /// </summary>
-    public bool TryReserve(int node)
-    {
-        if (Nodes[node].IsUnlocated || FindOccupiedConflict(node, out _) >= 0) return false;
-        foreach (var domain in Domains[node])
-            if (_reserved[domain] == _mark)
-                return false;
-        foreach (var domain in Domains[node]) _reserved[domain] = _mark;
-        return true;
-    }
-
-    /// <summary>Returns the node that keeps this node from storing the current slice in a domain, or -1.</summary>
-    public int GetOccupant(int domain) =>
-        _occupied[domain] == _mark && PreventsFetch(_occupiedBy[domain], Self) ? _occupiedBy[domain] : -1;
-
-    // A located replica proves a location that an unlocated one in the same domain does not.
-    private bool Excludes(int occupant, int node) => !Nodes[occupant].IsUnlocated || Nodes[node].IsUnlocated;
-
-    private bool PreventsFetch(int occupant, int node) => Excludes(occupant, node) && !YieldsTo(occupant, node);
-
-    private bool YieldsTo(int occupant, int node) =>
-        Nodes[occupant].CountsLast && !Nodes[node].CountsLast && !Nodes[node].IsUnlocated;
-
-    private void Mark(int node, int[] marks, int[] by)
-    {
-        foreach (var domain in Domains[node])
-        {
-            marks[domain] = _mark;
-            by[domain] = node;
-        }
-    }
-
-    private int FindConflict(int node, bool isCounting, out int by)
-    {
-        var (marks, markedBy) = isCounting ? (_counted, _countedBy) : (_occupied, _occupiedBy);
-        foreach (var domain in Domains[node])
-        {
-            if (marks[domain] != _mark) continue;
-            by = markedBy[domain];
-            if (isCounting ? Excludes(by, node) : PreventsFetch(by, node)) return domain;
-        }
-        by = -1;
-        return -1;
-    }
+    /// <summary>Returns empty marks for a slice with the given replica target. All earlier ones become stale.</summary>
+    public SliceMarks StartSlice(int target) => new(_marks, target);
 
     private void Fill(SwarmView view, Instant now)
     {

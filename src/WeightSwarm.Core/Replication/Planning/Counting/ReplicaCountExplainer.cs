@@ -8,17 +8,19 @@ namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
 /// Explains to users whether each replica of a model slice counts towards the target, as "counted: reason" or "not
-/// counted: reason". It reads state left by counting that slice, so it must run before the next slice is counted.
+/// counted: reason".
 /// </summary>
-internal sealed class ReplicaCountExplainer(
-    PlannerNodeTable nodes, ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
+internal sealed class ReplicaCountExplainer(PlannerNodeTable nodes, CountedSlice counted)
 {
+    private readonly ModelReplicaCounter _counter = counted.Counter;
+    private readonly int _slice = counted.Slice;
+
     public ImmutableArray<ReplicaCountingExplanation> Write()
     {
         var verdicts = ImmutableArray.CreateBuilder<ReplicaCountingExplanation>();
-        for (var i = 0; i < counter.NodeIndexes.Length; i++)
-            if (counter.Statuses[i] != ReplicaCountingDecision.NotHolding)
-                verdicts.Add(ExplainCopy(i, counter.NodeIndexes[i], counter.Statuses[i]));
+        for (var i = 0; i < _counter.NodeIndexes.Length; i++)
+            if (counted.Statuses[i] != ReplicaCountingDecision.NotHolding)
+                verdicts.Add(ExplainCopy(i, _counter.NodeIndexes[i], counted.Statuses[i]));
         AddClaims(verdicts);
         verdicts.Sort(static (a, b) => a.Node.CompareTo(b.Node));
         return verdicts.ToImmutable();
@@ -26,13 +28,13 @@ internal sealed class ReplicaCountExplainer(
 
     private ReplicaCountingExplanation ExplainCopy(int at, int node, ReplicaCountingDecision status)
     {
-        var holder = counter.Model.Holders[at];
-        var counted = status == ReplicaCountingDecision.Counted;
-        var online = counted && counter.GetPresence(at, slice) <= NodeOnlineStatus.Online;
-        return new ReplicaCountingExplanation(holder.Node, counted, online, status switch
+        var holder = _counter.Model.Holders[at];
+        var isCounted = status == ReplicaCountingDecision.Counted;
+        var online = isCounted && _counter.GetPresence(at, _slice) <= NodeOnlineStatus.Online;
+        return new ReplicaCountingExplanation(holder.Node, isCounted, online, status switch
         {
             ReplicaCountingDecision.Counted =>
-                "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
+                "counted: " + DescribePresence(at, node, holder.Releasing.Contains(_slice)),
             ReplicaCountingDecision.NoRecord => "not counted: the node has not been seen recently",
             ReplicaCountingDecision.Lost =>
                 $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
@@ -41,9 +43,9 @@ internal sealed class ReplicaCountExplainer(
             ReplicaCountingDecision.Unlocated => "not counted: " + DescribeUnlocated(node),
             ReplicaCountingDecision.Probation => "not counted: " + DescribeProbation(node),
             ReplicaCountingDecision.FailedAudit => "not counted: failed an audit " +
-                DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - counter.GetFailedAuditMs(at, slice))) +
+                DurationFormatter.FormatCompact(Math.Max(1, nodes.Now.UnixMs - _counter.GetFailedAuditMs(at, _slice))) +
                 " ago",
-            _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
+            _ => "not counted: " + DescribeConflict(counted.Marks.FindCountedConflict(node, out var by), by),
         });
     }
 
@@ -52,15 +54,15 @@ internal sealed class ReplicaCountExplainer(
     private string LostAfter => DurationFormatter.FormatCompact(nodes.Timings.LostMs);
 
     private string DescribeAbsence(int at, int node) =>
-        counter.IsAway(at, slice) && counter.GetAwayMs(at) > nodes.AbsentMs[node]
-            ? $"volume unavailable for {DurationFormatter.FormatCompact(counter.GetAwayMs(at))}"
+        _counter.IsAway(at, _slice) && _counter.GetAwayMs(at) > nodes.AbsentMs[node]
+            ? $"volume unavailable for {DurationFormatter.FormatCompact(_counter.GetAwayMs(at))}"
             : $"offline for {DescribeAbsence(node)}";
 
     private string DescribeAbsence(int node) => DurationFormatter.FormatCompact(nodes.AbsentMs[node]);
 
     private string DescribePresence(int at, int node, bool releasing)
     {
-        var isHere = nodes.AbsentMs[node] == 0 && !counter.IsAway(at, slice);
+        var isHere = nodes.AbsentMs[node] == 0 && !_counter.IsAway(at, _slice);
         var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
         return nodes.Nodes[node].Draining ? seen + "; the node is draining, so one more copy is needed"
             : releasing ? seen + "; the node's owner is reclaiming the space, so one more copy is needed"
@@ -81,7 +83,8 @@ internal sealed class ReplicaCountExplainer(
             ? "new node, on probation for another " +
                 $"{DurationFormatter.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
             : "on probation because the node failed audits of other parts";
-        return $"{why}; at most {counter.ProbationMax} of {tally.Counts.Target} copies may be on nodes on probation";
+        var target = counted.Tally.Counts.Target;
+        return $"{why}; at most {counted.ProbationMax} of {target} copies may be on nodes on probation";
     }
 
     private string DescribeConflict(int domain, int by) =>
@@ -89,8 +92,8 @@ internal sealed class ReplicaCountExplainer(
 
     private void AddClaims(ImmutableArray<ReplicaCountingExplanation>.Builder verdicts)
     {
-        var urgency = ReplicaDeficitCalculator.GetClass(tally.Counts);
-        foreach (var claim in counter.GetClaims(slice))
+        var urgency = ReplicaDeficitCalculator.GetClass(counted.Tally.Counts);
+        foreach (var claim in _counter.GetClaims(_slice))
         {
             var node = nodes.Find(claim.Node);
             // A holder's stale claim adds nothing to the verdict on its replica.
@@ -102,9 +105,10 @@ internal sealed class ReplicaCountExplainer(
     private string ExplainClaim(FetchClaim claim, int node, RepairUrgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
-        if (counter.HasValidClaim(claim.Node)) return $"in progress: {fetched}";
+        if (counted.HasValidClaim(claim.Node)) return $"in progress: {fetched}";
+        var marks = counted.Marks;
         var delays = nodes.Timings.GetFetchDelays(urgency);
-        return "download not counted: " + counter.EvaluateClaim(claim, node, urgency) switch
+        return "download not counted: " + _counter.EvaluateClaim(marks, claim, node, urgency) switch
         {
             FetchClaimStatus.NoRecord => "the node has not been seen recently",
             FetchClaimStatus.Standing => DescribeStanding(claim.Node),
@@ -116,9 +120,9 @@ internal sealed class ReplicaCountExplainer(
             FetchClaimStatus.Disproved => $"{fetched}, but the node could not prove that progress",
             FetchClaimStatus.Broken => "the node announced earlier downloads and did not finish them",
             // A credible claim is left out only for its failure domain or for the limit on untrusted nodes.
-            FetchClaimStatus.Counted when nodes.FindOccupiedConflict(node, out _) < 0 => DescribeProbation(node),
+            FetchClaimStatus.Counted when marks.FindOccupiedConflict(node, out _) < 0 => DescribeProbation(node),
             _ when nodes.Nodes[node].IsUnlocated => DescribeUnlocated(node),
-            _ => DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by),
+            _ => DescribeConflict(marks.FindOccupiedConflict(node, out var by), by),
         };
     }
 }

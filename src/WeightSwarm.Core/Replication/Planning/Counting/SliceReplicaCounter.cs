@@ -44,7 +44,7 @@ public sealed class SliceReplicaCounter(SwarmView view, Instant now)
     private ModelReplicaCounter? _counter;
 
     /// <summary>Counts the replicas of one model slice, without the per-node explanations.</summary>
-    public SliceReplicaCount Count(ModelView model, int slice) => ToCount(TallySlice(model, slice), []);
+    public SliceReplicaCount Count(ModelView model, int slice) => ToCount(CountSlice(model, slice).Tally, []);
 
     /// <summary>
     /// Counts the replicas of one model slice and explains, in node id order, whether each node that stores or fetches
@@ -52,15 +52,14 @@ public sealed class SliceReplicaCounter(SwarmView view, Instant now)
     /// </summary>
     public SliceReplicaCount Explain(ModelView model, int slice)
     {
-        var counter = GetCounter(model);
-        var tally = counter.Count(slice, withOwnClaim: true);
-        return ToCount(tally, new ReplicaCountExplainer(Nodes, counter, slice, tally).Write());
+        var counted = CountSlice(model, slice);
+        return ToCount(counted.Tally, new ReplicaCountExplainer(Nodes, counted).Write());
     }
 
     internal PlannerNodeTable Nodes { get; } = new(view, now);
 
-    internal SliceReplicaTally TallySlice(ModelView model, int slice) =>
-        GetCounter(model).Count(slice, withOwnClaim: true);
+    /// <summary>Counts a slice, including this node's fetch. The result is valid until the next count.</summary>
+    internal CountedSlice CountSlice(ModelView model, int slice) => GetCounter(model).Count(slice, withOwnClaim: true);
 
     private ModelReplicaCounter GetCounter(ModelView model)
     {

@@ -16,6 +16,7 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelVie
 {
     private int _slice, _counted, _established, _expected;
     private int? _max;
+    private SliceMarks _marks;
 
     /// <summary>
     /// Returns how many untrusted replicas may count. Call it after the last <see cref="AddEstablished"/>.
@@ -24,7 +25,11 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelVie
 
     public int Remaining => GetMax() - _counted;
 
-    public void StartSlice(int slice) => (_slice, _counted, _established, _expected, _max) = (slice, 0, 0, 0, null);
+    public void StartSlice(int slice, SliceMarks marks)
+    {
+        (_slice, _marks) = (slice, marks);
+        (_counted, _established, _expected, _max) = (0, 0, 0, null);
+    }
 
     /// <summary>
     /// Records a replica on a trusted node that is not about to delete it. It <paramref name="isExpected"/> if the node
@@ -46,9 +51,9 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelVie
         var bytes = model.Entry.GetSliceBytes(_slice);
         var bucket = nodes.GetBucket(model.Entry);
         for (var node = 0; node < nodes.Count && found < max; node++)
-            if (!nodes.OnProbation[node] && nodes.FreeBytes[node] >= bytes && !nodes.IsHolding(node) &&
+            if (!nodes.OnProbation[node] && nodes.FreeBytes[node] >= bytes && !_marks.IsHolding(node) &&
                 !nodes.Declines.IsDeclined(node, model.Entry) && nodes.FollowsBucket(node, bucket) &&
-                nodes.TryReserve(node))
+                _marks.TryReserve(node))
                 found++;
         return found;
     }

@@ -36,7 +36,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     private sealed class SliceAwaitingReplicas(
         ModelReplicaCounter counter, int slice, SliceReplicaTally tally, RepairPriority priority)
     {
-        public ModelReplicaCounter Tally => counter;
+        public ModelReplicaCounter Counter => counter;
         public int Slice => slice;
         public RepairPriority Priority => priority;
         public int Online => tally.Counts.Online;
@@ -74,7 +74,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     }
 
     private (int, int) GetPriority(SliceAwaitingReplicas need) =>
-        need.Tally.Model.GetSpacePriority(need.Copies, nodes.View.Policy);
+        need.Counter.Model.GetSpacePriority(need.Copies, nodes.View.Policy);
 
     private ModelTotals CollectNeeds(ModelView model, List<(SliceAwaitingReplicas, ModelTotals)> needs)
     {
@@ -82,7 +82,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         var totals = new ModelTotals(model);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
-            var tally = counter.Count(slice, withOwnClaim: true);
+            var tally = counter.Count(slice, withOwnClaim: true).Tally;
             totals.Before[slice] = tally.Counts.Durable;
             if (ModelHealthReport.GetRisk(tally) > totals.Risk) totals.Risk = ModelHealthReport.GetRisk(tally);
             // A fetch cannot finish once every copy of its slice is gone.
@@ -106,14 +106,14 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
 
     private void PlaceOne(SliceAwaitingReplicas need, ModelTotals totals)
     {
-        need.Tally.Count(need.Slice, withOwnClaim: true);
+        var counted = need.Counter.Count(need.Slice, withOwnClaim: true);
         foreach (var node in need.Placed)
         {
-            nodes.MarkHolding(node);
-            nodes.MarkOccupied(node);
+            counted.Marks.MarkHolding(node);
+            counted.Marks.MarkOccupied(node);
         }
-        var places = need.Tally.ProbationLeft - need.Placed.Count(node => nodes.OnProbation[node]);
-        var found = _placement.FindFirst(need.Tally.Model.Entry, need.Slice, need.Bytes, withProbation: places > 0);
+        var places = counted.ProbationLeft - need.Placed.Count(node => nodes.OnProbation[node]);
+        var found = _placement.FindFirst(counted, need.Bytes, withProbation: places > 0);
         need.Copies++;
         if (found < 0)
         {
@@ -124,7 +124,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         need.Placed.Add(found);
         nodes.FreeBytes[found] -= need.Bytes;
         totals.Copied += need.Bytes;
-        if (need.Placed.Count == 1 && need.Tally.ReliesOnUnlocated && !nodes.Nodes[found].IsUnlocated) return;
+        if (need.Placed.Count == 1 && counted.ReliesOnUnlocated && !nodes.Nodes[found].IsUnlocated) return;
         need.Remaining--;
         totals.After[need.Slice]++;
     }
@@ -145,7 +145,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     {
         var order = (a.Priority, a.Online).CompareTo((b.Priority, b.Online));
         if (order != 0) return order;
-        var model = a.Tally.Model.Entry.ModelId.CompareTo(b.Tally.Model.Entry.ModelId);
+        var model = a.Counter.Model.Entry.ModelId.CompareTo(b.Counter.Model.Entry.ModelId);
         return model != 0 ? model : a.Slice.CompareTo(b.Slice);
     }
 }

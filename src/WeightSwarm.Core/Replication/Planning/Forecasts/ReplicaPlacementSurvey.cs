@@ -31,8 +31,8 @@ public sealed class ReplicaPlacementSurvey(SwarmView view, Instant now, NodeConn
         var counter = new ModelReplicaCounter(_nodes, model);
         foreach (var (slice, _) in ColocatedSliceRange.Split(model, view))
         {
-            counter.Count(slice, withOwnClaim: true);
-            yield return Array.ConvertAll(counter.Statuses.ToArray(), at => at == ReplicaCountingDecision.Counted);
+            var counted = counter.Count(slice, withOwnClaim: true);
+            yield return Array.ConvertAll(counted.Statuses.ToArray(), at => at == ReplicaCountingDecision.Counted);
         }
     }
 

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
@@ -25,9 +24,9 @@ public static class SpaceShortfallCalculator
         foreach (var model in view.Watched)
             foreach (var (slice, slices) in ColocatedSliceRange.Split(model, view))
             {
-                var tally = counter.TallySlice(model, slice);
-                var isHeldHere = nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
-                var isUnlisted = model.Entry.ModelId == justAdded && !isHeldHere;
+                var counted = counter.CountSlice(model, slice);
+                var tally = counted.Tally;
+                var isUnlisted = model.Entry.ModelId == justAdded && !counted.Marks.IsHeldHere;
                 var need = tally.Counts.Target - tally.Copies - (isUnlisted ? 1 : 0);
                 var hasSource = tally.Holders > 0 || isUnlisted;
                 if (need <= 0 || !hasSource) continue;
@@ -35,7 +34,7 @@ public static class SpaceShortfallCalculator
                 for (var node = 0; node < nodes.Count; node++)
                 {
                     var hasUnlistedCopy = isUnlisted && node == nodes.Self;
-                    if (hasUnlistedCopy || room[node] < bytes || !MayStore(nodes, node, model.Entry)) continue;
+                    if (hasUnlistedCopy || room[node] < bytes || !MayStore(nodes, node, counted)) continue;
                     usable[node] = Math.Min(room[node], usable[node] + slices * bytes);
                     takers++;
                 }
@@ -51,7 +50,7 @@ public static class SpaceShortfallCalculator
         && nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member
             ? AdvertisedDiskSizeRounder.GetUpperBound(member.FreeBytes) : 0;
 
-    private static bool MayStore(PlannerNodeTable nodes, int node, CatalogueEntry model) =>
-        !nodes.IsHolding(node) && nodes.FindOccupiedConflict(node, out _) < 0
-        && !nodes.Declines.IsDeclined(node, model);
+    private static bool MayStore(PlannerNodeTable nodes, int node, CountedSlice counted) =>
+        !counted.Marks.IsHolding(node) && counted.Marks.FindOccupiedConflict(node, out _) < 0
+        && !nodes.Declines.IsDeclined(node, counted.Model.Entry);
 }

@@ -5,13 +5,11 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 /// Nodes whose location is below its replica limits come first, in <see cref="Selection.PlacementOrder"/>. Once ranked,
 /// a node is assumed to hold a replica, so the order of the rest stays the same when it really starts fetching.
 /// </summary>
-/// <param name="locations">The slice's replicas per location, including those being fetched.</param>
 /// <param name="candidates">Positions in the node index, ascending.</param>
 /// <param name="scores">The sort key of each candidate.</param>
 /// <param name="eligible">Whether each candidate is eligible.</param>
 /// <param name="self">This node's position in the node index, or -1.</param>
-internal sealed class LocationAwareRanking(
-    LocationReplicaCounts locations, int[] candidates, ulong[] scores, bool[] eligible, int self)
+internal sealed class LocationAwareRanking(int[] candidates, ulong[] scores, bool[] eligible, int self)
 {
     private readonly ulong[] _keys = new ulong[scores.Length + 1];
     // Candidate indexes ordered by score. The index after the last candidate denotes this node.
@@ -35,13 +33,16 @@ internal sealed class LocationAwareRanking(
         }
     }
 
-    /// <summary>Fills in this node's rank, and the replica limit, if any, that its location has reached.</summary>
-    public FetchCandidateRank RankSelf(FetchCandidateRank rank)
+    /// <summary>
+    /// Fills in this node's rank, and the replica limit, if any, that its location has reached.
+    /// <paramref name="locations"/> has the slice's replicas per location, including those being fetched.
+    /// </summary>
+    public FetchCandidateRank RankSelf(FetchCandidateRank rank, LocationReplicaCounts locations)
     {
         var waiting = CollectEligible();
         int ahead = 0, lessCrowded = 0;
         var crowding = ExceededLocationLimits.None;
-        while (!RankUpTo(crowding, ref waiting, ref ahead))
+        while (!RankUpTo(locations, crowding, ref waiting, ref ahead))
         {
             crowding++;
             lessCrowded = ahead;
@@ -70,7 +71,8 @@ internal sealed class LocationAwareRanking(
     /// Ranks the waiting nodes ahead of this one, but skips those that exceed more location limits than
     /// <paramref name="maxCrowding"/>. Stops and returns true when this node would be next.
     /// </summary>
-    private bool RankUpTo(ExceededLocationLimits maxCrowding, ref int waiting, ref int ahead)
+    private bool RankUpTo(
+        LocationReplicaCounts locations, ExceededLocationLimits maxCrowding, ref int waiting, ref int ahead)
     {
         var left = 0;
         for (var i = 0; i < waiting; i++)

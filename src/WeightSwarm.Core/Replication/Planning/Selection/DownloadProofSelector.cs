@@ -28,41 +28,42 @@ internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlace
     public IReadOnlyList<PeerDownloadToVerify> Found => _found;
 
     /// <summary>
-    /// Adds the downloads of one slice that must be verified to <see cref="Found"/>. <paramref name="counter"/> must
-    /// have just produced <paramref name="tally"/>, leaving out this node's fetch. <paramref name="mayTake"/> returns
-    /// whether this node could store the slice.
+    /// Adds the downloads of one slice that must be verified to <see cref="Found"/>. <paramref name="counted"/> leaves
+    /// out this node's fetch. <paramref name="mayTake"/> returns whether this node could store the slice.
     /// </summary>
-    public void Examine(ModelReplicaCounter counter, int slice, SliceReplicaTally tally, Func<bool> mayTake)
+    public void Examine(CountedSlice counted, Func<bool> mayTake)
     {
+        var (slice, tally) = (counted.Slice, counted.Tally);
         if (tally.NeedBeforeClaims == 0) return;
         var urgency = ReplicaDeficitCalculator.GetClass(tally.Counts.Target, tally.Counts.Recent);
         var ttl = nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs;
         bool? isNext = null;
-        foreach (var claim in counter.GetClaims(slice))
+        foreach (var claim in counted.Counter.GetClaims(slice))
         {
             if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
             // A challenged claim stays selected, so that a later proof makes it count again.
             if (!claim.IsSuspect)
             {
-                if (!IsDue(claim, counter, ttl)) continue;
-                isNext ??= mayTake() && IsNext(counter, slice, tally);
+                if (!IsDue(claim, counted, ttl)) continue;
+                isNext ??= mayTake() && IsNext(counted);
                 if (!isNext.Value) continue;
             }
-            _found.Add(new PeerDownloadToVerify(new ReplicaKey(claim.Node, counter.Model.Entry.ModelId, slice), ttl));
+            _found.Add(new PeerDownloadToVerify(new ReplicaKey(claim.Node, counted.Model.Entry.ModelId, slice), ttl));
         }
     }
 
-    private bool IsDue(FetchClaim claim, ModelReplicaCounter counter, long ttlMs) =>
-        nodes.Now.MonotonicMs - claim.StartedMs >= ttlMs / 2 && counter.HasValidClaim(claim.Node);
+    private bool IsDue(FetchClaim claim, CountedSlice counted, long ttlMs) =>
+        nodes.Now.MonotonicMs - claim.StartedMs >= ttlMs / 2 && counted.HasValidClaim(claim.Node);
 
-    private bool IsNext(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
+    private bool IsNext(CountedSlice counted)
     {
-        ranker.SelectGroup(counter.Model.Entry, slice);
-        var bytes = counter.Model.Entry.GetSliceBytes(slice);
-        var workers = ranker.FindWorkersAhead(counter, tally, bytes);
+        var (slice, tally) = (counted.Slice, counted.Tally);
+        ranker.SelectGroup(counted.Model.Entry, slice);
+        var bytes = counted.Model.Entry.GetSliceBytes(slice);
+        var workers = ranker.FindWorkersAhead(counted, bytes);
         // With a need that nobody covers, this node is about to fetch the slice whatever the claim is worth.
         if (tally.Need > 0 && workers.GetTimeoutFactor(tally) == 0) return false;
         // Workers do not take up the places, or a few dishonest ones could be each other's only challengers.
-        return ranker.Peek(bytes).Rank - workers.Count < Challengers;
+        return ranker.Peek(counted.Marks, bytes).Rank - workers.Count < Challengers;
     }
 }

@@ -20,27 +20,29 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
     private int _bucket = CatalogueBucket.None;
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
-    public int FindFirst(CatalogueEntry model, int slice, long bytes, bool withProbation)
+    public int FindFirst(CountedSlice counted, long bytes, bool withProbation)
     {
-        SelectModel(model, slice);
+        var (model, marks) = (counted.Model.Entry, counted.Marks);
+        SelectModel(model, counted.Slice);
         var best = -1;
         for (var i = 0; i < _candidates.Length; i++)
         {
             var node = _candidates[i];
-            if (nodes.FreeBytes[node] < bytes || nodes.IsHolding(node)) continue;
+            if (nodes.FreeBytes[node] < bytes || marks.IsHolding(node)) continue;
             if (nodes.OnProbation[node] && !withProbation) continue;
-            if (best >= 0 && !IsBefore(i, best)) continue;
-            if (nodes.FindOccupiedConflict(node, out _) < 0 && !nodes.Declines.IsDeclined(node, model)) best = i;
+            if (best >= 0 && !IsBefore(marks, i, best)) continue;
+            if (marks.FindOccupiedConflict(node, out _) < 0 && !nodes.Declines.IsDeclined(node, model)) best = i;
         }
         return best < 0 ? -1 : _candidates[best];
     }
 
-    private bool IsBefore(int one, int other) => GetSortKey(one).CompareTo(GetSortKey(other)) < 0;
+    private bool IsBefore(SliceMarks marks, int one, int other) =>
+        GetSortKey(marks, one).CompareTo(GetSortKey(marks, other)) < 0;
 
-    private (bool, bool, ExceededLocationLimits, ulong) GetSortKey(int candidate)
+    private (bool, bool, ExceededLocationLimits, ulong) GetSortKey(SliceMarks marks, int candidate)
     {
         var node = _candidates[candidate];
-        var crowding = nodes.Locations?.GetCrowding(node) ?? ExceededLocationLimits.None;
+        var crowding = marks.GetCrowding(node);
         return (nodes.OnProbation[node], !nodes.FollowsBucket(node, _bucket), crowding, _keys[candidate]);
     }
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
@@ -8,9 +9,9 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// <summary>
 /// Ranks this node among the candidates to store a model slice. A candidate is reachable, trusted, accepts new data and
 /// has space. It does not already store, fetch or decline the slice, and shares no failure domain with a replica.
-/// <para>The members refer to the <i>current slice</i>. To set it, count its replicas with
-/// <see cref="ModelReplicaCounter"/> and call <see cref="SelectGroup"/>. The <see cref="PlacementOrder"/> is computed
-/// once per model, and the rank once per run of slices with the same holders.</para>
+/// <para>The members refer to the <i>current slice</i>, which <see cref="SelectGroup"/> sets. Those that depend on its
+/// replicas also take its count or its marks. The <see cref="PlacementOrder"/> is computed once per model, and the rank
+/// once per run of slices with the same holders.</para>
 /// </summary>
 internal sealed class ReplicaPlacementRanker
 {
@@ -29,7 +30,7 @@ internal sealed class ReplicaPlacementRanker
     private int _group = -1, _bucket;
     private bool _scored;
     // The latest ranking, what it was computed for, and the bytes counted since that are not yet in _requested.
-    private (FetchCandidateRank Rank, long Bytes, (int, NodeExclusionKind)[] Marks)? _ranked;
+    private (FetchCandidateRank Rank, long Bytes, (int, NodeExclusionKind)[] Exclusions)? _ranked;
     private Int128 _requestedOfEligible;
 
     public ReplicaPlacementRanker(PlannerNodeTable nodes, LocalPlannerInput own)
@@ -41,9 +42,7 @@ internal sealed class ReplicaPlacementRanker
         _keys = new ulong[_candidates.Length];
         _eligible = new bool[_candidates.Length];
         _requested = new Int128[_candidates.Length];
-        _byLocation = nodes.Locations is { } locations
-            ? new LocationAwareRanking(locations, _candidates, _keys, _eligible, nodes.Self)
-            : null;
+        _byLocation = nodes.HasLocations ? new LocationAwareRanking(_candidates, _keys, _eligible, nodes.Self) : null;
         _ownDigest = RendezvousHashing.ComputeNodeDigest(nodes.View.Self);
         // Use the published weight so that all nodes agree on the order, and the local one only until there is a
         // record.
@@ -118,9 +117,9 @@ internal sealed class ReplicaPlacementRanker
     /// <summary>
     /// Returns this node's rank for the current slice, and adds the slice to <see cref="OthersUsableBytes"/>.
     /// </summary>
-    public FetchCandidateRank Count(long bytes)
+    public FetchCandidateRank Count(SliceMarks marks, long bytes)
     {
-        var rank = Peek(bytes);
+        var rank = Peek(marks, bytes);
         _requestedOfEligible += bytes;
         return rank;
     }
@@ -135,15 +134,15 @@ internal sealed class ReplicaPlacementRanker
     }
 
     /// <summary>Returns this node's rank among the nodes that could store the current slice, given its size.</summary>
-    public FetchCandidateRank Peek(long bytes)
+    public FetchCandidateRank Peek(SliceMarks marks, long bytes)
     {
         if (!_scored) ScoreAll();
-        if (_ranked is not { } known || known.Bytes != bytes || !_nodes.Marks.SequenceEqual(known.Marks))
-            _ranked = known = (Rank(bytes), bytes, _nodes.Marks.ToArray());
+        if (_ranked is not { } known || known.Bytes != bytes || !marks.Exclusions.SequenceEqual(known.Exclusions))
+            _ranked = known = (Rank(marks, bytes), bytes, marks.Exclusions.ToArray());
         return known.Rank;
     }
 
-    private FetchCandidateRank Rank(long bytes)
+    private FetchCandidateRank Rank(SliceMarks marks, long bytes)
     {
         AddUpRequested();
         int others = 0, full = 0, fitting = 0;
@@ -151,7 +150,7 @@ internal sealed class ReplicaPlacementRanker
         {
             var node = _candidates[i];
             _eligible[i] = false;
-            if (!MayTake(node)) continue;
+            if (!MayTake(marks, node)) continue;
             if (_nodes.FreeBytes[node] < bytes)
             {
                 full++;
@@ -162,18 +161,18 @@ internal sealed class ReplicaPlacementRanker
             _eligible[i] = true;
         }
         var rank = new FetchCandidateRank(0, others, full) { Fitting = fitting };
-        if (Order.Sharers.Count > 0) rank = CountSharersAhead(rank, bytes);
-        return _byLocation?.RankSelf(rank)
+        if (Order.Sharers.Count > 0) rank = CountSharersAhead(marks, rank, bytes);
+        return _byLocation?.RankSelf(rank, marks.Locations!)
             ?? rank with { Rank = RendezvousHashing.GetRank(_ownKey, _nodes.Self, _keys, _candidates, _eligible) };
     }
 
-    private FetchCandidateRank CountSharersAhead(FetchCandidateRank rank, long bytes)
+    private FetchCandidateRank CountSharersAhead(SliceMarks marks, FetchCandidateRank rank, long bytes)
     {
-        var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
+        var own = (marks.GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
         // In a new network every node is on probation, and none has a place in line.
         bool IsInLine(int node) => rank.Others == 0 || IsCandidate(node);
-        bool CanStore(int node) => _nodes.FreeBytes[node] >= bytes && MayTake(node);
-        bool RanksAhead(int node) => (GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
+        bool CanStore(int node) => _nodes.FreeBytes[node] >= bytes && MayTake(marks, node);
+        bool RanksAhead(int node) => (marks.GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
         var ahead = Order.Sharers.Keys.Where(node => IsInLine(node) && CanStore(node) && RanksAhead(node)).ToList();
         return rank with { SharersAhead = ahead.Count(Order.Shares), ModelSharersAhead = ahead.Count };
     }
@@ -182,18 +181,19 @@ internal sealed class ReplicaPlacementRanker
     /// Finds the nodes that outrank this one for the current slice and are already fetching its model. Untrusted nodes
     /// are included only up to the <see cref="UntrustedNodeReplicaLimit"/>.
     /// </summary>
-    public HigherRankedFetchers FindWorkersAhead(ModelReplicaCounter counter, SliceReplicaTally rank, long bytes)
+    public HigherRankedFetchers FindWorkersAhead(CountedSlice counted, long bytes)
     {
+        var (tally, marks) = (counted.Tally, counted.Marks);
         if (!_scored) ScoreAll();
-        var own = (GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
+        var own = (marks.GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
         var (workers, sharers, percent, onProbation, sharesDomain) = (0, 0, 0, 0, false);
         for (var i = 0; i < Order.Work.Count; i++)
         {
             var (node, progress) = (Order.Work.Keys[i], Order.Work.Values[i]);
-            if (node == _nodes.Self || !WillContinue(node, progress, rank.Urgency, bytes)) continue;
-            if ((GetCrowding(node), Order.GetKey(node), node).CompareTo(own) > 0) continue;
+            if (node == _nodes.Self || !WillContinue(marks, node, progress, tally.Urgency, bytes)) continue;
+            if ((marks.GetCrowding(node), Order.GetKey(node), node).CompareTo(own) > 0) continue;
             if (Order.MayYield(node, to: _nodes.Self)) continue;
-            if (_nodes.OnProbation[node] && ++onProbation > counter.ProbationLeft) continue;
+            if (_nodes.OnProbation[node] && ++onProbation > counted.ProbationLeft) continue;
             workers++;
             if (Order.Shares(node)) sharers++;
             percent += 100 * progress.Slices + progress.ClaimedPercent;
@@ -201,38 +201,41 @@ internal sealed class ReplicaPlacementRanker
         }
         // Two nodes in one failure domain would split one copy between them, however many copies are needed.
         return new HigherRankedFetchers(
-            sharesDomain ? Math.Max(workers, rank.Need) : workers, percent / 100,
-            sharers > 0 ? 1 : GetMinForLastCopy(counter), HaveFiles: sharers > 0 && sharers >= rank.Need);
+            sharesDomain ? Math.Max(workers, tally.Need) : workers, percent / 100,
+            sharers > 0 ? 1 : GetMinForLastCopy(counted.Model), HaveFiles: sharers > 0 && sharers >= tally.Need);
     }
 
     // A new model among friends leaves through one home's uplink, so a second worker would only split the copy.
-    private int GetMinForLastCopy(ModelReplicaCounter counter) =>
-        _nodes.View.IsSmall && _nodes.Now.UnixMs - counter.Model.AddedMs < _nodes.Timings.RecentMs ? 1 : 2;
+    private int GetMinForLastCopy(ModelView model) =>
+        _nodes.View.IsSmall && _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.RecentMs ? 1 : 2;
 
     /// <summary>
     /// Whether this node should abandon a model that it has just started fetching, because enough higher-ranked nodes
     /// are making complete copies. If it abandoned only contested slices, the copy would be split across nodes.
     /// </summary>
-    public bool HasLostRace(ModelReplicaCounter counter, SliceReplicaTally rank, long bytes)
+    public bool HasLostRace(CountedSlice counted, long bytes)
     {
+        var (tally, marks) = (counted.Tally, counted.Marks);
         var progress = Order.Progress.GetValueOrDefault(_nodes.Self);
         if (_entry!.Slices == 1 || progress is not { Slices: 0, StartedMs: { } since }
             || _nodes.Now.MonotonicMs - since > FetchCandidateRank.PassesToBeSeen * _nodes.Timings.PlanMs)
             return false;
-        var own = (GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
+        var own = (marks.GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
         bool IsRival(int node) => node != _nodes.Self && IsCandidate(node) && Order.CanFinish(node)
             && !Order.MayYield(node, to: _nodes.Self);
-        bool RanksAhead(int node) => (GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
-        bool HasClaim(int node) => counter.ValidClaims.Any(claim => claim.Node == node);
+        bool RanksAhead(int node) => (marks.GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
+        bool HasClaim(int node) => counted.ValidClaims.Any(claim => claim.Node == node);
+        var urgency = tally.UrgencyBeforeClaims;
         var rivals = Order.Progress.Where(one => IsRival(one.Key) && RanksAhead(one.Key))
-            .Where(one => HasClaim(one.Key) || WillContinue(one.Key, one.Value, rank.UrgencyBeforeClaims, bytes))
+            .Where(one => HasClaim(one.Key) || WillContinue(marks, one.Key, one.Value, urgency, bytes))
             .ToList();
         var wanted = Math.Max(
-            rank.NeedBeforeClaims, rank.UrgencyBeforeClaims == RepairUrgency.LastCopy ? GetMinForLastCopy(counter) : 1);
+            tally.NeedBeforeClaims, urgency == RepairUrgency.LastCopy ? GetMinForLastCopy(counted.Model) : 1);
         return rivals.Count >= wanted && rivals.Exists(rival => rival.Value.StartedMs >= since);
     }
 
-    private bool WillContinue(int node, ModelFetchProgress progress, RepairUrgency urgency, long bytes)
+    private bool WillContinue(
+        SliceMarks marks, int node, ModelFetchProgress progress, RepairUrgency urgency, long bytes)
     {
         // A large model takes a home computer several days, so a repair that is not urgent waits out its nights.
         var presence = urgency >= RepairUrgency.BelowTarget && !_nodes.View.IsSmall
@@ -242,17 +245,14 @@ internal sealed class ReplicaPlacementRanker
         return progress.IdleMs <= _nodes.Timings.GetFetchDelays(urgency).ClaimTtlMs
             && _nodes.Presences[node] <= presence
             && _nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member && member.FreeBytes >= bytes
-            && MayTake(node);
+            && MayTake(marks, node);
     }
-
-    private ExceededLocationLimits GetCrowding(int node) =>
-        _nodes.Locations?.GetCrowding(node) ?? ExceededLocationLimits.None;
 
     /// <summary>
     /// Returns the index of the best candidate for the current slice, which may be this node; -1 if there is none.
     /// <paramref name="freeBytes"/> is each node's remaining space, by index.
     /// </summary>
-    public int FindFirst(long bytes, long[] freeBytes)
+    public int FindFirst(SliceMarks marks, long bytes, long[] freeBytes)
     {
         _allocationKeys ??= [.. _candidates.Select(Order.GetAllocationKey)];
         var self = _nodes.Self;
@@ -263,8 +263,8 @@ internal sealed class ReplicaPlacementRanker
 
         void Consider(int node, ulong key)
         {
-            if (freeBytes[node] < bytes || !MayTake(node)) return;
-            var place = (GetCrowding(node), key, node);
+            if (freeBytes[node] < bytes || !MayTake(marks, node)) return;
+            var place = (marks.GetCrowding(node), key, node);
             if (place.CompareTo(first) < 0) first = place;
         }
     }
@@ -292,9 +292,8 @@ internal sealed class ReplicaPlacementRanker
     public bool IsCandidate(int node) =>
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 
-    private bool MayTake(int node) =>
-        !_nodes.IsHolding(node) && !_nodes.IsStalled(node) && _nodes.FindOccupiedConflict(node, out _) < 0 &&
-        !_nodes.Declines.IsDeclined(node, _entry!) && _nodes.FollowsBucket(node, _bucket);
+    private bool MayTake(SliceMarks marks, int node) =>
+        !marks.IsExcluded(node) && !_nodes.Declines.IsDeclined(node, _entry!) && _nodes.FollowsBucket(node, _bucket);
 
     private void ScoreAll()
     {

@@ -19,19 +19,20 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
 {
     private readonly List<UnderReplicatedSlice> _needs = [];
 
-    private readonly record struct UnderReplicatedSlice(ModelReplicaCounter Tally, int Slice, RepairPriority Level);
+    private readonly record struct UnderReplicatedSlice(ModelReplicaCounter Counter, int Slice, RepairPriority Level);
 
     /// <summary>
     /// Adds a slice to be allocated, if it needs more replicas and can be downloaded. Call it even for slices that this
-    /// node stores or is fetching, because they take space on other nodes. <paramref name="tally"/> includes this
+    /// node stores or is fetching, because they take space on other nodes. <paramref name="counted"/> includes this
     /// node's fetch.
     /// </summary>
-    public void Add(ModelReplicaCounter counter, int slice, SliceReplicaTally tally)
+    public void Add(CountedSlice counted)
     {
-        var isHeldHere = nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
-        var hasSource = tally.Sources > 0 || isHeldHere;
-        if (tally.Need > 0 && hasSource)
-            _needs.Add(new(counter, slice, RepairPriority.Compute(nodes, counter.Model, tally, GetUrgency(tally))));
+        var tally = counted.Tally;
+        var hasSource = tally.Sources > 0 || counted.Marks.IsHeldHere;
+        if (tally.Need <= 0 || !hasSource) return;
+        var priority = RepairPriority.Compute(nodes, counted.Model, tally, GetUrgency(tally));
+        _needs.Add(new(counted.Counter, counted.Slice, priority));
     }
 
     /// <summary>
@@ -71,9 +72,9 @@ internal sealed class ScarceSpaceAllocator(PlannerNodeTable nodes, ReplicaPlacem
         {
             var model = counter.Model.Entry;
             var bytes = model.GetSliceBytes(slice);
-            counter.Count(slice, withOwnClaim: true);
+            var marks = counter.Count(slice, withOwnClaim: true).Marks;
             ranker.SelectGroup(model, slice);
-            var first = ranker.FindFirst(bytes, freeBytes);
+            var first = ranker.FindFirst(marks, bytes, freeBytes);
             if (first < 0) continue;
             freeBytes[first] -= bytes - ranker.GetSharedBytes(first);
             if (first == nodes.Self) own.Add((model.ModelId, slice));

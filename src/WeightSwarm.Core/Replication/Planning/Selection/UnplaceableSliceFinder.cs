@@ -47,15 +47,15 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     /// </summary>
     public PlacementFailure? Find(ModelView model, int slice)
     {
-        var tally = _counter.TallySlice(model, slice);
-        var isHeldHere = Nodes.Self >= 0 && Nodes.IsHolding(Nodes.Self);
-        var hasSource = tally.Sources > 0 || isHeldHere;
+        var counted = _counter.CountSlice(model, slice);
+        var tally = counted.Tally;
+        var hasSource = tally.Sources > 0 || counted.Marks.IsHeldHere;
         var awaitsFetch = tally.Counts.Claims > 0 && tally.Counts.Durable < model.GetTarget(Nodes.View.Policy);
         var isPlaced = tally.Need == 0 && !awaitsFetch;
         if (isPlaced || !hasSource) return null;
-        var obstacles = FindStalledFetches(model, slice);
+        var obstacles = FindStalledFetches(counted);
         if (tally.Need == 0 && !obstacles.LacksPath) return null;
-        if (HasCandidate(model.Entry, slice, obstacles)) return null;
+        if (HasCandidate(counted, obstacles)) return null;
         var sharesDomain = obstacles.SharesDomain || tally.Unlocated > 0;
         return new PlacementFailure(obstacles.Describe(), obstacles.LacksPath, sharesDomain);
     }
@@ -63,16 +63,16 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     /// <summary>Whether another node could store one more replica of a model slice if it were needed.</summary>
     public bool HasCandidate(ModelView model, int slice)
     {
-        _counter.TallySlice(model, slice);
-        return HasCandidate(model.Entry, slice, new(_connectivity, GetSourcePaths(model, slice)));
+        var counted = _counter.CountSlice(model, slice);
+        return HasCandidate(counted, new(_connectivity, GetSourcePaths(model, slice)));
     }
 
     /// <summary>Lists what keeps each member from taking a copy of a slice; empty if one of them can.</summary>
     public IReadOnlyList<MemberObstacle> ListTakerObstacles(ModelView model, int slice)
     {
-        _counter.TallySlice(model, slice);
-        var obstacles = FindStalledFetches(model, slice);
-        if (HasCandidate(model.Entry, slice, obstacles)) return [];
+        var counted = _counter.CountSlice(model, slice);
+        var obstacles = FindStalledFetches(counted);
+        if (HasCandidate(counted, obstacles)) return [];
         var overLimit = Nodes.View.OverLimit.Values.Where(node => node.DonatedBytes > 0);
         return [.. obstacles.Members, .. overLimit.Select(node => new MemberObstacle(node, ObstacleKind.OverLimit))];
     }
@@ -83,9 +83,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     /// </summary>
     public IReadOnlyList<MemberObstacle> ListHolderObstacles(ModelView model, int slice, bool includesCounted)
     {
-        var counter = new ModelReplicaCounter(Nodes, model);
-        counter.Count(slice, withOwnClaim: true);
-        var counted = model.Holders.Where((_, at) => counter.Statuses[at] == ReplicaCountingDecision.Counted)
+        var countedSlice = _counter.CountSlice(model, slice);
+        var counted = model.Holders.Where((_, at) => countedSlice.Statuses[at] == ReplicaCountingDecision.Counted)
             .Select(holder => Nodes.View.FindMember(holder.Node)).OfType<NodeView>().ToList();
         List<MemberObstacle> found = [];
         foreach (var holder in model.Holders)
@@ -101,21 +100,23 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         return found;
     }
 
-    private IneligibleNodes FindStalledFetches(ModelView model, int slice)
+    private IneligibleNodes FindStalledFetches(CountedSlice counted)
     {
+        var (model, slice, marks) = (counted.Model, counted.Slice, counted.Marks);
         var obstacles = new IneligibleNodes(_connectivity, GetSourcePaths(model, slice));
         foreach (var claim in model.Claims)
-            if (claim.Slice == slice && Nodes.Find(claim.Node) is >= 0 and var claimant && Nodes.IsHolding(claimant)
+            if (claim.Slice == slice && Nodes.Find(claim.Node) is >= 0 and var claimant && marks.IsHolding(claimant)
                 && !IsProgressing(claim))
                 obstacles.TryRecordNoPath(Nodes.Nodes[claimant]);
         return obstacles;
     }
 
-    private bool HasCandidate(CatalogueEntry model, int slice, IneligibleNodes obstacles)
+    private bool HasCandidate(CountedSlice counted, IneligibleNodes obstacles)
     {
-        var bytes = model.GetSliceBytes(slice);
+        var (model, marks) = (counted.Model.Entry, counted.Marks);
+        var bytes = model.GetSliceBytes(counted.Slice);
         for (var node = 0; node < Nodes.Count; node++)
-            if (!Nodes.IsHolding(node) && !obstacles.TryRecord(Nodes, node, model, bytes))
+            if (!marks.IsHolding(node) && !obstacles.TryRecord(Nodes, marks, node, model, bytes))
                 return true;
         return false;
     }
@@ -159,14 +160,14 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         }
 
         /// <summary>Records why a node cannot store the model slice. Returns false if it can.</summary>
-        public bool TryRecord(PlannerNodeTable nodes, int node, CatalogueEntry model, long bytes)
+        public bool TryRecord(PlannerNodeTable nodes, SliceMarks marks, int node, CatalogueEntry model, long bytes)
         {
             var member = nodes.Nodes[node];
             if (MemberObstacle.FromMember(nodes.View, member, nodes.Now) is { } general) Members.Add(general);
             else if (nodes.FreeBytes[node] < 0) Members.Add(new(member, ObstacleKind.Closed));
             else if (nodes.Declines.FindRule(node, model) is { } rule)
                 Members.Add(new(member, ObstacleKind.Declines, Rule: rule.DescribeWithReason()));
-            else if (nodes.FindOccupiedConflict(node, out var by) >= 0)
+            else if (marks.FindOccupiedConflict(node, out var by) >= 0)
                 Members.Add(member.IsUnlocated ? new MemberObstacle(member, ObstacleKind.Unlocated)
                     : new MemberObstacle(member, ObstacleKind.SharedLocation, nodes.Nodes[by]));
             else if (member.DonatedBytes == 0) Members.Add(new(member, ObstacleKind.NoDonation));

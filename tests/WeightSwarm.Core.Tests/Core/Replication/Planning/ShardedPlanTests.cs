@@ -81,13 +81,13 @@ public sealed class ShardedPlanTests
         var swarm = CreateSwarm(120, copies: 3).Holds(9, 0);
         var view = CreateView(swarm, n => n >= 10 && n < 10 + subscribers ? [_bucket] : [(_bucket + 1) % 8]);
         var index = new PlannerNodeTable(view, SwarmFixture.Now);
-        var (tally, placement) = (new ModelReplicaCounter(index, view.Models[0]), new ReplicaPlacementPredictor(index));
-        tally.Count(0, withOwnClaim: true);
+        var placement = new ReplicaPlacementPredictor(index);
+        var counted = new ModelReplicaCounter(index, view.Models[0]).Count(0, withOwnClaim: true);
         var taken = new List<int>();
         for (var copy = 0; copy < 2; copy++)
         {
-            var node = placement.FindFirst(view.Models[0].Entry, 0, 1, withProbation: false);
-            index.MarkHolding(node);
+            var node = placement.FindFirst(counted, 1, withProbation: false);
+            counted.Marks.MarkHolding(node);
             taken.Add(node);
         }
         Assert.Equal(unsubscribed, taken.Count(node => !index.FollowsBucket(node, _bucket)));

@@ -25,7 +25,7 @@ public sealed class ModelHealthReportTests
         for (var node = 1; node <= copies; node++) swarm.Holds(node, 0);
 
         var view = swarm.SeenBy(1);
-        var tally = new SliceReplicaCounter(view, SwarmFixture.Now).TallySlice(view.Models[0], 0);
+        var tally = new SliceReplicaCounter(view, SwarmFixture.Now).CountSlice(view.Models[0], 0).Tally;
         Assert.Equal((risk, risk), (ModelHealthReport.GetRisk(tally), Rate(swarm).Risk));
     }
 

@@ -101,6 +101,6 @@ public sealed class ModelReplicaCounterTests
     private static SliceReplicaTally Count(SwarmView view, bool placesOnUnlocated = false)
     {
         var nodes = new PlannerNodeTable(view, Now) { PlacesOnUnlocated = placesOnUnlocated };
-        return new ModelReplicaCounter(nodes, view.Models[0]).Count(0, withOwnClaim: true);
+        return new ModelReplicaCounter(nodes, view.Models[0]).Count(0, withOwnClaim: true).Tally;
     }
 }

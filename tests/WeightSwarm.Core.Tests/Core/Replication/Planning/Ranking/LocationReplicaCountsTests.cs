@@ -31,15 +31,15 @@ public sealed class LocationReplicaCountsTests
     [Fact]
     public void Locations_NoneDeclared_IsNull()
     {
-        Assert.Null(CreateIndex(CreateSwarm(5)).Locations);
-        Assert.NotNull(CreateIndex(CreateSwarm(5).LocatedIn(3, 0, "DE")).Locations);
-        Assert.NotNull(CreateIndex(CreateSwarm(5).LocatedIn(3, 1)).Locations);
+        Assert.Null(GetLocations(CreateSwarm(5)));
+        Assert.NotNull(GetLocations(CreateSwarm(5).LocatedIn(3, 0, "DE")));
+        Assert.NotNull(GetLocations(CreateSwarm(5).LocatedIn(3, 1)));
     }
 
     /// <summary>Under the domain rule "node", every node is independent.</summary>
     [Fact]
     public void Locations_UnderNodeRule_IsNull() =>
-        Assert.Null(CreateIndex(CreateSwarm(5).WithCopies(5, FailureDomainRule.Node).LocatedIn(3, 1, "DE")).Locations);
+        Assert.Null(GetLocations(CreateSwarm(5).WithCopies(5, FailureDomainRule.Node).LocatedIn(3, 1, "DE")));
 
     [Fact]
     public void Rank_WithoutLocations_IsTheRendezvousOrder()
@@ -163,9 +163,8 @@ public sealed class LocationReplicaCountsTests
             while (GetOrder(swarm) is { Count: > 0 } order)
             {
                 var index = CreateIndex(swarm);
-                new ModelReplicaCounter(index, index.View.Models[0]).Count(0, withOwnClaim: true);
-                var first = new ReplicaPlacementPredictor(index)
-                    .FindFirst(index.View.Models[0].Entry, 0, 1, withProbation: false);
+                var counted = new ModelReplicaCounter(index, index.View.Models[0]).Count(0, withOwnClaim: true);
+                var first = new ReplicaPlacementPredictor(index).FindFirst(counted, 1, withProbation: false);
                 Assert.Equal(SwarmFixture.Id(order[0]), index.Ids[first]);
                 swarm.Claims(order[0], 0);
             }
@@ -255,6 +254,9 @@ public sealed class LocationReplicaCountsTests
         return swarm;
     }
 
+    private static LocationReplicaCounts? GetLocations(SwarmFixture swarm) =>
+        CreateIndex(swarm).StartSlice(target: 5).Locations;
+
     private static PlannerNodeTable CreateIndex(SwarmFixture swarm) => new(swarm.SeenBy(99), SwarmFixture.Now);
 
     /// <summary>
@@ -264,11 +266,11 @@ public sealed class LocationReplicaCountsTests
     {
         var ranks = new SortedDictionary<int, int>();
         var index = CreateIndex(swarm);
-        new ModelReplicaCounter(index, index.View.Models[0]).Count(0, withOwnClaim: true);
+        var marks = new ModelReplicaCounter(index, index.View.Models[0]).Count(0, withOwnClaim: true).Marks;
         for (var number = 1; number <= 30; number++)
         {
             var node = index.Find(SwarmFixture.Id(number));
-            if (node < 0 || index.IsHolding(node) || index.FreeBytes[node] < 0 || index.Young[node]) continue;
+            if (node < 0 || marks.IsHolding(node) || index.FreeBytes[node] < 0 || index.Young[node]) continue;
             ranks.Add(GetRank(swarm.SeenBy(number)).Rank, number);
         }
         Assert.Equal(Enumerable.Range(0, ranks.Count), ranks.Keys);
@@ -278,10 +280,10 @@ public sealed class LocationReplicaCountsTests
     private static FetchCandidateRank GetRank(SwarmView view, int peeks = 1)
     {
         var index = new PlannerNodeTable(view, SwarmFixture.Now);
-        new ModelReplicaCounter(index, view.Models[0]).Count(0, withOwnClaim: false);
+        var marks = new ModelReplicaCounter(index, view.Models[0]).Count(0, withOwnClaim: false).Marks;
         var ranking = new ReplicaPlacementRanker(index, SwarmFixture.CreateSituation());
         ranking.SelectGroup(view.Models[0].Entry, 0);
-        for (; peeks > 1; peeks--) ranking.Peek(1);
-        return ranking.Peek(1);
+        for (; peeks > 1; peeks--) ranking.Peek(marks, 1);
+        return ranking.Peek(marks, 1);
     }
 }
