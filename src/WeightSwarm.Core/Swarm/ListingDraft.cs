@@ -54,10 +54,10 @@ public sealed record ListingDraft(
         SwarmCore core, NodeId author, Hash256 model, params IEnumerable<CommitAttachment> statements) =>
         Create(core, author, model, body: null, statements);
 
-    /// <inheritdoc cref="SignedCommits.DraftTakeover"/>
+    /// <inheritdoc cref="CommitTakeover.Draft()"/>
     public static ImmutableArray<CommitAttachment> ListForTakeover(
         SwarmCore core, NodeId curator, Hash256 model, long sinceMs) =>
-        core.GetCommits(model).DraftTakeover(curator, sinceMs);
+        new CommitTakeover(core.GetCommits(model), curator, sinceMs).Draft();
 
     /// <summary>Lists the models of those of a curator's commit records that new rules would drop.</summary>
     public static IEnumerable<Hash256> ListAffectedModels(IEnumerable<Record> records, Charter after) => records

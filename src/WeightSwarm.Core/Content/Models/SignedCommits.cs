@@ -13,27 +13,56 @@ internal sealed record SignedCommit(NodeId Author, CommitAttachment Commit, long
     public bool IsRecord { get; init; }
 }
 
-/// <summary>The statements about one model's commits that count, and the list that follows from them.</summary>
+/// <summary>
+/// The statements about one model's commits that count, and the list that follows from them.
+/// <para>Example: curators A and B both list a commit. After A withdraws it, it is still
+/// <see cref="CommitState.Listed"/>. After B does too, it is <see cref="CommitState.WithdrawnByCurators"/>: no longer
+/// in the catalogue, but its files stay. Once it is <see cref="CommitState.WithdrawnByFounder"/>, they may be deleted,
+/// and no curator can list it again.</para>
+/// </summary>
 internal sealed record SignedCommits(NodeId Founder, ImmutableArray<SignedCommit> Statements)
 {
     // Leaves the founder a higher round for every statement of a curator.
     private const uint MaxCuratorRound = 1 << 20;
+
+    private enum CommitState
+    {
+        /// <summary>The founder lists the commit, or has not decided and some curator lists it.</summary>
+        Listed,
+        /// <summary>The founder has withdrawn the commit, which overrides every curator.</summary>
+        WithdrawnByFounder,
+        /// <summary>Someone chose to add the commit, and only curators have withdrawn it.</summary>
+        WithdrawnByCurators,
+        /// <summary>The commit was attached only as history, and curators have withdrawn it.</summary>
+        WithdrawnHistory,
+    }
 
     /// <summary>Gathers the statements of commit records and entries, within each curator's scope.</summary>
     public static SignedCommits Gather(
         IReadOnlyCollection<AuthoredCatalogueEntry> entries, IEnumerable<SignedCommit> recorded, NodeId founder,
         CuratorStorageBudgetChecker curation, Charter? charter)
     {
-        bool IsInForce(AuthoredCatalogueEntry curated) => curated.Entry.Active && curation.IsWithinBudget(curated);
-        var inEntries = entries.Where(e => e.Author == founder || IsInForce(e))
-            .SelectMany(e => e.Entry.Commits.All, (e, commit) => new SignedCommit(e.Author, commit, SignedMs: null));
-        return new(founder, [.. recorded.Concat(inEntries).Where(one => one.Author == founder || IsPermitted(one))]);
+        var inEntries = entries.Where(IsInForce).SelectMany(ListStatements);
+        return new(founder, [.. recorded.Concat(inEntries).Where(IsPermitted)]);
 
-        // A curator needs an entry of its own, which shows that the model is in its scope.
-        bool IsPermitted(SignedCommit one) => charter?.FindCurator(one.Author) is { } curator
-            && one.Commit.Model.StartsWith(curator.Scope, StringComparison.Ordinal)
-            && one.Commit.Round <= MaxCuratorRound
-            && entries.Any(e => e.Author == one.Author);
+        bool IsInForce(AuthoredCatalogueEntry authored)
+        {
+            if (authored.Author == founder) return true;
+            return authored.Entry.Active && curation.IsWithinBudget(authored);
+        }
+
+        static IEnumerable<SignedCommit> ListStatements(AuthoredCatalogueEntry authored) =>
+            authored.Entry.Commits.All.Select(commit => new SignedCommit(authored.Author, commit, SignedMs: null));
+
+        bool IsPermitted(SignedCommit statement)
+        {
+            if (statement.Author == founder) return true;
+            if (charter?.FindCurator(statement.Author) is not { } curator) return false;
+            if (!statement.Commit.Model.StartsWith(curator.Scope, StringComparison.Ordinal)) return false;
+            if (statement.Commit.Round > MaxCuratorRound) return false;
+            // A curator needs an entry of its own, which shows that the model is in its scope.
+            return entries.Any(authored => authored.Author == statement.Author);
+        }
     }
 
     public SignedCommits Add(NodeId author, IEnumerable<CommitAttachment> commits, long signedMs) =>
@@ -50,10 +79,11 @@ internal sealed record SignedCommits(NodeId Founder, ImmutableArray<SignedCommit
     public CommitList Decide()
     {
         if (Statements.IsEmpty) return CommitList.Empty;
-        var ofCurators = Statements.Select(one => one.Author).Distinct().Where(author => author != Founder)
-            .SelectMany(author => ListBy(author).All).ToLookup(commit => commit.IsWithdrawn);
-        var curated = CommitList.Create(ofCurators[false]).Overrule(CommitList.Create(ofCurators[true]));
-        return ListBy(Founder).Overrule(curated);
+        var curators = Statements.Select(one => one.Author).Distinct().Where(author => author != Founder);
+        var ofCurators = curators.SelectMany(curator => ListBy(curator).All).ToList();
+        var listed = CommitList.Create(ofCurators.Where(commit => !commit.IsWithdrawn));
+        var withdrawn = CommitList.Create(ofCurators.Where(commit => commit.IsWithdrawn));
+        return ListBy(Founder).Overrule(listed.Overrule(withdrawn));
     }
 
     /// <summary>
@@ -63,50 +93,15 @@ internal sealed record SignedCommits(NodeId Founder, ImmutableArray<SignedCommit
     public CommitList ListDeletable()
     {
         var ofFounder = ListBy(Founder);
-        var added = Statements.Where(one => !one.Commit.IsHistory).ToLookup(one => one.Commit.Key);
-        return CommitList.Create(Decide().All.Where(commit => commit.IsWithdrawn)
-            .Where(commit => ofFounder.Find(commit) is { IsWithdrawn: true } || !added.Contains(commit.Key)));
-    }
+        var chosen = Statements.Where(one => !one.Commit.IsHistory).ToLookup(one => one.Commit.Key);
+        return CommitList.Create(Decide().All.Where(
+            commit => GetState(commit) is CommitState.WithdrawnByFounder or CommitState.WithdrawnHistory));
 
-    /// <summary>
-    /// Returns what the founder signs to keep a curator's commits, and to undo what its key has signed since
-    /// <paramref name="sinceMs"/> (Unix milliseconds; 0 if it was not stolen). Dropping those statements would not be
-    /// enough, because holders and disks keep every commit that is not withdrawn.
-    /// </summary>
-    public ImmutableArray<CommitAttachment> DraftTakeover(NodeId curator, long sinceMs)
-    {
-        var current = Decide();
-        var trusted = sinceMs == 0 ? current : new SignedCommits(Founder,
-            [.. Statements.GroupBy(one => one.Commit.Key).SelectMany(same => SelectTrusted(same, curator, sinceMs))])
-            .Decide();
-        return [.. ListBy(curator).All.Select(commit => Draft(current.Find(commit)!))];
-
-        CommitAttachment Draft(CommitAttachment commit)
+        CommitState GetState(CommitAttachment commit)
         {
-            if (trusted.Find(commit) is not { } kept) return commit.Withdraw();
-            return CommitList.AreEqual(kept, commit) ? commit : kept.Replace(commit);
-        }
-    }
-
-    /// <summary>Selects the statements about one commit that do not depend on a stolen key.</summary>
-    private static IEnumerable<SignedCommit> SelectTrusted(IEnumerable<SignedCommit> all, NodeId stolen, long sinceMs)
-    {
-        // An entry repeats its author's records without their dates.
-        var recorders = all.Where(one => one.IsRecord).Select(one => one.Author).ToList();
-        var byStolen = all.Where(one => one.IsRecord || !recorders.Contains(one.Author))
-            .ToLookup(one => one.Author == stolen);
-        var earlier = byStolen[true].Where(IsEarlier).Select(RemoveLaterRefs).ToList();
-        // Another key may merely have amended or copied a commit that the thief added.
-        var stolenMs = byStolen[true].Min(one => one.SignedMs) ?? long.MaxValue;
-        var hasOtherSource = byStolen[false].Any(one => IsEarlier(one) || one.SignedMs < stolenMs);
-        return earlier.Count > 0 || hasOtherSource ? earlier.Concat(byStolen[false]) : [];
-
-        bool IsEarlier(SignedCommit one) => (one.SignedMs ?? one.Commit.AddedMs) < sinceMs;
-
-        SignedCommit RemoveLaterRefs(SignedCommit one)
-        {
-            var refs = one.Commit.Aliases.Refs.RemoveAll(seen => seen.SeenMs >= sinceMs);
-            return one with { Commit = one.Commit with { Aliases = one.Commit.Aliases with { Refs = refs } } };
+            if (!commit.IsWithdrawn) return CommitState.Listed;
+            if (ofFounder.Find(commit) is { IsWithdrawn: true }) return CommitState.WithdrawnByFounder;
+            return chosen.Contains(commit.Key) ? CommitState.WithdrawnByCurators : CommitState.WithdrawnHistory;
         }
     }
 }
