@@ -35,7 +35,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         parts.Publisher.JumpAbove(record);
         // A restored backup without the disks retracts this node's replicas. Only the node that has them answers.
         if (record.Kind == RecordKind.Holding && RecordBodyCodec.ReadHolding(record).Verified.IsEmpty)
-            parts.Replication.RepublishIfHeld(RecordBodyCodec.GetModel(record));
+            parts.Replication.Holdings.RepublishIfHeld(RecordBodyCodec.GetModel(record));
         var knewOfClone = parts.Clones.IsCloned(now);
         parts.Clones.OnUnknownOwnRecord(record, now);
         return !knewOfClone;
@@ -119,7 +119,7 @@ internal sealed class IncomingRecordHandler(SwarmComponents parts, WallClockErro
         if (record.Kind == RecordKind.Claim && !RecordBodyCodec.ReadClaim(record).Cancelled)
             parts.Replication.WithdrawStaleClaim(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
         else if (record.Kind == RecordKind.Holding)
-            parts.Replication.RestoreHolding(RecordBodyCodec.GetModel(record), RecordBodyCodec.ReadHolding(record));
+            parts.Replication.Holdings.Restore(RecordBodyCodec.GetModel(record), RecordBodyCodec.ReadHolding(record));
         else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodyCodec.ReadReleaseIntent(record).Cancelled)
             parts.Releases.WithdrawStaleIntent(RecordBodyCodec.GetModel(record), RecordBodyCodec.GetSlice(record));
     }

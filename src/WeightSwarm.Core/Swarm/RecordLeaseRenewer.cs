@@ -26,7 +26,7 @@ internal sealed class RecordLeaseRenewer(
     public long GetNextDueMs()
     {
         if (_forceRenewal) return long.MinValue;
-        var oldestMs = Math.Min(node.PublishedMs, replication.OldestPublishedMs);
+        var oldestMs = Math.Min(node.PublishedMs, replication.Holdings.OldestPublishedMs);
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Timings.LeaseRenewMs;
     }
 
@@ -42,14 +42,14 @@ internal sealed class RecordLeaseRenewer(
             // Clones would overwrite each other's renewals, expiring the records that depend on them.
             _forceRenewal = false;
             node.Republish();
-            replication.Republish(isCloned: true);
+            replication.Holdings.Republish(isCloned: true);
             return;
         }
         (_renewedMs, _forceRenewal) = (now.MonotonicMs, false);
         List<Record> current = [];
         // Renew only records published by this run, or earlier ones that it has not replaced yet.
         if (node.GetCurrentRecord() is { } own) current.Add(own);
-        current.AddRange(replication.GetCurrentHoldings(MaxRenewed - current.Count, !health.HasRecovered));
+        current.AddRange(replication.Holdings.SelectForRenewal(MaxRenewed - current.Count, !health.HasRecovered));
         Publish(current);
     }
 

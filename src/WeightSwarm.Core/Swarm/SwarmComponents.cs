@@ -77,7 +77,7 @@ internal sealed class SwarmComponents
     public void Republish()
     {
         Node.Republish();
-        Replication.Republish(Clones.IsCloned(Time.Now));
+        Replication.Holdings.Republish(Clones.IsCloned(Time.Now));
         Audits.Republish();
         Locations.Republish();
     }

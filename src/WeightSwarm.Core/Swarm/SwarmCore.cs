@@ -125,15 +125,16 @@ public sealed class SwarmCore
             case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
             case CoreInput.ModelNoLongerServed dropped:
                 replication.Cache.OnModelDropped(dropped);
-                replication.DropModel(dropped.Model, timings, now);
+                replication.Holdings.DropModel(dropped.Model, timings, now);
                 break;
             case CoreInput.SliceFetchProgressed progress: replication.OnProgress(progress, timings, now); break;
             case CoreInput.FetchFailed failed:
                 _parts.Cache.OnFetchFailed(failed.Model, failed.Slice, View, timings, now);
                 break;
-            case CoreInput.TrashedSlicesChanged trash: replication.SetTrash(trash.Model, trash.Slices); break;
+            case CoreInput.TrashedSlicesChanged trash: replication.Holdings.SetTrash(trash.Model, trash.Slices); break;
             case CoreInput.HeldCommitsChanged commits:
-                replication.SetCommits(commits.Model, commits.Report, !_parts.Health.HasRecovered, timings, now);
+                replication.Holdings.SetCommits(
+                    commits.Model, commits.Report, !_parts.Health.HasRecovered, timings, now);
                 break;
 
             case CoreInput.CacheRestored saved: replication.Cache.Restore(saved.Saved); break;
@@ -306,7 +307,7 @@ public sealed class SwarmCore
     /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
     /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>
-    public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
+    public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.Holdings.TrashedSlices;
     /// <summary>The status of each pending deletion of a local replica.</summary>
     public ImmutableArray<ReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
     /// <summary>Returns the Unix time at which this node announced a pending deletion of a slice, or 0.</summary>

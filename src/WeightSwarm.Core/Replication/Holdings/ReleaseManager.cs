@@ -130,7 +130,7 @@ internal sealed class ReleaseManager(
                     DueMs = now.MonotonicMs + candidate.DelayMs,
                 };
         }
-        replication.SetReleasing(_selector.GetOwnerRequested());
+        replication.Holdings.SetReleasing(_selector.GetOwnerRequested(), replication.Draining);
     }
 
     /// <summary>
@@ -214,7 +214,7 @@ internal sealed class ReleaseManager(
         if (mayChallenge) known = pacer.AddHolderPace(known, now.MonotonicMs);
         return known with
         {
-            Wanted = candidate is not null && replication.GetReleasable(attempt.Model).Contains(attempt.Slice)
+            Wanted = candidate is not null && replication.Holdings.GetReleasable(attempt.Model).Contains(attempt.Slice)
                 && !isKeptByPin,
             DeadlinePassed = !conditions.ClockSuspect && candidate?.DeadlineUnixMs is { } deadline
             && now.UnixMs >= deadline,
@@ -314,7 +314,7 @@ internal sealed class ReleaseManager(
         AdjustPendingCounts(attempt, -1);
         _releases.Remove((attempt.Model, attempt.Slice));
         if (attempt.Reason == ReleaseReason.MakeRoom) _selector.Rebalancer.OnReleased();
-        replication.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
+        replication.Holdings.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
         outbox.Add(
             new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));
     }

@@ -115,7 +115,7 @@ internal sealed class ReleaseSelector(
 
     private IEnumerable<ValuedCopy> Rate(Hash256 model, SliceSet offered, PeerReplicaFinder finder)
     {
-        var (own, isPinned) = (replication.GetReleasable(model), replication.Pinned.Contains(model));
+        var (own, isPinned) = (replication.Holdings.GetReleasable(model), replication.Pinned.Contains(model));
         var seen = finder.FindModel(model);
         var rated = seen is { IsWatched: true } ? ValuedCopy.Rate(finder.View, seen, own, isPinned, finder.Now) : [];
         foreach (var slice in offered.Slices.Where(own.Contains))
@@ -154,7 +154,7 @@ internal sealed class ReleaseSelector(
         var awake = PeerReplicaFinder.AssumeSleepersOnline(view, now);
         var expected = new PeerReplicaFinder(awake, view.Self, now) { NeedsSpace = true };
         var slices = view.Models.Where(model => MayBeSurplus(model, view))
-            .SelectMany(model => replication.GetReleasable(model.Entry.ModelId).Slices
+            .SelectMany(model => replication.Holdings.GetReleasable(model.Entry.ModelId).Slices
                 .Select(slice => (Model: model.Entry.ModelId, Slice: slice)))
             .Where(key => !_candidates.ContainsKey(key) && expected.IsSurplus(key.Model, key.Slice)).ToList();
         surplus.Update(slices, now.UnixMs);

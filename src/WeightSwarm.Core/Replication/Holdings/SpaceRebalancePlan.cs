@@ -64,10 +64,11 @@ internal sealed record SpaceRebalancePlan(
         {
             var (entry, floor) = (model.Entry, GetFloor(model, view.Policy));
             if (replication.Pinned.Contains(entry.ModelId)) continue;
-            var held = replication.GetReleasable(entry.ModelId).Slices.Where(slice => slice < entry.Slices).ToList();
+            var held = replication.Holdings.GetReleasable(entry.ModelId).Slices
+                .Where(slice => slice < entry.Slices).ToList();
             var heldBytes = held.Sum(entry.GetSliceBytes);
             var isShared = held.Count > 0 && shared.ListRelatives(entry)
-                .Any(other => !replication.GetReleasable(other.Model.Entry.ModelId).IsEmpty);
+                .Any(other => !replication.Holdings.GetReleasable(other.Model.Entry.ModelId).IsEmpty);
             foreach (var slice in held)
             {
                 var input = finder.Read(entry.ModelId, slice)!;

@@ -145,7 +145,7 @@ internal sealed class SpaceRebalancer(
     private void ReviewFetches(RebalanceRound round, TimingProfile timings, Instant now)
     {
         var slices = round.Exchange.Fetches.Select(slice => slice.Slice).ToList();
-        var held = slices.Count(replication.GetReleasable(round.Model).Contains);
+        var held = slices.Count(replication.Holdings.GetReleasable(round.Model).Contains);
         bool MayStillArrive() => !HasExpired(round, timings, now)
             || slices.Exists(replication.FetchingSlices.GetValueOrDefault(round.Model, SliceSet.Empty).Contains);
         if (held < slices.Count && MayStillArrive()) return;
