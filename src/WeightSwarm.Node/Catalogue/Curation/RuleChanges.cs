@@ -19,8 +19,18 @@ internal static class RuleChanges
 
     public static NodeId GetCurator(CuratorChange change) => NodeId.FromPublicKey(change.Key.Span);
 
+    /// <summary>Whether the change is to the policy or a curator, and not to a list of members.</summary>
+    public static bool IsOfCharter(RuleChange change) => change.Member.IsEmpty;
+
+    /// <summary>Whether the change waits until the founder's node has all of a curator's entries.</summary>
+    public static bool IsDeferred(RuleChange change) => change.Curator is { IsDeferred: true };
+
+    /// <summary>Whether two versions of the rules differ in their policy or their curators.</summary>
+    public static bool AreDifferent(Charter before, Charter after) =>
+        after.Policy != before.Policy || !after.Curators.SequenceEqual(before.Curators);
+
     /// <summary>Returns the key of the founder's record that the change affects.</summary>
-    public static RecordKey GetRecordKey(RuleChange change, NodeId founder) => change.Member.IsEmpty
+    public static RecordKey GetRecordKey(RuleChange change, NodeId founder) => IsOfCharter(change)
         ? RecordKey.Create(founder, RecordKind.Charter, [])
         : RecordKey.Create(founder, RecordKind.MemberList, [MemberList.GetPage(GetMember(change))]);
 
