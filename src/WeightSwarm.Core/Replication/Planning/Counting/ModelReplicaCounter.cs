@@ -168,8 +168,11 @@ internal sealed class ModelReplicaCounter
         for (int start = 0, end; start < _order.Length; start = end)
         {
             end = FindGroupEnd(start);
+            var hasSkipped = false;
             foreach (var holder in _order.AsSpan(start, end - start))
-                if (!IsLeaving(holder, slice) && !IsAway(holder, slice)) Tally(holder, slice, stays: 1);
+                if (IsLeaving(holder, slice) || IsAway(holder, slice)) hasSkipped = true;
+                else Tally(holder, slice, stays: 1);
+            if (!hasSkipped) continue;
             foreach (var holder in _order.AsSpan(start, end - start))
                 if (IsLeaving(holder, slice)) Tally(holder, slice, stays: 0);
                 else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
