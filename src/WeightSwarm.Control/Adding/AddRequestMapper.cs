@@ -1,4 +1,3 @@
-using Grpc.Core;
 using WeightSwarm.Control.Restoring;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;

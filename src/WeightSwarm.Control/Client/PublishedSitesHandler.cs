@@ -23,6 +23,13 @@ public sealed class PublishedSitesHandler : IDisposable
     private readonly List<PublishedSite> _sites = [];
     private readonly Action<string> _warn;
 
+    /// <summary>The commit that a name means on one site.</summary>
+    private sealed record SiteMatch(PublishedSite Site, ModelCommit Commit, ResolvedName Name)
+    {
+        /// <summary>Whether the user's link has the site's key.</summary>
+        public bool IsPinned => Site.Address.Key is not null;
+    }
+
     private PublishedSitesHandler(Action<string> warn) => _warn = warn;
 
     /// <summary>Whether errors may suggest <c>--anywhere</c>, which a machine on loopback cannot use.</summary>
@@ -61,7 +68,8 @@ public sealed class PublishedSitesHandler : IDisposable
                 errors.Add(e);
             }
         }
-        var fatal = errors.Find(error => IsForgery(error) || handler._sites.Count == 0);
+        // A dead site is only a warning while another responds, but a forged one never is.
+        var fatal = handler._sites.Count == 0 ? errors.FirstOrDefault() : errors.Find(IsForgery);
         foreach (var error in errors.Where(error => error != fatal)) warn(error.Message);
         if (network.IsBound && errors.Exists(error => error.Code == ErrorCode.SiteUnreachable))
             warn(StandaloneOptions.DescribeBinding(network));
@@ -157,7 +165,7 @@ public sealed class PublishedSitesHandler : IDisposable
         ClientRestore restore)
     {
         var (name, cancellation) = (restore.Request.Model, restore.Cancellation);
-        List<(PublishedSite Site, ModelCommit Commit, ResolvedName Name)> matches = [];
+        List<SiteMatch> matches = [];
         List<(PublishedSite Site, CommandException Error)> failures = [];
         // Each site is searched separately, so that one site's entry cannot supersede another's.
         foreach (var site in _sites)
@@ -168,32 +176,48 @@ public sealed class PublishedSitesHandler : IDisposable
                 if (found.Revision is null) continue;
                 found = await new RestoreChoice(_warn, restore.IsArchive)
                     .ChooseAsync(found, _ => Task.FromResult(true), "its page on the site lists its files");
-                matches.Add((site, found.Commit!, found));
+                matches.Add(new SiteMatch(site, found.Commit!, found));
             }
             catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
             {
                 failures.Add((site, e));
             }
         }
+
         ImmutableArray<ModelCommit> models = [.. matches.Select(match => match.Commit).DistinctBy(e => e.ModelId)];
         if (models.Length > 1) throw NameLookup.CreateAmbiguousError(name, models);
         foreach (var (site, error) in failures)
         {
             // A site that knows the name must not be overruled by another site's model.
-            if (models.IsEmpty) throw error;
-            var untagged = MagnetLink.IsMagnetLink(name)
-                ? name : ModelReference.Parse(name).SplitTag().Reference.Format();
-            var known = await site.ResolveAsync(untagged, [], cancellation);
-            if (known.Revision is null || known.RequireEntries().Any(one => one.ModelId != models[0].ModelId))
-                throw error;
+            if (models.IsEmpty || !await MeansOnlyAsync(site, name, models[0].ModelId, cancellation)) throw error;
             _warn(error.Message);
         }
         if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
+
+        var ranked = RankByTrust(matches);
+        return (ranked.ConvertAll(match => (match.Site, match.Commit)), ranked[0].Name);
+    }
+
+    /// <summary>Whether a name, without its quantisation, means one given model on a site and no other.</summary>
+    private static async Task<bool> MeansOnlyAsync(
+        PublishedSite site, string name, Hash256 model, CancellationToken cancellation)
+    {
+        var untagged = MagnetLink.IsMagnetLink(name) ? name : ModelReference.Parse(name).SplitTag().Reference.Format();
+        var known = await site.ResolveAsync(untagged, [], cancellation);
+        return known.Revision is not null && known.RequireEntries().All(one => one.ModelId == model);
+    }
+
+    /// <summary>Keeps the sites that agree on the commit. Those with a proof come first, then the pinned.</summary>
+    private static List<SiteMatch> RankByTrust(List<SiteMatch> matches)
+    {
         // Anyone can prove a commit of their own, so the most trusted site chooses which of the model's it is.
-        var commit = matches.OrderBy(match => match.Site.Address.Key is null).First().Commit.Attachment?.ManifestHash;
-        matches.RemoveAll(match => match.Commit.Attachment?.ManifestHash != commit);
-        matches = [.. matches.OrderBy(match => (match.Commit.ProofHash is null, match.Site.Address.Key is null))];
-        return (matches.ConvertAll(match => (match.Site, match.Commit)), matches[0].Name);
+        var mostTrusted = matches.Find(match => match.IsPinned) ?? matches[0];
+        var files = mostTrusted.Commit.Attachment?.ManifestHash;
+        return
+        [
+            .. matches.Where(match => match.Commit.Attachment?.ManifestHash == files)
+                .OrderBy(match => (match.Commit.ProofHash is null, !match.IsPinned)),
+        ];
     }
 
     private async Task<(PublishedSite, SiteModelMetadata)> ReadModelAsync(

@@ -43,8 +43,8 @@ public sealed class ModelLookup(
         // `health` must not wait needlessly for holders that may be failing.
         var name = ModelReferenceResolver.Resolve(
             text, new(ListAll(await swarm.GetSnapshotAsync(cancellation), store).ListCommits()));
-        var isDecided = !name.MatchesByFiles && name.Commit is not null
-            && name.Revisions.SelectMany(one => one.Entries).ListEntries() is [_];
+        var hasOneEntry = name.Revisions.SelectMany(one => one.Entries).ListEntries().Length == 1;
+        var isDecided = hasOneEntry && name.Commit is not null && !name.MatchesByFiles;
         return isDecided ? name : await FindAsync(text, cancellation);
     }
 
@@ -144,17 +144,20 @@ public sealed class ModelLookup(
         };
     }
 
+    /// <summary>Lists the catalogued models if one of them fits the name, and otherwise the local ones too.</summary>
     private List<CatalogueEntry> ListPreferred(SwarmSnapshot? snapshot, string text)
     {
         bool IsListed(CatalogueEntry entry) => snapshot?.View?.Find(entry.ModelId) is not null;
         var entries = ListAll(snapshot, store);
         var scope = new NameScope(entries.ListCommits());
         var name = ModelReferenceResolver.Resolve(text, scope);
+        // A quantisation can be matched only with file lists, which are not read here.
         if (name.Tag.Length > 0)
             name = ModelReferenceResolver.Resolve(ModelReference.Parse(text).SplitTag().Reference.Format(), scope);
         return name.Matches.ListEntries().Any(IsListed) ? entries.FindAll(IsListed) : entries;
     }
 
+    /// <summary>Resolves a name among the given entries, reading their file lists if it must.</summary>
     private async Task<ResolvedName> RequireAsync(
         string text, SwarmSnapshot? snapshot, List<CatalogueEntry> entries, CancellationToken cancellation,
         params ImmutableArray<FileGlob> globs)
@@ -164,6 +167,7 @@ public sealed class ModelLookup(
             GetAddedMs = entry => snapshot?.View?.Find(entry.ModelId)?.AddedMs ?? 0,
             IsStored = entry => store.Entries.Get(entry.ModelId) is not null,
         };
+        // An entry whose proof contradicts the revision that it claims must not answer for that revision.
         if (ModelReferenceResolver.Resolve(text, scope).Revision is { Entries: var claims })
         {
             var untrue = claims.RemoveRange(await library.RemoveFalseClaimsAsync(claims, cancellation));

@@ -30,45 +30,25 @@ public sealed class DonatedSpaceHandler(
     {
         var sandbox = ServiceSandbox.Detect();
         var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : ComputeShareBytes(request);
-        if (bytes > 0 && sandbox.ExplainNotPersistent(request.Path) is { } notPersistent)
-            throw new CommandException(ErrorCode.NotWritable, notPersistent);
-        if (bytes > 0 && ServiceSandbox.IsService && ledger.Find(request.Path) is null
-            && sandbox.ExplainWritableUntilRestart(request.Path) is { } notGranted)
-            throw new CommandException(ErrorCode.NotWritable, notGranted);
+        if (bytes > 0) CheckSurvivesRestart(request.Path, sandbox);
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw new CommandException(
                 ErrorCode.BadTakeOver,
                 "--take-over reuses another node's donated folder and keeps all its models, so it " +
                 "requires a size above 0 and cannot be used with --deadline, which is for donating less");
-
         if (bytes > 0 && !request.TakeOver) await importer.CheckNotUsedByCloneAsync(request.Path, cancellation);
+
         List<string> warnings = [];
         var result = request.TakeOver ? await importer.RunAsync(bytes, request.Path, warnings, cancellation)
             : await operations.ChangeDonationAsync(bytes, request.Path, ComputeDeadline(store, request.DeadlineS))
                 .WaitAsync(cancellation);
-        if (result.Accepted)
-        {
-            if (bytes == 0) store.Values.DonationDeclined.Save(true);
-            if (request.TakeOver && result.Outcome != DonateOutcome.Created && ledger.Find(request.Path) is { } own)
-                await operations.GiveUpPoolFilesAsync(own.Id).WaitAsync(cancellation);
-            var reply = await reporter.GetDonationsAsync(cancellation);
-            if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
-            reply.Warnings.AddRange(warnings);
-            if (request.TakeOver && result.Outcome == DonateOutcome.Created)
-                reply.Notes.Add(
-                    $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
-            if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
-            if (bytes > 0)
-                reply.Notes.AddRange(
-                    FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation), network.IsFounder));
-            return reply;
-        }
-        // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
-        var isKnown = result.Outcome is DonateOutcome.Unavailable or DonateOutcome.Overlaps
-            or DonateOutcome.SmallerThanContents || (result.Outcome == DonateOutcome.NotFound && !request.TakeOver);
-        if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } notWritable)
-            throw new CommandException(ErrorCode.NotWritable, notWritable);
-        throw ToError(result);
+        if (!result.Accepted) throw CreateError(request, result, sandbox);
+
+        if (bytes == 0) store.Values.DonationDeclined.Save(true);
+        var takesOverOwnFolder = request.TakeOver && result.Outcome != DonateOutcome.Created;
+        if (takesOverOwnFolder && ledger.Find(request.Path) is { } own)
+            await operations.GiveUpPoolFilesAsync(own.Id).WaitAsync(cancellation);
+        return await CreateReplyAsync(request, bytes, result, warnings, cancellation);
     }
 
     /// <summary>
@@ -110,19 +90,54 @@ public sealed class DonatedSpaceHandler(
         return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }
 
-    private static CommandException ToError(DonateResult result) => result.Outcome switch
+    /// <summary>Rejects a folder that the daemon would lose, or could no longer write to, after a restart.</summary>
+    private void CheckSurvivesRestart(string path, ServiceSandbox sandbox)
     {
-        DonateOutcome.NotFound =>
-            new CommandException(ErrorCode.NoSuchDonation, result.Message),
-        DonateOutcome.BadPath => new CommandException(ErrorCode.BadPath, result.Message),
-        DonateOutcome.TooLargeForVolume =>
-            new CommandException(ErrorCode.TooLarge, result.Message),
-        DonateOutcome.SmallerThanContents =>
-            new CommandException(ErrorCode.TooSmall, result.Message),
-        DonateOutcome.NotOnVolume =>
-            new CommandException(ErrorCode.NotOnVolume, result.Message),
-        DonateOutcome.NotWritable or DonateOutcome.Unavailable =>
-            new CommandException(ErrorCode.NotWritable, result.Message),
-        _ => new CommandException(ErrorCode.Refused, result.Message),
+        if (sandbox.ExplainNotPersistent(path) is { } notPersistent)
+            throw new CommandException(ErrorCode.NotWritable, notPersistent);
+        var isNewToService = ServiceSandbox.IsService && ledger.Find(path) is null;
+        if (isNewToService && sandbox.ExplainWritableUntilRestart(path) is { } notGranted)
+            throw new CommandException(ErrorCode.NotWritable, notGranted);
+    }
+
+    private async Task<DonationsReply> CreateReplyAsync(
+        DonateRequest request, long bytes, DonateResult result, List<string> warnings, CancellationToken cancellation)
+    {
+        var reply = await reporter.GetDonationsAsync(cancellation);
+        if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
+        reply.Warnings.AddRange(warnings);
+        if (request.TakeOver && result.Outcome == DonateOutcome.Created)
+            reply.Notes.Add(
+                $"{result.Message}. Its parts count as copies once they are verified: see `weightswarm ls`");
+        if (result.Outcome is DonateOutcome.Forgotten or DonateOutcome.Moved) reply.Notes.Add(result.Message);
+        if (bytes > 0)
+            reply.Notes.AddRange(
+                FailureDomainWarnings.Build(await swarm.GetViewAsync(cancellation), network.IsFounder));
+        return reply;
+    }
+
+    private static CommandException CreateError(DonateRequest request, DonateResult result, ServiceSandbox sandbox)
+    {
+        // A folder that the sandbox hides causes misleading errors: too small, wrong owner or missing.
+        var mayBeHidden = result.Outcome switch
+        {
+            DonateOutcome.Unavailable or DonateOutcome.Overlaps or DonateOutcome.SmallerThanContents => false,
+            DonateOutcome.NotFound => request.TakeOver,
+            _ => true,
+        };
+        if (mayBeHidden && Path.IsPathRooted(request.Path) && sandbox.ExplainNotWritable(request.Path) is { } reason)
+            return new CommandException(ErrorCode.NotWritable, reason);
+        return new CommandException(GetErrorCode(result.Outcome), result.Message);
+    }
+
+    private static ErrorCode GetErrorCode(DonateOutcome outcome) => outcome switch
+    {
+        DonateOutcome.NotFound => ErrorCode.NoSuchDonation,
+        DonateOutcome.BadPath => ErrorCode.BadPath,
+        DonateOutcome.TooLargeForVolume => ErrorCode.TooLarge,
+        DonateOutcome.SmallerThanContents => ErrorCode.TooSmall,
+        DonateOutcome.NotOnVolume => ErrorCode.NotOnVolume,
+        DonateOutcome.NotWritable or DonateOutcome.Unavailable => ErrorCode.NotWritable,
+        _ => ErrorCode.Refused,
     };
 }

@@ -188,7 +188,7 @@ internal sealed class ModelReplicaCounter
             if (status == ReplicaCountingDecision.Unlocated) return;
             counted = counted.Add(one);
             if (IsAway(holder, slice)) _justUnmounted += one.Online;
-            if (stays > 0 && !IsOnProbation(holder)) _limit.AddEstablished(one.Expected > 0);
+            if (stays > 0 && !IsOnProbation(holder)) _limit.AddTrusted(one.Expected > 0);
         }
     }
 

@@ -62,9 +62,12 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         new(amended, connectivity, now) { AwakeMs = AwakeMs, HaveOthersStopped = HaveOthersStopped };
 
     /// <inheritdoc cref="NodeConnectivity.ForModel"/>
-    internal PeerReachability ForModel(CatalogueEntry model) =>
-        connectivity.ForModel(model) is var own && own == connectivity ? this
-        : new(view, own, now) { AwakeMs = AwakeMs, HaveOthersStopped = HaveOthersStopped };
+    internal PeerReachability ForModel(CatalogueEntry model)
+    {
+        var forModel = connectivity.ForModel(model);
+        if (forModel == connectivity) return this;
+        return new(view, forModel, now) { AwakeMs = AwakeMs, HaveOthersStopped = HaveOthersStopped };
+    }
 
     /// <summary>Returns the snapshot as it would be if some of the offline nodes were back.</summary>
     public PeerReachability WithReturned(Func<NodeView, bool> isBack)
@@ -85,10 +88,13 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         IsOnline(holder.Node) && !holder.Unavailable.Contains(slice);
 
     /// <summary>Returns why this node cannot download from the given node; null if it can, and for itself.</summary>
-    public UnreachableReason? Check(NodeId node) => node == view.Self ? null
-        : !connectivity.HasPeers ? UnreachableReason.CutOff
-        : !IsOnline(node) ? UnreachableReason.Offline
-        : connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
+    public UnreachableReason? Check(NodeId node)
+    {
+        if (node == view.Self) return null;
+        if (!connectivity.HasPeers) return UnreachableReason.CutOff;
+        if (!IsOnline(node)) return UnreachableReason.Offline;
+        return connectivity.CanConnect(view.Self, node) ? null : UnreachableReason.NoPath;
+    }
 
     /// <summary>Finds a model's holders that this node cannot read from, and the slices that only they have.</summary>
     public UnreachableModelReplicas Check(ModelView model)
@@ -102,11 +108,15 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
         }
         if (holders.Count == 0) return UnreachableModelReplicas.None;
         var reachable = model.Holders.Where(holder => Check(holder.Node) is null).ToList();
-        bool Serves(ModelSlicesOnNode holder, int slice) => IsIntact(holder, slice) && IsOnline(holder, slice);
+        var unreachableSlices = ColocatedSliceRange.Split(model, view)
+            .Where(run => HasReplica(run.First) && !HasSource(run.First)).Sum(run => run.Count);
+        return new UnreachableModelReplicas(holders, unreachableSlices);
+
+        bool HasReplica(int slice) => model.Holders.Any(holder => IsIntact(holder, slice));
+
         bool HasSource(int slice) => reachable.Exists(holder => Serves(holder, slice) || holder.Trash.Contains(slice));
-        return new UnreachableModelReplicas(holders, ColocatedSliceRange.Split(model, view)
-            .Where(run => model.Holders.Any(holder => IsIntact(holder, run.First)) && !HasSource(run.First))
-            .Sum(run => run.Count));
+
+        bool Serves(ModelSlicesOnNode holder, int slice) => IsIntact(holder, slice) && IsOnline(holder, slice);
 
         bool IsIntact(ModelSlicesOnNode holder, int slice) => holder.Verified.Contains(slice)
             && !view.FailedAudits.ContainsKey(new ReplicaKey(holder.Node, model.Entry.ModelId, slice));

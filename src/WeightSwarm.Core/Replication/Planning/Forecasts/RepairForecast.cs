@@ -59,16 +59,17 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     private ImmutableArray<ModelRepairForecast> Run()
     {
         var allTotals = new List<ModelTotals>();
-        var needs = new List<(SliceAwaitingReplicas Want, ModelTotals Sum)>();
+        var needs = new List<(SliceAwaitingReplicas Need, ModelTotals Totals)>();
         foreach (var model in nodes.View.Watched) allTotals.Add(CollectNeeds(model, needs));
-        needs.Sort((a, b) => Compare(a.Want, b.Want));
+        needs.Sort((a, b) => Compare(a.Need, b.Need));
+        // Each round gives one more replica to every slice of the most urgent level.
         while (needs.Count > 0)
         {
-            var level = needs.Min(w => GetPriority(w.Want));
+            var level = needs.Min(one => GetPriority(one.Need));
             foreach (var (need, totals) in needs)
                 if (GetPriority(need) == level)
                     PlaceOne(need, totals);
-            needs.RemoveAll(w => w.Want.Remaining == 0);
+            needs.RemoveAll(one => one.Need.Remaining == 0);
         }
         return [.. allTotals.Select(ToForecast)];
     }
@@ -92,7 +93,13 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
                 needs.Add((new SliceAwaitingReplicas(counter, slice, tally, priority), totals));
             else totals.Unplaced += tally.Need * model.Entry.GetSliceBytes(slice);
         }
-        if (model.Entry.Attachments.IsEmpty) return totals;
+        if (!model.Entry.Attachments.IsEmpty) AddCommitRisk(model, totals);
+        return totals;
+    }
+
+    /// <summary>Raises a model's risk to that of its main commit, whose small files may have fewer copies.</summary>
+    private void AddCommitRisk(ModelView model, ModelTotals totals)
+    {
         _reach ??= PeerReachability.FromView(nodes.View, nodes.Now);
         foreach (var commit in CommitHealth.List(_reach, nodes, model).Where(commit => commit.Group.IsMain))
         {
@@ -101,9 +108,9 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
                 ? ModelLossRisk.Critical : commit.Risk;
             if (risk > totals.Risk) totals.Risk = risk;
         }
-        return totals;
     }
 
+    /// <summary>Gives one replica to the node that would fetch it, or records that no node can.</summary>
     private void PlaceOne(SliceAwaitingReplicas need, ModelTotals totals)
     {
         var counted = need.Counter.Count(need.Slice, withOwnClaim: true);
@@ -112,8 +119,8 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
             counted.Marks.MarkHolding(node);
             counted.Marks.MarkOccupied(node);
         }
-        var places = counted.ProbationLeft - need.Placed.Count(node => nodes.OnProbation[node]);
-        var found = _placement.FindFirst(counted, need.Bytes, withProbation: places > 0);
+        var untrustedPlaces = counted.ProbationLeft - need.Placed.Count(node => nodes.OnProbation[node]);
+        var found = _placement.FindFirst(counted, need.Bytes, withProbation: untrustedPlaces > 0);
         need.Copies++;
         if (found < 0)
         {
@@ -124,7 +131,9 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
         need.Placed.Add(found);
         nodes.FreeBytes[found] -= need.Bytes;
         totals.Copied += need.Bytes;
-        if (need.Placed.Count == 1 && counted.ReliesOnUnlocated && !nodes.Nodes[found].IsUnlocated) return;
+        // A node in an unknown place stops counting once a located one has the slice, so this adds no replica.
+        var replacesUnlocated = need.Placed.Count == 1 && counted.ReliesOnUnlocated && !nodes.Nodes[found].IsUnlocated;
+        if (replacesUnlocated) return;
         need.Remaining--;
         totals.After[need.Slice]++;
     }
