@@ -84,6 +84,7 @@ public static class ImportServices
             .AddSingleton<DownloadScheduler>()
             .AddSingleton<FollowedHandoverExplainer>()
             .AddSingleton<DownloadJobFinder>()
+            .AddSingleton<DownloadTakeover>()
             .AddSingleton<DownloadJobStore>()
             .AddSingleton<DownloadJobRunner>()
             .AddSingleton<INetworkChangeListener>(s => s.GetRequiredService<DownloadJobManager>())

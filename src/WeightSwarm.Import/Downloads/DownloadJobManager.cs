@@ -14,7 +14,8 @@ namespace WeightSwarm.Import.Downloads;
 /// </summary>
 public sealed partial class DownloadJobManager(
     DownloadJobStore store, DownloadJobRunner runner, DownloadSpace space, DownloadCleaner cleaner,
-    HubAddPlanner planner, DownloadJobFinder finder, Clock clock, ILogger<DownloadJobManager> log)
+    HubAddPlanner planner, DownloadJobFinder finder, DownloadTakeover takeover, Clock clock,
+    ILogger<DownloadJobManager> log)
     : BackgroundLoop, IDiagnosticSource, INetworkChangeListener
 {
     // How long finished jobs stay listed, so that a user who closed the terminal can see the result. A failed
@@ -53,15 +54,7 @@ public sealed partial class DownloadJobManager(
             await download.StopAsync(reason: null);
             job = download;
         }
-        try
-        {
-            await cleaner.DiscardAsync(job.Stored);
-        }
-        finally
-        {
-            // A job that stayed stored would resume after a restart, and publish its model.
-            Forget(job);
-        }
+        await DiscardAsync(job);
     }
 
     /// <summary>
@@ -127,21 +120,78 @@ public sealed partial class DownloadJobManager(
     }
 
     /// <summary>
-    /// Starts a download job, or returns an identical job that is running. Removes <paramref name="lookup"/>, the job
-    /// that fetched the model's metadata, if there is one.
+    /// Starts a download job, or returns an identical job that is running. A new job takes over the files of
+    /// unfinished downloads of its repository. Removes <paramref name="lookup"/>, the job that fetched the model's
+    /// metadata, if there is one.
     /// </summary>
     /// <exception cref="CommandException">The donated folders have too little space.</exception>
     public async Task<DownloadJob> StartAsync(DownloadPlan plan, DownloadJob? lookup, CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
+        var replaced = ListReplaced(plan);
+        if (replaced.Count > 0)
+        {
+            // Nothing is stopped for a job that cannot start, and after that the job must start.
+            space.Choose(plan);
+            cancellation.ThrowIfCancellationRequested();
+            cancellation = CancellationToken.None;
+            foreach (var earlier in replaced) await earlier.StopAsync(CreateReplacedError(plan.Job));
+        }
+
+        DownloadJob? job;
         lock (_lock)
         {
             cancellation.ThrowIfCancellationRequested();
-            var job = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(plan.Job));
+            job = _jobs.Values.FirstOrDefault(one => one.Stored.IsSame(plan.Job));
             if (job is { IsFinished: false }) Repeat(job, plan);
             else job = StartNew(plan, job?.Stored, job?.Number ?? lookup?.Number ?? GetNextNumber(), stopping);
             if (lookup is not null) Forget(lookup);
-            return job;
+        }
+        if (job.PendingPrepare is null)
+            foreach (var earlier in replaced)
+                await DiscardReplacedAsync(earlier);
+        return job;
+    }
+
+    private static CommandException CreateReplacedError(StoredDownloadJob next) => new(
+        ErrorCode.Cancelled,
+        $"a later 'add' has replaced this download with one of {next.Model}@{next.Revision}, which continues with " +
+        "the files that they share");
+
+    /// <summary>Lists the running and failed jobs that a user's new download makes pointless.</summary>
+    private List<DownloadJob> ListReplaced(DownloadPlan plan)
+    {
+        var isRunning = _jobs.Values.Any(job => !job.IsFinished && job.Stored.IsSame(plan.Job));
+        if (isRunning || plan.Job.IsFollowed) return [];
+        return
+        [
+            .. takeover.List(plan).Where(earlier => earlier.IsReplaced)
+                .Select(earlier => _jobs.GetValueOrDefault(earlier.Job.Number)).OfType<DownloadJob>(),
+        ];
+    }
+
+    /// <summary>
+    /// Removes a replaced job. If it still has complete weights, which the lab has changed since, they may exist
+    /// nowhere else, so it stays as a failed job. A rule removes its own jobs.
+    /// </summary>
+    private async Task DiscardReplacedAsync(DownloadJob job)
+    {
+        if (job.Stored is not { IsFollowed: false, Outcome: JobOutcome.Failed }) return;
+        var isEmptied = await cleaner.TryDropWeightsAsync(job.Stored, CancellationToken.None);
+        // The owner may have cancelled or restarted it meanwhile.
+        if (isEmptied && _jobs.GetValueOrDefault(job.Number) == job) await DiscardAsync(job);
+    }
+
+    private async Task DiscardAsync(DownloadJob job)
+    {
+        try
+        {
+            await cleaner.DiscardAsync(job.Stored);
+        }
+        finally
+        {
+            // A job that stayed stored would resume after a restart, and publish its model.
+            Forget(job);
         }
     }
 
@@ -183,11 +233,11 @@ public sealed partial class DownloadJobManager(
         DownloadPlan plan, StoredDownloadJob? finished, int number, CancellationToken stopping)
     {
         cleaner.Keep(plan.Job);
-        var superseded = finished is null ? FindSuperseded(plan.Job) : null;
-        var donation = space.Choose(plan, (finished ?? superseded)?.Donation);
-        if (superseded is not null) plan = plan.TakingFilesFrom(superseded.GetDownloadFolder(donation.Path));
-
+        var donation = space.Choose(plan, finished?.Donation);
         var stored = plan.Job with { Number = number, Donation = donation.Id, StartedMs = clock.Now.UnixMs };
+        foreach (var earlier in takeover.List(plan).Where(one => one.Job.IsFinished))
+            plan = plan.Then(() => TakeFiles(earlier.Job, stored));
+
         var job = new DownloadJob(stored, stored.CreateSource(plan.Access), clock.Time);
         if (finished is not null) job.Source.OnRetry(stored, finished);
         Prepare(job, plan, donation);
@@ -196,12 +246,14 @@ public sealed partial class DownloadJobManager(
         return job;
     }
 
-    /// <summary>Finds a rule's failed download of another commit of the repository that a rule now downloads.</summary>
-    private StoredDownloadJob? FindSuperseded(StoredDownloadJob next)
+    private void TakeFiles(StoredDownloadJob from, StoredDownloadJob to)
     {
-        if (!next.FollowsHead) return null;
-        return _jobs.Values.Select(job => job.Stored)
-            .LastOrDefault(job => job is { FollowsHead: true, Outcome: JobOutcome.Failed } && job.Model == next.Model);
+        lock (_lock)
+        {
+            // A hung disk can postpone this until the other job has been started again.
+            var isStillStopped = _jobs.GetValueOrDefault(from.Number) is { IsFinished: true };
+            if (isStillStopped) takeover.MoveFiles(from, to);
+        }
     }
 
     /// <summary>Prepares a job's folder, or leaves that to its next attempt if the disk hangs.</summary>

@@ -17,7 +17,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Finds and frees the donated space that models are downloaded to.</summary>
 public sealed class DownloadSpace(
     DonationLedger ledger, NodeStore store, SwarmHandle swarm, IReadOnlyReplicaTable table,
-    IReplicaOperations operations)
+    IReplicaOperations operations, DownloadTakeover takeover)
 {
     /// <summary>Left free for folders and recovery metadata by downloads that would fill a donated folder.</summary>
     internal const long SlackBytes = 256 << 10;
@@ -32,8 +32,9 @@ public sealed class DownloadSpace(
     internal TimeSpan RetryInterval => TimeSpan.FromMilliseconds(swarm.Timings.OriginRetryMs);
 
     /// <summary>
-    /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>). A hung folder
-    /// is chosen only if no other has room; the job then waits for it.
+    /// Chooses a job's donated folder, preferring the one it used before (<paramref name="earlier"/>), or that of a
+    /// download whose files it takes over. A hung folder is chosen only if no other has room; the job then waits for
+    /// it.
     /// </summary>
     /// <exception cref="CommandException">The donated folders have too little space, even after a handover.</exception>
     internal Donation Choose(DownloadPlan plan, Guid? earlier = null)
@@ -41,6 +42,7 @@ public sealed class DownloadSpace(
         var (wanted, files) = (plan.Job, plan.Files);
         var present = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsWritable: true })
             .ToList();
+        earlier ??= takeover.FindDonation(plan);
         // A download that has already started stays in its donated folder.
         if (present.Find(d => d.Donation.Id == earlier || HasStarted(d.Donation)) is { } started)
             return started.Donation;

@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
@@ -137,24 +136,24 @@ internal sealed class HubDownloader(
         DownloadAttempt attempt, HubConnection access, HubModel model, string filesUrl,
         CancellationToken cancellation)
     {
-        var (job, folder) = (attempt.Job, attempt.Folder);
+        var job = attempt.Job;
         var origin = OriginUrl.Parse(filesUrl, out var fault)
             ?? throw new CommandException(ErrorCode.BadHub, $"'{filesUrl}' {fault}");
         var files = new OriginFileUrls(
             origin, file => (model.Files[file].Path, model.Files[file].Bytes), access.Token);
         using var http = HubClient.CreateHttpClient(access.Server, options.WithCallerProxy(access.Proxy));
-        var key = new ImportHashCacheKey(
-            job.Stored.ParseName().GetTorrentName(job.Stored.Revision), PieceLength.Choose(model.Bytes),
-            model.Files.Length > 1);
-        using var verifier = new DownloadVerifier(store.ImportHashes, key);
-        var log = new DownloadedRangeLog(folder.Ranges);
+        using var verifier = new DownloadVerifier(store.ImportHashes, DownloadVerifier.CreateKey(job.Stored, model));
         var throttle = new HubDownloadThrottle(traffic.AddHubBytes, clock.Time);
         var fetcher = new HubRangeFetcher(
             attempt, access, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
             new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
             () => origins.Timings, clock);
         var local = await localFiles.OpenAsync(model.Name, cancellation);
-        var download = new ModelDownload(model, attempt, GetSource(job), fetcher, local, log, verifier);
+        var download = new ModelDownload(model, attempt, GetSource(job), fetcher, local, verifier)
+        {
+            WaitToSave = ended =>
+                Task.Delay(TimeSpan.FromMilliseconds(origins.Timings.DownloadSaveMs), clock.Time, ended),
+        };
         await download.PrepareAsync(cancellation);
         using (await bandwidth.JoinAsync(throttle, cancellation)) await download.RunAsync(cancellation);
         GetSource(job).IsTokenRejected = files.IsTokenRejected;

@@ -38,13 +38,13 @@ public sealed record DownloadPlan(
     StoredDownloadJob Job, HubConnection? Access, IReadOnlyList<HubFile> Files,
     Action<ModelDownloadFolder> Prepare)
 {
-    /// <summary>Returns a plan that starts with the files that another download has already fetched.</summary>
-    internal DownloadPlan TakingFilesFrom(ModelDownloadFolder superseded) => this with
+    /// <summary>Returns a plan that does more once its folder is prepared.</summary>
+    internal DownloadPlan Then(Action action) => this with
     {
         Prepare = folder =>
         {
             Prepare(folder);
-            folder.TakeFiles(superseded);
+            action();
         },
     };
 }

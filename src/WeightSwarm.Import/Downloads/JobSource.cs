@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -84,12 +83,6 @@ internal sealed class HubDownloadSource(HubConnection access) : JobSource
 
     /// <summary>The number of files that the latest attempt found complete and intact.</summary>
     public int VerifiedFiles { get; set; }
-
-    /// <summary>
-    /// The number of bytes written to each unfinished range, so that a pause or a change of server loses no progress.
-    /// Not persisted, because those bytes have not been flushed to disk.
-    /// </summary>
-    public ConcurrentDictionary<(int File, int Range), long> PartialRanges { get; } = new();
 
     public override IEnumerable<string> Notes => IsTokenRejected ? [HubErrors.FormatRejectedTokenNote(Access.Hub)] : [];
 

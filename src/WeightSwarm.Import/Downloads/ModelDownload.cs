@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Storage.Donations;
@@ -10,24 +11,29 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>
-/// Downloads the files of a model's commit from Hugging Face or a mirror. Fetches several byte ranges in parallel, or
-/// whole files if the server ignores ranges. Verifies each file as soon as it is complete. An interrupted download
-/// resumes from its log of completed ranges and <see cref="HubDownloadSource.PartialRanges"/>.
+/// Downloads the files of a model's commit from a hub, in one attempt. Three kinds of task run together:
+/// <list type="bullet">
+/// <item>Several fetch the missing ranges in file order, or whole files if the server ignores ranges.</item>
+/// <item>One hashes each file just behind them, while its bytes are still in the page cache.</item>
+/// <item>One saves the progress now and then. Flushing after each range would make a hard disk seek.</item>
+/// </list>
 /// </summary>
 internal sealed class ModelDownload(
     HubModel model, DownloadAttempt attempt, HubDownloadSource source, HubRangeFetcher fetcher,
-    LocalRepositoryFiles local, DownloadedRangeLog log, DownloadVerifier verifier)
+    LocalRepositoryFiles local, DownloadVerifier verifier)
 {
-    private const long RangeBytes = 16 << 20;
     private const int MaxHashFailures = 2;
 
-    private readonly Channel<(int File, int Range)> _missing = Channel.CreateUnbounded<(int, int)>();
-    private readonly Channel<int> _complete = Channel.CreateUnbounded<int>();
-    private readonly int[] _rangesLeft = new int[model.Files.Length];
-    private readonly bool[] _isRangeIgnored = new bool[model.Files.Length];
-    private readonly ConcurrentDictionary<int, int> _hashFailures = new();
+    private readonly WrittenRanges _written = new(model, attempt.Folder);
+    private readonly Channel<(FileTransfer Transfer, int Range)> _missing =
+        Channel.CreateUnbounded<(FileTransfer, int)>();
+
+    private readonly Queue<FileTransfer> _unverified = new();
     private readonly ConcurrentDictionary<int, CommandException> _rejected = new();
     private Dictionary<string, SpaceReservation> _reservations = [];
+
+    /// <summary>Waits until the progress is to be saved again.</summary>
+    public required Func<CancellationToken, Task> WaitToSave { get; init; }
 
     private DownloadJob Job => attempt.Job;
 
@@ -43,185 +49,197 @@ internal sealed class ModelDownload(
                 DiskFiles.TryHardLink(same, Path.Combine(attempt.Folder.Files, file.Path), file.Bytes);
         _reservations = await attempt.ReserveAsync(model.Files, cancellation);
         Job.Progress.Set(AddPhase.Downloading, 0, model.Bytes);
-        for (var file = 0; file < model.Files.Length; file++) StartFile(file);
+        for (var file = 0; file < model.Files.Length; file++) StartFile(file, hashFailures: 0);
     }
 
-    /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
+    /// <summary>Runs until every file is downloaded and verified. However it ends, it saves its progress.</summary>
     /// <exception cref="CommandException">The server rejects a file or keeps sending corrupt data.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        List<Task> work = [VerifyFilesAsync(ended.Token)];
+        List<Task> work = [VerifyFilesAsync(ended.Token), SaveRegularlyAsync(ended.Token)];
         for (var i = 0; i < OriginThrottle.MaxJobRequests; i++) work.Add(FetchAsync(ended.Token));
-        while (work.Count > 0)
-        {
-            var done = await Task.WhenAny(work);
-            work.Remove(done);
-            if (done.IsCompletedSuccessfully) continue;
-            // Stop the other tasks, then rethrow the first failure.
-            await ended.CancelAsync();
-            await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await done;
-        }
+
+        // Only the verification ends without an error, after the last file.
+        var first = await Task.WhenAny(work);
+        await ended.CancelAsync();
+        await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // If the disk fails now, the next attempt only has more to download.
+        await _written.SaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
         if (!_rejected.IsEmpty) throw _rejected.MinBy(file => file.Key).Value;
     }
 
-    internal static int CountRanges(long bytes) => (int)((bytes + RangeBytes - 1) / RangeBytes);
-
-    private static ByteRange GetRange(int range, long bytes) =>
-        new(range * RangeBytes, Math.Min((range + 1) * RangeBytes, bytes) - 1);
-
-    /// <summary>Returns the part of a file's byte range that has not been written yet.</summary>
-    private ByteRange GetRemainder(int file, int range)
-    {
-        var all = GetRange(range, model.Files[file].Bytes);
-        return all with { First = all.First + source.PartialRanges.GetValueOrDefault((file, range)) };
-    }
-
-    /// <summary>Creates the file at its full length and queues its missing ranges.</summary>
-    private void StartFile(int file)
+    /// <summary>Creates the file at its full length, and queues its missing ranges and its verification.</summary>
+    private void StartFile(int file, int hashFailures)
     {
         var (path, bytes) = (GetPath(file), model.Files[file].Bytes);
         attempt.Folder.CreateParent(model.Files[file].Path);
         if (!DiskFiles.FileExists(path) || DiskFiles.GetLength(path) != bytes)
         {
-            log.Forget(file);
-            ForgetPartialRanges(file);
+            _written.Forget(file);
             ScratchFiles.Delete(path);
             ScratchFiles.CreateSparse(path, bytes);
         }
         // A file shared with another model is verified like any other, but never written to.
-        var missing = DiskFiles.ReadMetadata(path) is { Links: > 1 } ? []
-            : Enumerable.Range(0, CountRanges(bytes)).Where(range => !log.Contains(file, range)).ToList();
-        _rangesLeft[file] = missing.Count;
-        Job.Progress.Add(bytes - missing.Sum(range => GetRemainder(file, range).Length), isFetched: false);
-        foreach (var range in missing) _missing.Writer.TryWrite((file, range));
-        if (missing.Count == 0) _complete.Writer.TryWrite(file);
+        var isShared = DiskFiles.ReadMetadata(path) is { Links: > 1 };
+        var missing = Enumerable.Range(0, isShared ? 0 : DownloadedRangeLog.CountRanges(bytes))
+            .Where(range => _written.GetMissing(file, range).Length > 0).ToList();
+        Job.Progress.Add(bytes - missing.Sum(range => _written.GetMissing(file, range).Length), isFetched: false);
+
+        var transfer = new FileTransfer(file, missing.Count, hashFailures);
+        _unverified.Enqueue(transfer);
+        foreach (var range in missing) _missing.Writer.TryWrite((transfer, range));
     }
 
     private async Task FetchAsync(CancellationToken cancellation)
     {
-        await foreach (var (file, range) in _missing.Reader.ReadAllAsync(cancellation))
+        await foreach (var (transfer, range) in _missing.Reader.ReadAllAsync(cancellation))
         {
             attempt.CheckCanContinue();
             try
             {
-                if (!_rejected.ContainsKey(file) && await FetchRangeAsync(file, range, cancellation))
-                    _complete.Writer.TryWrite(file);
+                if (!_rejected.ContainsKey(transfer.File)) await FetchRangeAsync(transfer, range, cancellation);
             }
             catch (CommandException e) when (Job.Stored.IsFollowed && e.Code != ErrorCode.DonationReturned)
             {
                 // The repository may be disappearing, so this is the last chance to get its other files.
-                if (_rejected.TryAdd(file, e)) _complete.Writer.TryWrite(file);
+                _rejected.TryAdd(transfer.File, e);
+                _written.Abandon(transfer.File);
+                transfer.Completed.TrySetCanceled(CancellationToken.None);
             }
         }
     }
 
-    /// <summary>Downloads one range, and returns whether that completed its file.</summary>
-    private async Task<bool> FetchRangeAsync(int file, int range, CancellationToken cancellation)
+    private async Task FetchRangeAsync(FileTransfer transfer, int range, CancellationToken cancellation)
     {
-        if (!_isRangeIgnored[file] && !await CopyAsync(file, range, cancellation)) _isRangeIgnored[file] = true;
-        if (Interlocked.Decrement(ref _rangesLeft[file]) > 0) return false;
+        if (!transfer.IsRangeIgnored && !await CopyAsync(transfer, range, cancellation)) transfer.IsRangeIgnored = true;
+        if (!transfer.FinishRange()) return;
         // Only one task gets here, after all others have left the file.
-        if (_isRangeIgnored[file]) await CopyAsync(file, range: null, cancellation);
-        return true;
+        if (transfer.IsRangeIgnored) await CopyAsync(transfer, range: null, cancellation);
+        await _written.SaveAsync(only: transfer.File);
+        transfer.Completed.TrySetResult();
     }
 
     /// <summary>Copies a range, or else the whole file, to disk. Returns false if the server ignores ranges.</summary>
-    private async Task<bool> CopyAsync(int file, int? range, CancellationToken cancellation)
+    private async Task<bool> CopyAsync(FileTransfer transfer, int? range, CancellationToken cancellation)
     {
+        var file = transfer.File;
         try
         {
-            await using var target = new DiskFileWriter(GetPath(file));
-            ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) => WriteAsync(file, target, bytes, offset);
-            if (range is { } part)
-                return await Task.Run(() => CopyLocalAsync(file, part, target), cancellation)
-                    || await fetcher.FetchAsync(file, GetRemainder(file, part), Write, cancellation);
-            await fetcher.FetchWholeAsync(file, Write, cancellation);
-            return true;
+            await using var writer = new DownloadFileWriter(file, GetPath(file), _written);
+            ValueTask Write(ReadOnlyMemory<byte> bytes, long offset) => WriteAsync(file, writer, bytes, offset);
+            if (range is not { } part)
+            {
+                await fetcher.FetchWholeAsync(file, Write, cancellation);
+                return true;
+            }
+            // The SHA-256 in another revision's manifest is only its curator's assertion.
+            if (transfer.HashFailures == 0) await Task.Run(() => CopyLocalAsync(file, part, writer), cancellation);
+            return await fetcher.FetchAsync(file, _written.GetMissing(file, part), Write, cancellation);
         }
         catch (Exception e) when (Disk.IsError(e))
         {
-            // The bytes that were not flushed may be lost.
-            if (range is { } failed) source.PartialRanges.Remove((file, failed), out _);
-            else ForgetPartialRanges(file);
+            _written.Distrust(file);
             throw;
         }
     }
 
-    /// <summary>Copies as much of a range as this node has already, and returns whether that was all.</summary>
-    private async Task<bool> CopyLocalAsync(int file, int range, DiskFileWriter target)
+    /// <summary>Copies as much of a range as this node has already.</summary>
+    private async Task CopyLocalAsync(int file, int range, DownloadFileWriter writer)
     {
-        // The SHA-256 in another revision's manifest is only its curator's assertion.
-        if (_hashFailures.ContainsKey(file)) return false;
-        var missing = GetRemainder(file, range);
+        var missing = _written.GetMissing(file, range);
         foreach (var (offset, bytes) in local.ReadBlocks(model.Files[file], missing.First, missing.Last + 1))
-            await WriteAsync(file, target, bytes, offset, isFetched: false);
-        return log.Contains(file, range);
+            await WriteAsync(file, writer, bytes, offset, isFetched: false);
+        await writer.DrainAsync();
     }
 
-    private void ForgetPartialRanges(int file)
-    {
-        foreach (var range in source.PartialRanges.Keys.Where(key => key.File == file))
-            source.PartialRanges.Remove(range, out _);
-    }
-
-    /// <summary>
-    /// Writes received bytes, skipping any already written. Flushes and journals each completed range.
-    /// </summary>
     private async ValueTask WriteAsync(
-        int file, DiskFileWriter target, ReadOnlyMemory<byte> bytes, long offset, bool isFetched = true)
+        int file, DownloadFileWriter writer, ReadOnlyMemory<byte> bytes, long offset, bool isFetched = true)
     {
-        var end = offset + bytes.Length;
-        for (var range = (int)(offset / RangeBytes); range * RangeBytes < end; range++)
+        var added = await writer.WriteAsync(bytes, offset);
+        if (added == 0) return;
+        Job.Progress.Add(added, isFetched);
+        _reservations[model.Files[file].Path].AddWritten(added);
+        // A whole file can take hours in one response.
+        var endsRange = (offset + bytes.Length) % DownloadedRangeLog.RangeBytes < bytes.Length;
+        if (endsRange) attempt.CheckCanContinue();
+    }
+
+    private async Task SaveRegularlyAsync(CancellationToken cancellation)
+    {
+        while (true)
         {
-            var missing = GetRemainder(file, range);
-            var count = (int)(Math.Min(end, missing.Last + 1) - missing.First);
-            if (count <= 0 || log.Contains(file, range)) continue;
-            await target.WriteAsync(bytes.Slice((int)(missing.First - offset), count), missing.First);
-            Job.Progress.Add(count, isFetched);
-            _reservations[model.Files[file].Path].AddWritten(count);
-            if (count < missing.Length)
-            {
-                source.PartialRanges[(file, range)] = missing.First + count - range * RangeBytes;
-                continue;
-            }
-            await target.FlushAsync();
-            log.Add(file, range);
-            source.PartialRanges.Remove((file, range), out _);
-            attempt.CheckCanContinue();
+            await WaitToSave(cancellation);
+            await _written.SaveAsync();
         }
     }
 
-    /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>
+    /// <summary>Verifies the files in the order of their download, and downloads one that fails again.</summary>
     private async Task VerifyFilesAsync(CancellationToken cancellation)
     {
         source.VerifiedFiles = 0;
-        for (var rejected = 0; source.VerifiedFiles + rejected < model.Files.Length;)
+        while (_unverified.TryDequeue(out var transfer))
         {
-            var file = await _complete.Reader.ReadAsync(cancellation);
-            if (_rejected.ContainsKey(file))
+            try
             {
-                rejected++;
-                continue;
+                if (await VerifyAsync(transfer, cancellation) is { } fault) RestartFile(transfer, fault);
+                else source.VerifiedFiles++;
             }
-            if (await verifier.VerifyAsync(model.Files[file], GetPath(file), cancellation) is not { } fault)
+            catch (OperationCanceledException) when (_rejected.ContainsKey(transfer.File))
             {
-                source.VerifiedFiles++;
-                continue;
+                cancellation.ThrowIfCancellationRequested();
             }
-            ScratchFiles.Delete(GetPath(file));
-            log.Forget(file);
-            if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
-                throw new CommandException(
-                    ErrorCode.WrongBytes,
-                    $"the data that the server sent for '{model.Files[file].Path}' does not match its listed " +
-                    $"hash: {fault}");
-            Job.Progress.Add(-model.Files[file].Bytes, isFetched: false);
-            StartFile(file);
         }
-        _missing.Writer.Complete();
+    }
+
+    private Task<string?> VerifyAsync(FileTransfer transfer, CancellationToken cancellation)
+    {
+        var file = transfer.File;
+        var growing = transfer.Completed.Task.IsCompletedSuccessfully ? null : new GrowingFile(
+            (offset, bytes) => _written.WaitAsync(file, new ByteRange(offset, offset + bytes - 1), cancellation),
+            transfer.Completed.Task);
+        return verifier.VerifyAsync(model.Files[file], GetPath(file), growing, cancellation);
+    }
+
+    private void RestartFile(FileTransfer transfer, string fault)
+    {
+        var (file, hashFailures) = (transfer.File, transfer.HashFailures + 1);
+        ScratchFiles.Delete(GetPath(file));
+        _written.Forget(file);
+        if (hashFailures == MaxHashFailures)
+            throw new CommandException(
+                ErrorCode.WrongBytes,
+                $"the data that the server sent for '{model.Files[file].Path}' does not match its listed " +
+                $"hash: {fault}");
+        Job.Progress.Add(-model.Files[file].Bytes, isFetched: false);
+        StartFile(file, hashFailures);
     }
 
     private string GetPath(int file) => attempt.Folder.Locate(model.Files[file].Path);
+
+    /// <summary>One download of the file at a position in the model's list.</summary>
+    private sealed class FileTransfer
+    {
+        private int _rangesLeft;
+
+        public FileTransfer(int file, int missingRanges, int hashFailures)
+        {
+            (File, _rangesLeft, HashFailures) = (file, missingRanges, hashFailures);
+            if (missingRanges == 0) Completed.SetResult();
+        }
+
+        public int File { get; }
+
+        /// <summary>The number of earlier downloads of the file that did not match its hash.</summary>
+        public int HashFailures { get; }
+
+        public bool IsRangeIgnored { get; set; }
+
+        /// <summary>Succeeds once the file is complete and flushed. Cancelled if the server rejects it.</summary>
+        public TaskCompletionSource Completed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Returns whether that was the last range.</summary>
+        public bool FinishRange() => Interlocked.Decrement(ref _rangesLeft) == 0;
+    }
 }

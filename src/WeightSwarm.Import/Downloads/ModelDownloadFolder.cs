@@ -95,43 +95,21 @@ public sealed record ModelDownloadFolder(string Path)
     internal void WriteProof(GitCommitProof proof) =>
         DiskFiles.WriteAtomically(ProofPath, proof.ToBytes(), Mode0640, replace: true);
 
-    /// <summary>
-    /// Moves here the files that a failed download of another commit has in common with this one, with their progress.
-    /// Files that overflowed to another disk are not moved.
-    /// </summary>
-    internal void TakeFiles(ModelDownloadFolder superseded)
-    {
-        if (superseded.ReadModel() is not { Files.IsDefault: false } old || ReadModel() is not { } model) return;
-        var (oldLog, log) = (new DownloadedRangeLog(superseded.Ranges), new DownloadedRangeLog(Ranges));
-        var oldFiles = old.Files.Index().ToLookup(one => one.Item with { Path = "" });
-        var oldRanges = oldLog.ListByFile();
-        foreach (var (index, file) in model.Files.Index())
-            foreach (var (oldIndex, oldFile) in oldFiles[file with { Path = "" }])
-            {
-                var source = System.IO.Path.Combine(superseded.Files, oldFile.Path);
-                var target = System.IO.Path.Combine(Files, file.Path);
-                if (file.Sha256.Length + file.GitId.Length == 0 || DiskFiles.Exists(target)
-                    || !DiskFiles.FileExists(source) || DiskFiles.ReadLink(source) is not null) continue;
-                CreateParent(file.Path);
-                ScratchFiles.Move(source, target);
-                foreach (var range in oldRanges[oldIndex]) log.Add(index, range);
-            }
-    }
-
     /// <summary>Lists the weight files of a Hugging Face download that have arrived in full.</summary>
     /// <exception cref="IOException">The folder has files, but its list of them cannot be read.</exception>
     internal List<HubFile> ListCompleteWeights()
     {
         if (ReadModel() is not { Files.IsDefault: false } model)
             return GetAllocatedBytes() == 0 ? [] : throw new IOException($"'{ListPath}' cannot be read");
-        var ranges = new DownloadedRangeLog(Ranges).ListByFile();
+        var log = new DownloadedRangeLog(Ranges);
         List<HubFile> complete = [];
         foreach (var (index, file) in model.Files.Index())
         {
             if (file.Bytes == 0 || !ModelFileNames.IsWeightsName(file.Path)) continue;
             if (DiskFiles.ReadMetadata(Locate(file.Path)) is not { } stored) continue;
             // A file that was linked from a stored model is not in the log.
-            if (stored.Links > 1 || ranges[index].Count() == ModelDownload.CountRanges(file.Bytes)) complete.Add(file);
+            var ranges = Enumerable.Range(0, DownloadedRangeLog.CountRanges(file.Bytes));
+            if (stored.Links > 1 || ranges.All(range => log.Contains(index, range))) complete.Add(file);
         }
         return complete;
     }

@@ -19,8 +19,12 @@ public sealed class DiskFileWriter(string path) : IAsyncDisposable
     private byte[]? _buffer;
     private SafeFileHandle? _file;
     private long _offset;
-    private int _buffered;
-    private bool _hasFailed;
+
+    /// <summary>The number of the latest bytes that are not in the file yet.</summary>
+    public int BufferedBytes { get; private set; }
+
+    /// <summary>Whether an operation has failed.</summary>
+    public bool HasFailed { get; private set; }
 
     /// <summary>Writes or buffers bytes at a file offset. The caller may reuse their memory on return.</summary>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, long offset)
@@ -28,11 +32,11 @@ public sealed class DiskFileWriter(string path) : IAsyncDisposable
         _buffer ??= ArrayPool<byte>.Shared.Rent(BufferBytes);
         while (!bytes.IsEmpty)
         {
-            if (_buffered == BufferBytes || offset != _offset + _buffered) await DrainAsync();
-            if (_buffered == 0) _offset = offset;
-            var count = Math.Min(bytes.Length, BufferBytes - _buffered);
-            bytes[..count].CopyTo(_buffer.AsMemory(_buffered));
-            _buffered += count;
+            if (BufferedBytes == BufferBytes || offset != _offset + BufferedBytes) await DrainAsync();
+            if (BufferedBytes == 0) _offset = offset;
+            var count = Math.Min(bytes.Length, BufferBytes - BufferedBytes);
+            bytes[..count].CopyTo(_buffer.AsMemory(BufferedBytes));
+            BufferedBytes += count;
             offset += count;
             bytes = bytes[count..];
         }
@@ -50,21 +54,22 @@ public sealed class DiskFileWriter(string path) : IAsyncDisposable
     {
         try
         {
-            if (!_hasFailed) await DrainAsync();
+            if (!HasFailed) await DrainAsync();
         }
         finally
         {
             // An abandoned write may still be reading the buffer.
-            if (!_hasFailed && _buffer is not null) ArrayPool<byte>.Shared.Return(_buffer);
+            if (!HasFailed && _buffer is not null) ArrayPool<byte>.Shared.Return(_buffer);
             if (_file is { } file) await Disk.CloseAsync(path, file);
         }
     }
 
-    private async Task DrainAsync()
+    /// <summary>Writes the buffered bytes to the file, without flushing it.</summary>
+    public async Task DrainAsync()
     {
-        if (_buffered == 0) return;
-        await RunAsync(file => RandomAccess.Write(file, _buffer.AsSpan(0, _buffered), _offset), Disk.SlowSeconds);
-        _buffered = 0;
+        if (BufferedBytes == 0) return;
+        await RunAsync(file => RandomAccess.Write(file, _buffer.AsSpan(0, BufferedBytes), _offset), Disk.SlowSeconds);
+        BufferedBytes = 0;
     }
 
     private async Task RunAsync(Action<SafeFileHandle> operation, int seconds)
@@ -79,7 +84,7 @@ public sealed class DiskFileWriter(string path) : IAsyncDisposable
         }
         catch (Exception e)
         {
-            _hasFailed = true;
+            HasFailed = true;
             if (e.HResult == Errno.NoSpace) throw new NoSpaceForFileException(path, e.Message);
             throw;
         }

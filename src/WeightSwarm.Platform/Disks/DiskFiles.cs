@@ -145,8 +145,8 @@ public static class DiskFiles
     public static void FlushFile(string path) => Disk.Access(path, DiskAccess.Write, () => FileFlusher.FlushFile(path));
 
     /// <inheritdoc cref="FileFlusher.StartWriteBack"/>
-    public static void StartWriteBack(string path) =>
-        Disk.Access(path, DiskAccess.Write, () => FileFlusher.StartWriteBack(path));
+    public static void StartWriteBack(string path, long bytes = 0) =>
+        Disk.Access(path, DiskAccess.Write, () => FileFlusher.StartWriteBack(path, bytes));
 
     /// <inheritdoc cref="FileFlusher.FlushFolder"/>
     public static void FlushFolder(string path) =>

@@ -13,13 +13,16 @@ public static class FileFlusher
             throw new IOException($"'{path}' cannot be flushed: {LinuxFileSyscalls.Describe(error)}", error);
     }
 
-    /// <summary>Starts writing a file to disk. Any write error is left for <see cref="FlushFile"/> to report.</summary>
-    public static void StartWriteBack(string path)
+    /// <summary>
+    /// Starts writing a file to disk, or its first <paramref name="bytes"/> if that is not 0. Any write error is left
+    /// for <see cref="FlushFile"/> to report.
+    /// </summary>
+    public static void StartWriteBack(string path, long bytes = 0)
     {
         // The flags that wait would also consume the error.
         const uint WriteOnly = 2;
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        _ = Libc.SyncFileRange(file, 0, 0, WriteOnly);
+        _ = Libc.SyncFileRange(file, 0, bytes, WriteOnly);
     }
 
     /// <summary>Blocks until the folder's entries are on disk, if the file system supports fsync.</summary>

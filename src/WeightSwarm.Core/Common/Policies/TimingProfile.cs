@@ -177,6 +177,8 @@ public sealed record TimingProfile(bool IsDrill)
     public long OriginRetryMs { get; init; } = IsDrill ? Second / 10 : Second;
     /// <summary>Maximum backoff for a download origin, unless it requests a longer one.</summary>
     public long MaxOriginRetryMs { get; init; } = IsDrill ? 2 * Second : 15 * Minute;
+    /// <summary>Interval at which a download from a hub saves its progress; a crash loses no more.</summary>
+    public long DownloadSaveMs { get; init; } = IsDrill ? Second / 5 : 30 * Second;
     /// <summary>Time without data after which a transfer from a download origin counts as stalled.</summary>
     public long OriginStallMs { get; init; } = IsDrill ? Second : 20 * Second;
     /// <summary>The longest backoff during which a download origin still counts as usable.</summary>

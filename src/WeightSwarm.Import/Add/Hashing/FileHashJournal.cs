@@ -1,5 +1,6 @@
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Add.Hashing;
 
@@ -19,6 +20,12 @@ internal sealed class FileHashJournal(ImportHashCache store, ImportHashCacheKey 
     private readonly List<CachedFileHashes> _pending = [];
     private long _pendingBytes;
     private long _lastWrite = Environment.TickCount64;
+
+    /// <summary>
+    /// Returns hashes for the file's new path or times. The caller knows that its bytes are the same.
+    /// </summary>
+    public static CachedFileHashes Restamp(CachedFileHashes hashes, string path, FileChangeStamp stamp) =>
+        hashes with { Path = path, ModifiedNs = stamp.ModifiedNs, ChangedNs = stamp.ChangedNs, Inode = stamp.Inode };
 
     /// <summary>Returns a file's saved hashes, or null if there are none or the file has changed.</summary>
     public CachedFileHashes? Find(ScannedFile file)

@@ -72,6 +72,12 @@ internal sealed class ModelHashPipeline
     /// </summary>
     public bool UsesDiskTimeouts { get; init; }
 
+    /// <summary>
+    /// For one file that is still being downloaded, blocks until a number of bytes at an offset have been written. The
+    /// file's times are then allowed to change. Null for complete files.
+    /// </summary>
+    public Action<long, int>? WaitForBytes { get; init; }
+
     /// <summary>SHA-1 of every piece.</summary>
     public ReadOnlyMemory<byte> PiecesV1 => _piecesV1;
 
@@ -190,6 +196,7 @@ internal sealed class ModelHashPipeline
     private void ReadNextPiece(FileHashState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
     {
         var length = (int)Math.Min(_pieceLength, file.File.Bytes - file.NextPiece * _pieceLength);
+        WaitForBytes?.Invoke(file.NextPiece * _pieceLength, length);
         try
         {
             if (UsesDiskTimeouts)
@@ -222,11 +229,14 @@ internal sealed class ModelHashPipeline
     {
         var handle = FileHasher.Open(file.File.FullPath);
         file.Start(handle);
-        if (FileChangeStamp.Read(handle) != file.File.Stamp)
+        if (HasChanged(file, FileChangeStamp.Read(handle)))
             throw CreateChangedError(file, "changed after the folder was scanned");
         if (_diskReadsAhead) LinuxFileSyscalls.AdviseSequential(handle);
         else LinuxFileSyscalls.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
     }
+
+    private bool HasChanged(FileHashState file, FileChangeStamp? now) =>
+        WaitForBytes is null ? now != file.File.Stamp : now?.Bytes != file.File.Bytes;
 
     private void ReadPiece(FileHashState file, PieceBuffer? piece, int length, PieceHasher hasher, byte[] block)
     {
@@ -254,8 +264,8 @@ internal sealed class ModelHashPipeline
 
     private void Close(FileHashState file)
     {
-        var stamp = file.File.Stamp;
-        if (FileChangeStamp.Read(file.Handle!) != stamp || FileChangeStamp.Read(file.File.FullPath) != stamp)
+        if (HasChanged(file, FileChangeStamp.Read(file.Handle!))
+            || HasChanged(file, FileChangeStamp.Read(file.File.FullPath)))
             throw CreateChangedError(file, "changed while it was being read");
         if (file.FinishFileHash()) _journal?.Record(file.ToJournalEntry());
     }

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Add.Hashing;
@@ -13,6 +14,9 @@ namespace WeightSwarm.Import.Add.Hashing;
 /// </summary>
 internal sealed class ModelHasher
 {
+    // One thread for the SHA-256 and two for the pieces outrun any line, and each holds buffers for the whole download.
+    private const int MaxGrowingWorkers = 3;
+
     private readonly int _workers;
 
     /// <summary>Creates a hasher with 1 to 64 threads; 0 means one per processor.</summary>
@@ -54,15 +58,23 @@ internal sealed class ModelHasher
     /// <paramref name="journal"/>, so that <c>add</c> need not read the file again unless it changes. Pass the same key
     /// and journal as for hashing the whole model. Cancellation is checked after each piece.
     /// </summary>
+    /// <remarks>
+    /// A <paramref name="growing"/> file is hashed as its bytes arrive. Pass null for a complete one.
+    /// </remarks>
     /// <exception cref="IOException">The file cannot be read or has changed.</exception>
     internal async Task<Hash256> HashFileAsync(
-        ScannedFile file, ImportHashCacheKey key, FileHashJournal journal, CancellationToken cancellation)
+        ScannedFile file, ImportHashCacheKey key, FileHashJournal journal, GrowingFile? growing,
+        CancellationToken cancellation)
     {
-        if (journal.Find(file) is { } known) return known.Sha256;
+        if (growing is null && journal.Find(file) is { } known) return known.Sha256;
+        var workers = growing is null ? _workers : Math.Min(_workers, MaxGrowingWorkers);
         var pipeline = new ModelHashPipeline(
-            [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null)
+            [file], key.PieceLength, key.Padded, workers, journal: null, progress: null)
         {
             UsesDiskTimeouts = UsesDiskTimeouts,
+            // The pipeline has its own threads, which may block.
+            WaitForBytes = growing is null
+                ? null : (offset, bytes) => growing.WaitForBytes(offset, bytes).GetAwaiter().GetResult(),
         };
         try
         {
@@ -73,6 +85,12 @@ internal sealed class ModelHasher
             throw new IOException(e.Message, e);
         }
         var entry = pipeline.GetJournalEntries().Single();
+        if (growing is not null)
+        {
+            await growing.Completed.WaitAsync(cancellation).ConfigureAwait(false);
+            var final = DiskFiles.ReadStamp(entry.Path) ?? throw new IOException($"'{entry.Path}' no longer exists");
+            entry = FileHashJournal.Restamp(entry, entry.Path, final);
+        }
         journal.Record(entry);
         return entry.Sha256;
     }
