@@ -53,6 +53,15 @@ internal static class BenchList
             {Folder}
             {Json}
             """, DhtBench.Run),
+        ["download"] = new("`add ORG/MODEL` of files that exceed the page cache, compared with aria2", $"""
+              --bytes SIZE      model size; the folder needs three times as much (512M)
+              --shards N        weight files, of at most 1G each (1)
+              --mbit N          speed of the mock hub, in Mbit/s (100)
+              --latency MS      delay of each of its responses (50)
+              --cache SIZE      the part of a growing file that stays in the page cache (128M)
+              --folder DIR      folder on the disk to measure, which must be otherwise idle (the temporary folder)
+            {Json}
+            """, DownloadBench.Run),
         ["engine"] = new("engine settings compared with the daemon's defaults, over loopback", $"""
               --settings LIST   such as a=1,b=2+c=3: commas separate trials, + combines settings (a built-in list)
               --bytes SIZE      size of the transferred model (1G)

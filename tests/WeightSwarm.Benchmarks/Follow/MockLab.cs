@@ -22,7 +22,8 @@ internal static class MockLab
         return [.. shares.Select((share, n) => Write(parent, n, share == LargeShare ? LargeShards : 1, share * unit))];
     }
 
-    private static HubRepository Write(string parent, int number, int shards, long bytes)
+    /// <summary>Writes one model with a number of equal shards.</summary>
+    public static HubRepository Write(string parent, int number, int shards, long bytes)
     {
         var name = $"{Name}/model-{number:0000}";
         var folder = Directory.CreateDirectory(Path.Combine(parent, name)).FullName;

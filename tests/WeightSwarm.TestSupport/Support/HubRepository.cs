@@ -65,7 +65,12 @@ internal sealed record HubRepository(
         ? this
         : GetHistory().FirstOrDefault(commit => commit.Commit == revision || commit.Tags.Contains(revision));
 
-    public byte[] Read(string path) => File.ReadAllBytes(Path.Combine(Folder, path));
+    private Dictionary<string, byte[]>? Contents { get; init; }
+
+    /// <summary>Returns a commit whose files are read once, instead of for each request.</summary>
+    public HubRepository KeepInMemory() => this with { Contents = Paths.ToDictionary(path => path, Read) };
+
+    public byte[] Read(string path) => Contents?[path] ?? File.ReadAllBytes(Path.Combine(Folder, path));
 
     public bool IsLarge(string path) => IsLargeFile(Path.Combine(Folder, path));
 
