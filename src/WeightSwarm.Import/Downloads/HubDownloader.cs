@@ -146,7 +146,12 @@ internal sealed class HubDownloader(
         var throttle = new HubDownloadThrottle(traffic.AddHubBytes, clock.Time);
         var fetcher = new HubRangeFetcher(
             attempt, access, files, origins.GetServer(origin, http.Router.SelectProxy(access.Server.Root)),
-            new HttpRangeDownloader(http, clock) { OnReceived = throttle.ConsumeAsync, SkipsToRange = false },
+            new HttpRangeDownloader(http, clock)
+            {
+                OnReceived = throttle.ConsumeAsync,
+                SkipsToRange = false,
+                IsHub = true,
+            },
             () => origins.Timings, clock);
         var local = await localFiles.OpenAsync(model.Name, cancellation);
         var download = new ModelDownload(model, attempt, GetSource(job), fetcher, local, verifier)

@@ -16,7 +16,7 @@ internal sealed class HubRangeFetcher(
     DownloadAttempt attempt, HubConnection access, OriginFileUrls files, OriginThrottle server,
     HttpRangeDownloader source, Func<TimingProfile> timings, Clock clock)
 {
-    // A rejection may be transient; this many in a row are treated as final.
+    // Even the hub's own rejection may be transient; this many in a row are treated as final.
     private const int MaxRejections = 4;
 
     // The longest wait after a failure, in units of the first: the download resumes seconds after an outage.

@@ -23,6 +23,13 @@ public sealed class HubClient(
 
     private LocalRepositoryFiles? _stored;
 
+    private enum RequestKind
+    {
+        Api,
+        File,
+        AccessCheck,
+    }
+
     /// <summary>Creates a client for one repository. The token may be empty.</summary>
     public HubClient(
         HubModelReference target, string token, DaemonOptions options, Func<TimingProfile> timings, Clock clock)
@@ -73,13 +80,13 @@ public sealed class HubClient(
     /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
     /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     internal Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) => RequestAsync(
-        url,
+        url, RequestKind.Api,
         async (response, ended) =>
             (HubJsonParser.Parse(await ReadAsync(response, ended)), GetNextPageUrl(response, url)),
         cancellation);
 
     internal Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
-        RequestAsync(url, ReadAsync, cancellation);
+        RequestAsync(url, RequestKind.Api, ReadAsync, cancellation);
 
     /// <summary>Gets a small file for inspection, from this node if it has it, and keeps it for the download.</summary>
     /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
@@ -90,7 +97,7 @@ public sealed class HubClient(
         var whole = await FindLocalFileAsync(file, cancellation);
         if (whole is null && OnInspected is not null && file.Bytes is > AttachedFileGate.SmallFileBytes and <= MaxBytes)
             whole = await GetFileAsync(url, (int)file.Bytes, OnInspected, cancellation);
-        var bytes = whole ?? await GetBytesAsync(url, cancellation);
+        var bytes = whole ?? await RequestAsync(url, RequestKind.File, ReadAsync, cancellation);
         LocalFiles?.Remember(target.Model, file, bytes.Span);
         return bytes;
     }
@@ -111,7 +118,7 @@ public sealed class HubClient(
     /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     internal Task<byte[]> GetFileAsync(
         Uri url, int bytes, Func<int, CancellationToken, Task> onReceived, CancellationToken cancellation) =>
-        RequestAsync(url, async (response, _) =>
+        RequestAsync(url, RequestKind.File, async (response, _) =>
         {
             await using var body = await response.Content.ReadAsStreamAsync(cancellation);
             var content = new byte[bytes];
@@ -130,16 +137,16 @@ public sealed class HubClient(
     /// <summary>Checks that the hub serves a file, by asking for its first byte.</summary>
     /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
     internal Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>
-        RequestAsync(url, (_, _) => Task.FromResult(true), cancellation, new ByteRange(0, 0));
+        RequestAsync(url, RequestKind.AccessCheck, (_, _) => Task.FromResult(true), cancellation);
 
     private async Task<T> RequestAsync<T>(
-        Uri url, Func<HttpResponseMessage, CancellationToken, Task<T>> read, CancellationToken cancellation,
-        ByteRange? range = null)
+        Uri url, RequestKind kind, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        CancellationToken cancellation)
     {
         for (var (failures, rateLimits) = (0, 0); ;)
         {
             if (Pace is not null) await Pace(cancellation);
-            var (answer, error) = await TryRequestAsync(url, range, read, cancellation);
+            var (answer, error) = await TryRequestAsync(url, kind, read, cancellation);
             if (error is null) return answer!;
             if (WaitForRateLimit is not null
                 && (error.Kind == OriginErrorKind.Busy || error.RetryAfterMs > MaxWaitMs))
@@ -158,7 +165,7 @@ public sealed class HubClient(
 
     /// <summary>Sends a request once. A temporary failure is returned as an error; a permanent one is thrown.</summary>
     private async Task<(T? Answer, OriginError? Error)> TryRequestAsync<T>(
-        Uri url, ByteRange? range, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
+        Uri url, RequestKind kind, Func<HttpResponseMessage, CancellationToken, Task<T>> read,
         CancellationToken cancellation)
     {
         try
@@ -166,12 +173,21 @@ public sealed class HubClient(
             using var timeout = new CancellationTokenSource(
                 TimeSpan.FromMilliseconds(timings().OriginStallMs), clock.Time);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-            var (received, isAnonymous) = await GetWithRedirectsAsync(url, range, linked.Token);
+            ByteRange? range = kind == RequestKind.AccessCheck ? new ByteRange(0, 0) : null;
+            var (received, finalUrl, isAnonymous) = await GetWithRedirectsAsync(url, range, linked.Token);
             using var response = received;
-            if (HubErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } error)
-                throw error;
-            return response.IsSuccessStatusCode ? (await read(response, linked.Token), null)
-                : (default, HttpRangeResponseValidator.ClassifyStatus(response, clock.Time.GetUtcNow()));
+            if (response.IsSuccessStatusCode) return (await read(response, linked.Token), null);
+            var now = clock.Time.GetUtcNow();
+            var error = HttpRangeResponseValidator.ClassifyStatus(response, now);
+            var isStorageError =
+                kind != RequestKind.Api && !error.IsGated && !HttpRedirectPolicy.IsSameServer(url, finalUrl);
+            // By redirecting, the hub has granted access.
+            if (isStorageError && kind == RequestKind.AccessCheck) return default;
+            if (isStorageError)
+                return (default, HttpRangeResponseValidator.ToStorageOutage(error, finalUrl, response, now));
+            if (HubErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } refusal)
+                throw refusal;
+            return (default, error);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -197,8 +213,10 @@ public sealed class HubClient(
     /// <inheritdoc/>
     public void Dispose() => http.Dispose();
 
-    /// <summary>Returns the final response, and whether it is anonymous because the token was rejected.</summary>
-    private async Task<(HttpResponseMessage Response, bool IsAnonymous)> GetWithRedirectsAsync(
+    /// <summary>
+    /// Returns the final response, its URL, and whether it is anonymous because the token was rejected.
+    /// </summary>
+    private async Task<(HttpResponseMessage Response, Uri Url, bool IsAnonymous)> GetWithRedirectsAsync(
         Uri url, ByteRange? range, CancellationToken cancellation)
     {
         var isAnonymous = IsTokenRejected;
@@ -216,7 +234,7 @@ public sealed class HubClient(
             {
                 // Some hubs return 401 for anything that does not exist, so only a success proves the token wrong.
                 if (isAnonymous && response.IsSuccessStatusCode) IsTokenRejected = true;
-                return (response, isAnonymous);
+                return (response, url, isAnonymous);
             }
             response.Dispose();
             var next = HttpRedirectPolicy.GetTarget(url, location, out var fault);

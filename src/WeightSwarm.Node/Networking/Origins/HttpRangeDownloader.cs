@@ -62,6 +62,13 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
     public bool SkipsToRange { get; init; } = true;
 
     /// <summary>
+    /// Whether the origin is a hub, so that an error from a redirect's target on another server is reported as
+    /// <see cref="OriginErrorKind.Failing"/>. Any other origin may redirect to a login page, or to a new site that
+    /// lacks the file.
+    /// </summary>
+    public bool IsHub { get; init; }
+
+    /// <summary>
     /// Makes one range request, within the server's concurrency limit, and passes the bytes and their file offset to
     /// <paramref name="write"/> until it returns false. Returns the number of bytes delivered, and the error if the
     /// range is incomplete.
@@ -136,7 +143,7 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
         {
             var response = await GetAsync(files, cached, range, cancellation);
             if (response.IsSuccessStatusCode || (cached == url && HttpRedirectPolicy.GetLocation(response) is null))
-                return await ValidateAsync(files, file, range, response, cancellation);
+                return await ValidateAsync(files, file, cached, range, response, cancellation);
             // The cached target has expired or moved; ask the origin again.
             response.Dispose();
             files.ForgetTarget(file);
@@ -146,7 +153,7 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
             var response = await ResolveAsync(files, file, url, range, cancellation);
             if (HttpRedirectPolicy.GetLocation(response) is not { } location)
             {
-                var (rangeResponse, error) = await ValidateAsync(files, file, range, response, cancellation);
+                var (rangeResponse, error) = await ValidateAsync(files, file, url, range, response, cancellation);
                 if (rangeResponse is not null) CacheTarget(files, file, url);
                 return (rangeResponse, error);
             }
@@ -191,7 +198,7 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
     }
 
     private async Task<(HttpRangeResponse?, OriginError?)> ValidateAsync(
-        OriginFileUrls files, int file, ByteRange range, HttpResponseMessage response,
+        OriginFileUrls files, int file, Uri url, ByteRange range, HttpResponseMessage response,
         CancellationToken cancellation)
     {
         var (path, bytes) = files[file];
@@ -204,6 +211,8 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
                 response, await response.Content.ReadAsStreamAsync(cancellation),
                 HttpRangeResponseValidator.GetBytesToSkip(response, range),
                 HttpRangeResponseValidator.GetLastOffset(response, range)), null);
+        if (IsHub && !HttpRedirectPolicy.IsSameServer(files.GetOriginUrl(file), url))
+            error = HttpRangeResponseValidator.ToStorageOutage(error, url, response, clock.Time.GetUtcNow());
         response.Dispose();
         return (null, error);
     }

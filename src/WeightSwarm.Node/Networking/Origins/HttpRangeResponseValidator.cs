@@ -72,6 +72,22 @@ public static class HttpRangeResponseValidator
         };
     }
 
+    /// <summary>
+    /// Converts the error of a storage server, to which a hub has redirected, to an outage. The hub still offers the
+    /// file, and its storage rejects even fresh addresses during an incident. A refusal of a gated model is kept: it
+    /// comes from the hub behind a mirror, and waiting does not end it.
+    /// </summary>
+    public static OriginError ToStorageOutage(
+        OriginError error, Uri storage, HttpResponseMessage response, DateTimeOffset now)
+    {
+        var isRejection = error.Kind is OriginErrorKind.Refused or OriginErrorKind.Gone or OriginErrorKind.WrongContent;
+        if (!isRejection || error.IsGated) return error;
+        var detail = response.IsSuccessStatusCode
+            ? $"the storage server {storage.Host} is failing: {error.Detail}"
+            : $"the storage server {storage.Host} returned {(int)response.StatusCode}";
+        return new OriginError(OriginErrorKind.Failing, detail, RetryAfterParser.GetDelayMs(response.Headers, now));
+    }
+
     /// <summary>Whether the server denied access because the model's terms must be accepted first.</summary>
     public static bool IsGated(HttpResponseMessage response) =>
         response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden

@@ -37,6 +37,14 @@ public static class HttpRedirectPolicy
         return fault.Length == 0 ? to : null;
     }
 
+    /// <summary>
+    /// Whether a redirect's target is on the server that was asked first. A change from http to https on the default
+    /// ports stays on that server.
+    /// </summary>
+    public static bool IsSameServer(Uri first, Uri target) =>
+        first.IdnHost.Equals(target.IdnHost, StringComparison.OrdinalIgnoreCase)
+        && (first.Port == target.Port || (first.IsDefaultPort && target.IsDefaultPort));
+
     /// <summary>Resolves a URL from a response header; null if it cannot be requested.</summary>
     public static Uri? Resolve(Uri from, string reference)
     {

@@ -5,7 +5,7 @@ public enum OriginErrorKind
 {
     /// <summary>HTTP 429: too many requests.</summary>
     Busy,
-    /// <summary>HTTP 5xx, or a failed or dropped connection.</summary>
+    /// <summary>HTTP 5xx, a failed or dropped connection, or an error from a hub's storage server.</summary>
     Failing,
     /// <summary>The server stopped sending data.</summary>
     Stalled,
