@@ -9,7 +9,7 @@ namespace WeightSwarm.Import.Downloads;
 
 /// <summary>
 /// Fetches a model's Git commit from the server that served its files. Uses the download's allowed addresses and proxy,
-/// and sends the access token to no other server.
+/// and sends the access token to no other server. Retries after an outage or a rate limit, but not after a refusal.
 /// </summary>
 public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins, Clock clock)
 {
@@ -56,20 +56,21 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
         HubConnection access, string model, Func<GitRemote, Task<T>> fetch, Action<string> onRetry,
         CancellationToken cancellation)
     {
-        for (var attempt = 1; ; attempt++)
+        for (var attempt = 1; ;)
         {
             try
             {
                 return await fetch(await CreateRemoteAsync(access, model, cancellation));
             }
-            catch (Exception e) when (
-                e is GitException { IsFinal: false } or SocketException && attempt < GetMaxAttempts(e))
+            catch (GitException e) when (e.Status == HttpStatusCode.Unauthorized && access.Token.Length > 0)
+            {
+                // A public model needs no token.
+                access = access with { Token = "" };
+            }
+            catch (Exception e) when (IsTemporary(e) && attempt < GetMaxAttempts(e))
             {
                 onRetry(e.Message);
-                // Git asks for a user name after a 401. A public model needs no token.
-                if (e.Message.Contains("could not read Username", StringComparison.Ordinal))
-                    access = access with { Token = "" };
-                var delayMs = Backoff.Compute(origins.Timings.OriginRetryMs, Math.Min(attempt, MaxDoublings));
+                var delayMs = Backoff.Compute(origins.Timings.OriginRetryMs, Math.Min(attempt++, MaxDoublings));
                 await Task.Delay(TimeSpan.FromMilliseconds(delayMs), clock.Time, cancellation);
             }
             catch (SocketException e)
@@ -79,8 +80,11 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
         }
     }
 
+    private static bool IsTemporary(Exception error) =>
+        error is GitException { IsFinal: false, IsRefusal: false } or SocketException;
+
     private int GetMaxAttempts(Exception error) =>
-        WaitsForRateLimit && error.Message.Contains("error: 429", StringComparison.Ordinal)
+        WaitsForRateLimit && error is GitException { Status: HttpStatusCode.TooManyRequests }
             ? MaxRateLimitedAttempts : MaxAttempts;
 
     private async Task<GitRemote> CreateRemoteAsync(

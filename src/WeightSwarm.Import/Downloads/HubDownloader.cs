@@ -93,8 +93,10 @@ internal sealed class HubDownloader(
         }
         catch (Exception e) when (e is GitException or (IOException and not VolumeNotRespondingException))
         {
-            // Unless retrying cannot help, it is tried again after the download, which reports the reason.
-            if (e is GitException { IsFinal: true } final) source.FinalProofError = final;
+            // A mirror that serves only files always returns 404. Other refusals may have ended after the download,
+            // which is the last attempt with the token, and reports the reason.
+            if (e is GitException error && (error.IsFinal || error.Status == HttpStatusCode.NotFound))
+                source.FinalProofError = error;
         }
         source.HasTriedProof = true;
     }

@@ -34,7 +34,7 @@ public sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
     {
         foreach (var job in jobs.List())
             if (job.Stored.Outcome == JobOutcome.Succeeded
-                && job.Source is HubDownloadSource { FinalProofError: null } hub)
+                && job.Source is HubDownloadSource { FinalProofError: not { IsFinal: true } } hub)
                 yield return (job.Stored.Model, hub.Access);
     }
 }

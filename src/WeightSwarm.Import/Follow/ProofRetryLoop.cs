@@ -37,9 +37,9 @@ internal sealed partial class ProofRetryLoop(
     {
         if (await swarm.GetSnapshotAsync(stopping) is not { View: { } view } snapshot) return;
         var sources = chosen.ListByModel();
-        // These jobs fetch their own proofs, or failed permanently, for example on a mirror without Git.
+        // These jobs fetch their own proofs, or failed permanently, for example because git is not installed.
         var leftToJobs = jobs.List()
-            .Where(job => !job.IsFinished || job.Source is HubDownloadSource { FinalProofError: not null })
+            .Where(job => !job.IsFinished || job.Source is HubDownloadSource { FinalProofError.IsFinal: true })
             .Select(job => (job.Stored.Model, job.Stored.Revision)).ToHashSet();
         var asked = new Dictionary<string, (int Fetches, int Failures)>();
         foreach (var commit in ListDue(view))

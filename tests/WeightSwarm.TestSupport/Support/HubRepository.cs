@@ -41,6 +41,8 @@ internal sealed record HubRepository(
 
     public bool IsDisabled { get; init; }
 
+    public bool ServesGit { get; init; } = true;
+
     public int Likes { get; init; }
 
     /// <summary>The time of the commit. That of the first commit is also the repository's creation.</summary>

@@ -286,6 +286,11 @@ internal sealed class HubUnderTest : IAsyncDisposable
     {
         if (await InterceptAsync(context, "git", "")) return;
         var model = _models[name];
+        if (!model.ServesGit)
+        {
+            await SendErrorAsync(context, 404, "", "no such page");
+            return;
+        }
         if (model.IsGated && context.Request.Headers.Authorization != $"Bearer {Token}")
         {
             await SendErrorAsync(context, 401, "GatedRepo", "Access to this model is restricted.");

@@ -4,13 +4,6 @@ using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>A failure to run git or to get a commit from it.</summary>
-public sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
-{
-    /// <summary>Whether the failure is permanent, so that a retry would fail too.</summary>
-    public bool IsFinal { get; init; }
-}
-
 /// <summary>
 /// An empty scratch repository in which git runs in isolation. No user, system or clone configuration applies: there
 /// are no hooks, filters or prompts, and only http and https are allowed. Its folder is deleted on disposal.
@@ -92,13 +85,7 @@ internal sealed class ScratchGitRepository : IDisposable
             }
             await exited;
             await output;
-            if (git.ExitCode == 0) return;
-            var reason = ExtractReason(await errors);
-            throw new GitException($"git failed: {reason}")
-            {
-                // Git's wording for HTTP 404, which a mirror that serves only files always returns.
-                IsFinal = reason.EndsWith("' not found", StringComparison.Ordinal),
-            };
+            if (git.ExitCode != 0) throw GitException.FromErrorOutput(await errors);
         }
         finally
         {
@@ -170,15 +157,5 @@ internal sealed class ScratchGitRepository : IDisposable
             // Git renamed a file during the enumeration.
             return 0;
         }
-    }
-
-    private static string ExtractReason(string errors)
-    {
-        const string Fatal = "fatal: ";
-        const int MaxLength = 200;
-        var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var line = Array.Find(lines, line => line.StartsWith(Fatal, StringComparison.Ordinal))?[Fatal.Length..]
-            ?? lines.LastOrDefault("no reason given");
-        return line.Length > MaxLength ? line[..MaxLength] + "…" : line;
     }
 }

@@ -36,10 +36,10 @@ public sealed class PartialModelFixture : IAsyncLifetime
             Path.Combine(folder, "README.md"), "---\nlicense: apache-2.0\npipeline_tag: translation\n---\n");
         Repository = new HubRepository(Proven, folder);
         Hub = await HubUnderTest.StartAsync(
-            Repository, Repository with { Name = Unproven }, Repository with { Name = Uncatalogued, IsGated = true });
+            Repository, Repository with { Name = Unproven, ServesGit = false },
+            Repository with { Name = Uncatalogued, IsGated = true });
         await Swarm[0].AskAsync(
             "add", Proven, "--hub", Hub.Url, "--force", "--files", "*.safetensors", "--files", "README.md");
-        Hub.Misbehave = HubFaults.NoGit;
         await Swarm[0].AskAsync("add", Unproven, "--hub", Hub.Url, "--force", "--files", "*.safetensors");
     }
 

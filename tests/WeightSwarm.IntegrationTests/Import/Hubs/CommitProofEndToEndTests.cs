@@ -100,7 +100,8 @@ public sealed class CommitProofEndToEndTests
     [Fact]
     public async Task Hub_WithoutGit_IsAskedOnlyOnce()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        // With the real timings, the background retry is minutes away.
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, timings: "real");
         await using var hub = await HubUnderTest.StartAsync(CreateRepository(swarm));
         var requests = 0;
         hub.Misbehave = request =>
@@ -122,7 +123,8 @@ public sealed class CommitProofEndToEndTests
     public async Task Model_WithoutAProof_GetsOne_WhenItIsAddedAgain()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
-        await using var hub = await HubUnderTest.StartAsync(CreateRepository(swarm));
+        var repository = CreateRepository(swarm);
+        await using var hub = await HubUnderTest.StartAsync(repository);
         hub.Misbehave = HubFaults.NoGit;
         await swarm.DonateAsync(0, "100MB");
         await swarm.DonateAsync(1, "100MB");
@@ -131,12 +133,13 @@ public sealed class CommitProofEndToEndTests
             GetNotes(await swarm[0].AskAsync("add", Model, "--hub", hub.Url)),
             StringComparison.Ordinal);
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
-        hub.Misbehave = _ => Task.FromResult(false);
+        // The background retry does not know this hub, so only 'add' can fetch the proof.
+        await using var other = await HubUnderTest.StartAsync(repository);
 
         // Only the author of the entry can change it.
         Assert.DoesNotContain(
-            "proof", GetNotes(await swarm[1].AskAsync("add", Model, "--hub", hub.Url)), StringComparison.Ordinal);
-        var again = await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+            "proof", GetNotes(await swarm[1].AskAsync("add", Model, "--hub", other.Url)), StringComparison.Ordinal);
+        var again = await swarm[0].AskAsync("add", Model, "--hub", other.Url);
 
         Assert.True(again.GetProperty("preserved").GetBoolean());
         Assert.Contains("saved a proof", GetNotes(again), StringComparison.Ordinal);

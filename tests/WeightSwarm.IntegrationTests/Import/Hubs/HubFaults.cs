@@ -22,7 +22,7 @@ internal static class HubFaults
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown"),
     };
 
-    /// <summary>Serves only files, as some mirrors do, so that the daemon does not ask for a proof again.</summary>
+    /// <summary>Serves only files, as some mirrors do.</summary>
     public static Task<bool> NoGit(HubRequest request)
     {
         if (request.Area == "git") request.Response.StatusCode = StatusCodes.Status404NotFound;
