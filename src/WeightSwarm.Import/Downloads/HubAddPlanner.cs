@@ -71,14 +71,15 @@ public sealed class HubAddPlanner(
         var model = await reader.ReadAsync(cancellation);
         await swarm.CheckNotSubstituteAsync(model.Name, model.Commit, cancellation);
         if (model.IsGated && !isPreview) store.Values.GatedRepository(model.Name).SaveIfChanged(true);
-        if (model.IsGated && client.IsTokenRejected) throw HubErrors.GatedWithRejectedToken(choice);
+        if (model.IsGated && client.IsTokenRejected)
+            throw HubErrors.GatedWithRejectedToken(choice, client.TokenRejectionReason);
         if (request.Options.Licence.Length == 0 && model.Licence is { } read)
             model = model with { Licence = await licences.ApplyAsync(read, [model.Name, choice.Model], cancellation) };
         var inspector = new HubModelInspector(client, choice, model);
         var plan = HubAddPlan.Create(request, choice, model, await inspector.ListRequiredAsync(cancellation));
         if (!request.Options.Force && request.Files.Count + choice.Path.Length == 0)
             await inspector.CheckHasWeightsAsync(reader, cancellation);
-        if (model.IsGated) await CheckTermsAcceptedAsync(client, plan, cancellation);
+        if (model.IsGated) await CheckAccessAsync(client, plan, cancellation);
         await matcher.CheckOwnerAsync(request, plan, cancellation);
         plan = await matcher.CompareAsync(plan, model.Files, cancellation);
         if (request.Confirm is { } confirm) await confirm(plan);
@@ -140,11 +141,11 @@ public sealed class HubAddPlanner(
     }
 
     /// <summary>
-    /// Checks that the user has accepted a gated model's terms, by requesting its largest file. The metadata, model
-    /// card and licence are public, so access to them proves nothing.
+    /// Checks that the user's token can read a gated model, by requesting its largest file. The metadata, model card
+    /// and licence are public, so access to them proves nothing.
     /// </summary>
-    private static async Task CheckTermsAcceptedAsync(
-        HubClient client, HubAddPlan plan, CancellationToken cancellation)
+    /// <exception cref="CommandException">The hub denies access.</exception>
+    private static async Task CheckAccessAsync(HubClient client, HubAddPlan plan, CancellationToken cancellation)
     {
         if (OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(plan.Model.Name, plan.Model.Commit), out _) is not { } origin)
             return;
@@ -153,9 +154,9 @@ public sealed class HubAddPlanner(
             await client.CheckAccessAsync(
                 origin.GetFileUrl(plan.Model.Files.MaxBy(file => file.Bytes)!.Path), cancellation);
         }
-        catch (CommandException e) when (e.Code != ErrorCode.Gated)
+        catch (CommandException e) when (e.Code == ErrorCode.HubUnreachable)
         {
-            // The download retries other failures, and reports them.
+            // The download waits for the end of an outage.
         }
     }
 }

@@ -61,11 +61,11 @@ internal sealed class HubRangeFetcher(
             if (error.IsServerWide) CheckMayRetry(files[file].Path, error, clock.Now.MonotonicMs - progressMs);
             else
             {
-                if (error.IsGated) throw HubErrors.Gated(_target, files.HasToken);
+                if (error.IsGated) throw HubErrors.Gated(_target, files.HasToken, error.Reason);
                 rejections = received > 0 ? 1 : rejections + 1;
                 if (rejections == MaxRejections) _hasGivenUp = true;
                 if (_hasGivenUp) throw CreateRejectedError(files[file].Path, error);
-                _job.Progress.Wait(JobWaitKind.Hub, error.Detail);
+                _job.Progress.Wait(JobWaitKind.Hub, error.DetailWithReason);
                 await Task.Delay(
                     TimeSpan.FromMilliseconds(Backoff.Compute(timings().OriginRetryMs, rejections)), clock.Time,
                     cancellation);
@@ -127,7 +127,7 @@ internal sealed class HubRangeFetcher(
         if (failingMs > MaxFailingChecks * timings().FollowMs) _hasGivenUp = true;
         if (_hasGivenUp)
             throw new CommandException(
-                ErrorCode.HubUnreachable, $"{_target.Hub} keeps failing to serve '{path}': {error.Detail}");
+                ErrorCode.HubUnreachable, $"{_target.Hub} keeps failing to serve '{path}': {error.DetailWithReason}");
     }
 
     /// <summary>
@@ -160,13 +160,14 @@ internal sealed class HubRangeFetcher(
             var health = isLimited ? server.Health : _health;
             var wait = TimeSpan.FromMilliseconds(health.GetRemainingBackoffMs(nowMs));
             if (wait == TimeSpan.Zero) return;
-            if (health.LastError is { } error) _job.Progress.WaitForHub(error.Detail, clock.Time.GetLocalNow() + wait);
+            if (health.LastError is { } error)
+                _job.Progress.WaitForHub(error.DetailWithReason, clock.Time.GetLocalNow() + wait);
             await Task.Delay(wait, clock.Time, cancellation);
         }
     }
 
     private CommandException CreateRejectedError(string path, OriginError error) => new(
         error.Kind == OriginErrorKind.Gone ? ErrorCode.Gone : ErrorCode.Refused,
-        $"{_target.Hub} does not serve '{path}': {error.Detail}" + (_job.Stored.IsFollowed ? ""
+        $"{_target.Hub} does not serve '{path}': {error.DetailWithReason}" + (_job.Stored.IsFollowed ? ""
             : "; the partial download is kept; run the same 'add' to resume, or add --hub with another mirror"));
 }

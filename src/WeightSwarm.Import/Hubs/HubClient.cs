@@ -59,6 +59,9 @@ public sealed class HubClient(
     /// <summary>Whether the server has rejected the access token, so that requests are now anonymous.</summary>
     internal bool IsTokenRejected { get; private set; }
 
+    /// <summary>The reason that the server gave for rejecting the access token; empty if there is none.</summary>
+    internal string TokenRejectionReason { get; private set; } = "";
+
     /// <summary>Creates an HTTP client that connects through <see cref="CreateRouter"/>.</summary>
     public static RestrictedHttpClient CreateHttpClient(HubServerUrl hub, DaemonOptions options) =>
         new(CreateRouter(hub, options));
@@ -134,8 +137,11 @@ public sealed class HubClient(
             return content;
         }, cancellation);
 
-    /// <summary>Checks that the hub serves a file, by asking for its first byte.</summary>
-    /// <exception cref="CommandException">The hub rejected the request or is currently unreachable.</exception>
+    /// <summary>
+    /// Checks that the hub grants access to a gated model's file, by asking for its first byte. Neither a missing file
+    /// nor an error from a storage server is a denial.
+    /// </summary>
+    /// <exception cref="CommandException">The hub denies access or is currently unreachable.</exception>
     internal Task CheckAccessAsync(Uri url, CancellationToken cancellation) =>
         RequestAsync(url, RequestKind.AccessCheck, (_, _) => Task.FromResult(true), cancellation);
 
@@ -178,15 +184,21 @@ public sealed class HubClient(
             using var response = received;
             if (response.IsSuccessStatusCode) return (await read(response, linked.Token), null);
             var now = clock.Time.GetUtcNow();
-            var error = HttpRangeResponseValidator.ClassifyStatus(response, now);
+            var error = HttpRangeResponseValidator.ClassifyStatus(response, now) with
+            {
+                Reason = ServerReason.Read(response, accessToken),
+            };
             var isStorageError =
                 kind != RequestKind.Api && !error.IsGated && !HttpRedirectPolicy.IsSameServer(url, finalUrl);
             // By redirecting, the hub has granted access.
             if (isStorageError && kind == RequestKind.AccessCheck) return default;
             if (isStorageError)
                 return (default, HttpRangeResponseValidator.ToStorageOutage(error, finalUrl, response, now));
-            if (HubErrors.FromResponse(response, target, accessToken.Length > 0, isAnonymous) is { } refusal)
-                throw refusal;
+            if (kind == RequestKind.AccessCheck && error.Kind == OriginErrorKind.Gone) return default;
+            // The model is known to exist, so this status concerns only the token.
+            if (kind == RequestKind.AccessCheck && isAnonymous && response.StatusCode == HttpStatusCode.Unauthorized)
+                throw HubErrors.GatedWithRejectedToken(target, error.Reason);
+            if (HubErrors.FromResponse(response, target, accessToken, isAnonymous) is { } refusal) throw refusal;
             return (default, error);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -226,8 +238,10 @@ public sealed class HubClient(
             var response = await http.GetAsync(url, range, token, cancellation);
             if (token.Length > 0 && response.StatusCode == HttpStatusCode.Unauthorized)
             {
-                response.Dispose();
+                using var rejection = response;
+                TokenRejectionReason = ServerReason.Read(rejection, accessToken);
                 (response, isAnonymous) = (await http.GetAsync(url, range, token: "", cancellation), true);
+                ServerReason.CopyTokenRejection(rejection, response);
             }
             Quota?.Observe(response.Headers);
             if (HttpRedirectPolicy.GetLocation(response) is not { } location)
@@ -282,14 +296,15 @@ public sealed class HubClient(
 
     private string Describe(OriginError error, Uri url)
     {
+        var detail = error.DetailWithReason;
         if (error.RetryAfterMs > 0)
-            return $"{error.Detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
+            return $"{detail}, and the server asks clients to wait {(error.RetryAfterMs + 999) / 1000} s; try " +
                 "again later";
         if (url.IsLoopback || (!error.IsConnectFailure && error.Kind != OriginErrorKind.Stalled))
-            return $"{error.Detail}; try again later";
+            return $"{detail}; try again later";
         return http.Router.SelectProxy(url) is { } proxy
-            ? $"{error.Detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
-            : $"{error.Detail}; try again later, or set {url.Scheme.ToUpperInvariant()}_PROXY if this network " +
+            ? $"{detail}; check the proxy {proxy}, or add {url.Host} to NO_PROXY to connect without it"
+            : $"{detail}; try again later, or set {url.Scheme.ToUpperInvariant()}_PROXY if this network " +
                 "requires a proxy";
     }
 

@@ -194,6 +194,7 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
         var anonymous = await client.GetAsync(url, range, token: "", cancellation);
         // If that fails too, the token may still be needed.
         if ((int)anonymous.StatusCode < 400) files.IsTokenRejected = true;
+        else ServerReason.CopyTokenRejection(response, anonymous);
         return anonymous;
     }
 
@@ -213,6 +214,7 @@ public sealed class HttpRangeDownloader(RestrictedHttpClient client, Clock clock
                 HttpRangeResponseValidator.GetLastOffset(response, range)), null);
         if (IsHub && !HttpRedirectPolicy.IsSameServer(files.GetOriginUrl(file), url))
             error = HttpRangeResponseValidator.ToStorageOutage(error, url, response, clock.Time.GetUtcNow());
+        error = error with { Reason = files.ReadReason(response) };
         response.Dispose();
         return (null, error);
     }

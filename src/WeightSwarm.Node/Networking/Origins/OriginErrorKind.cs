@@ -32,6 +32,12 @@ public sealed record OriginError(OriginErrorKind Kind, string Detail, long Retry
     /// <summary>Whether the server denied access because the model's terms of use have not been accepted.</summary>
     public bool IsGated { get; init; }
 
+    /// <summary>The server's own explanation, from <see cref="ServerReason.Read"/>; empty if there is none.</summary>
+    public string Reason { get; init; } = "";
+
+    /// <summary>The description followed by the server's own explanation, if any.</summary>
+    public string DetailWithReason => Detail + ServerReason.Format(Reason);
+
     /// <summary>Whether no connection could be made, or the name did not resolve.</summary>
     public bool IsConnectFailure { get; init; }
 

@@ -34,6 +34,9 @@ public sealed class OriginFileUrls(OriginUrl origin, Func<int, (string Path, lon
 
     internal void ForgetTarget(int file) => _targets.TryRemove(file, out _);
 
+    /// <summary>Returns the reason that a response gives for its error, without the access token.</summary>
+    internal string ReadReason(HttpResponseMessage response) => ServerReason.Read(response, token);
+
     /// <summary>Returns the access token for a URL; empty unless it is on the download origin's server.</summary>
     internal string GetToken(Uri url) =>
         !IsTokenRejected && url.GetLeftPart(UriPartial.Authority) == origin.Server ? token : "";

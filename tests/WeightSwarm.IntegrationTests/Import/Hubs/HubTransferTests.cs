@@ -133,6 +133,22 @@ public sealed class HubTransferTests(LoneDonor donor) : IClassFixture<LoneDonor>
     }
 
     [Fact]
+    public async Task Add_GatedModelThatTheTokenMayNotRead_ShowsTheReason_AndStartsNoJob()
+    {
+        var model = CreateModel("permission", seed: 81) with { IsGated = true };
+        await using var hub = await HubUnderTest.StartAsync(model);
+        hub.Misbehave = request =>
+        {
+            request.Response.Headers["X-Error-Message"] = "No permission for gated repositories";
+            return RefuseAsync(request, request.Area == "resolve" && IsWeights(request.Path), 403, "");
+        };
+
+        (await AddWithTokenAsync(model, hub)).Failed(5, "refused", "No permission for gated repositories");
+
+        Assert.Empty(await ListJobsAsync(model));
+    }
+
+    [Fact]
     public async Task DownloadLimit_ThrottlesHubDownloads_AndStatusShowsTheTraffic()
     {
         var model = CreateModel("slow", seed: 9, 8 * ModelFolder.MiB);

@@ -55,7 +55,7 @@ public sealed class FindabilityAdviceTests
         response.Headers.Add("X-Error-Code", code);
         var server = new HubServerUrl(new Uri(hub));
         var target = new HubModelReference(server, "org/name", Commit) { IsKnownGated = wasGated };
-        var error = HubErrors.FromResponse(response, target, hasToken: false)!;
+        var error = HubErrors.FromResponse(response, target, token: "")!;
         Assert.Equal(isSuggested, error.Message.Contains("--anywhere", StringComparison.Ordinal));
     }
 }
