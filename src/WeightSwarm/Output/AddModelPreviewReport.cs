@@ -66,7 +66,7 @@ internal static class AddModelPreviewReport
                 DisplayFormatter.OrDash(model.Licence), model.Alike.Length > 0 ? "catalogued" : "new");
         text.Table(table);
         text.Line("(--wide shows each model's files and notes)");
-        ModelListSummary.WriteNotes(text, valid.SelectMany(model => model.Notes, (model, note) => (model.Name, note)));
+        ModelListSummary.WriteNotes(text, [.. valid.Select(model => (model.Name, model.Notes.AsEnumerable()))]);
         foreach (var model in preview.Models.Where(model => model.Problem is not null)) text.Line(GetHeadline(model));
     }
 

@@ -24,25 +24,39 @@ internal static class AddedModelsReport
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results, params string[] references)
     {
         var added = results.Select(result => result.Model.Name).Concat(references).ToList();
-        if (ModelListSummary.Applies(text, results.Count)) WriteRows(text, results);
+        if (results.Count > 1) WriteSeveral(text, results);
         else foreach (var result in results) Write(text, result);
+        // Each figure covers the whole network at the time that its model was added.
+        if (results.MaxBy(result => result.SpaceNeededBytes) is { } neediest)
+            SpaceShortfallReport.WriteText(text, neediest.SpaceNeededBytes, neediest.Obstacle);
         FindabilityReport.Write(text, results);
-        foreach (var needed in results.SelectMany(result => result.Needed).Where(ReplyStateReader.IsMissing)
-            .Where(needed => !added.Exists(name => IsSameName(name, needed.GetReference())))
-            .DistinctBy(needed => needed.GetReference()))
-            text.Line($"It also needs {ModelDependencyFormatter.FormatName(needed)}: " +
-                $"{ModelDependencyFormatter.FormatRemedy(needed)}");
+        foreach (var (model, needed) in results
+            .SelectMany(result => result.Needed, (result, needed) => (result.Model.Name, Needed: needed))
+            .Where(one => ReplyStateReader.IsMissing(one.Needed))
+            .Where(one => !added.Exists(name => IsSameName(name, one.Needed.GetReference())))
+            .DistinctBy(one => one.Needed.GetReference()))
+            text.Line($"{(results.Count > 1 ? model : "It")} also needs " +
+                $"{ModelDependencyFormatter.FormatName(needed)}: {ModelDependencyFormatter.FormatRemedy(needed)}");
     }
 
-    private static void WriteRows(TextOutput text, IReadOnlyList<AddResult> results)
+    private static void WriteSeveral(TextOutput text, IReadOnlyList<AddResult> results)
     {
-        foreach (var one in results)
-            text.Line($"{GetHeadline(one)} {one.Model.Name}@{DisplayFormatter.Abbreviate(one.Model.Revision)}, " +
-                ByteSize.FormatCompact(one.Model.Bytes));
-        ModelListSummary.WriteNotes(text, results.SelectMany(one => one.Notes, (one, note) => (one.Model.Name, note)));
+        foreach (var result in results)
+            if (text.IsWide) Write(text, result);
+            else WriteRow(text, result);
+        if (!text.IsWide)
+            ModelListSummary.WriteNotes(text, [.. results.Select(one => (one.Model.Name, one.Notes.AsEnumerable()))]);
         text.Field("Total", $"{ModelListSummary.FormatTotal([.. results.Select(one => one.Model.Bytes)])}; " +
             $"`weightswarm {(results.Any(one => one.Proposed) ? "proposals" : "health")}` shows their state");
-        SpaceShortfallReport.WriteText(text, results.Max(one => one.SpaceNeededBytes), results[^1].Obstacle);
+    }
+
+    private static void WriteRow(TextOutput text, AddResult result)
+    {
+        var model = result.Model;
+        var cautions = WeightMetadataPrinter.ListCautions(result.Facts);
+        if (result is { Preserved: true, Holders: 0 }) cautions = cautions.Append("no complete copy is online");
+        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}, " +
+            string.Join("; ", cautions.Prepend(ByteSize.FormatCompact(model.Bytes))));
     }
 
     private static void Write(TextOutput text, AddResult result)
@@ -60,7 +74,6 @@ internal static class AddedModelsReport
         text.Field("Copies", $"{model.TargetCopies} is the target" + (result.Proposed
             ? ", if the proposal is accepted; `weightswarm proposals` shows its status"
             : $"; `weightswarm health {ShellQuoting.Quote(model.Name)}` shows how many exist"));
-        SpaceShortfallReport.WriteText(text, result.SpaceNeededBytes, result.Obstacle);
         text.Notes(result.Notes);
     }
 

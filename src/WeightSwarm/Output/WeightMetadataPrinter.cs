@@ -19,11 +19,10 @@ internal static class WeightMetadataPrinter
             text.Field("Safety", safety);
             return;
         }
-        text.Field("Weights", $"{DisplayFormatter.OrDash(facts.Architecture)}, "
-            + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
+        var known = string.Join(", ", ListKnownFacts(facts, text.ShowsDetails));
+        if (known.Length > 0) text.Field("Weights", known);
         if (facts.Dtypes.Count > 0) text.Field("Data types", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
-        if (text.ShowsDetails || facts.ShardsPresent < facts.ShardsExpected)
-            text.Field("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
+        if (IsIncomplete(facts)) text.Field("Warning", DescribeIncomplete(facts));
         text.Field("Safety", safety);
         if (facts.BrokenFiles > 0)
             text.Field("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")} in an invalid format, stored " +
@@ -46,17 +45,34 @@ internal static class WeightMetadataPrinter
             _ => label,
         }).DefaultIfEmpty("not checked"));
 
+    /// <summary>Lists the faults and hazards that a one-line report of a model must include.</summary>
+    public static IEnumerable<string> ListCautions(ModelFactsInfo? facts)
+    {
+        if (facts is null) yield break;
+        if (IsIncomplete(facts)) yield return MissingFilesFormatter.IncompleteLabel;
+        if (facts.BrokenFiles > 0) yield return Plural.Format(facts.BrokenFiles, "broken file");
+        foreach (var label in facts.Hazards.Except([ModelSafetyLabels.SafeFormatsOnly, ModelSafetyLabels.Unknown]))
+            yield return label == ModelSafetyLabels.DangerousPickle ? DescribeHazards([label]) : label;
+    }
+
+    private static IEnumerable<string> ListKnownFacts(ModelFactsInfo facts, bool showsDetails)
+    {
+        if (facts.Architecture.Length > 0) yield return facts.Architecture;
+        if (facts.Parameters > 0) yield return $"{FormatGrouped(facts.Parameters)} parameters";
+        // The count includes every weight file: shards, but also quantisations, voices and a pipeline's components.
+        if (showsDetails && facts.ShardsPresent > 0) yield return Plural.Format(facts.ShardsPresent, "weight file");
+    }
+
+    private static bool IsIncomplete(ModelFactsInfo facts) => facts.ShardsPresent < facts.ShardsExpected;
+
     private static string FormatDtype(DtypeInfo dtype) =>
         $"{dtype.Dtype} " +
         $"{FormatGrouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({ByteSize.FormatCompact(dtype.Bytes)})")}";
 
-    private static string FormatMissing(ModelFactsInfo facts)
-    {
-        var count = facts.ShardsExpected - facts.ShardsPresent;
-        return count == 0
-            ? "" : $"; {MissingFilesFormatter.IncompleteLabel}; " +
-                $"{MissingFilesFormatter.FormatFiles(count, facts.MissingShards)}";
-    }
+    private static string DescribeIncomplete(ModelFactsInfo facts) =>
+        $"{MissingFilesFormatter.IncompleteLabel}, with {facts.ShardsPresent} of " +
+        $"{Plural.Format(facts.ShardsExpected, "weight file")}; " +
+        MissingFilesFormatter.FormatFiles(facts.ShardsExpected - facts.ShardsPresent, facts.MissingShards);
 
     private static string FormatGrouped(ulong number) => number.ToString("N0", CultureInfo.InvariantCulture);
 }

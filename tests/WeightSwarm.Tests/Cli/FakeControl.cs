@@ -17,6 +17,9 @@ internal sealed class FakeControl : V1.Control.ControlBase
     /// </summary>
     public Func<AddRequest, PreviewReply> OnPreview { get; set; } = _ => new PreviewReply();
 
+    /// <summary>The result of each <c>Add</c>; null to send <see cref="Replies"/>.</summary>
+    public Func<AddRequest, AddResult>? OnAdd { get; set; }
+
     /// <summary>The reply to <c>CheckAdd</c>; null for a daemon that is too old to have it.</summary>
     public Func<CheckAddReply>? OnCheckAdd { get; set; }
 
@@ -69,7 +72,8 @@ internal sealed class FakeControl : V1.Control.ControlBase
         ReplyOnceAsync<DrainReply>(request, context);
 
     public override Task Add(AddRequest request, IServerStreamWriter<AddEvent> stream, ServerCallContext context) =>
-        StreamRepliesAsync(request, stream, context);
+        OnAdd is null ? StreamRepliesAsync(request, stream, context)
+            : stream.WriteAsync(new AddEvent { Result = OnAdd(request) }, context.CancellationToken);
 
     public override Task<PreviewReply> Preview(AddRequest request, ServerCallContext context)
     {

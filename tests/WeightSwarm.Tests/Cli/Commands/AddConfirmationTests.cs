@@ -20,8 +20,8 @@ public sealed class AddConfirmationTests
         var result = await daemon.RunAsync(_terminal, ["add", .. Enumerable.Range(0, 30).Select(n => $"org/m{n}")]);
 
         Assert.InRange(result.Error.Split('\n').Length, 30, 42);
-        foreach (var expected in new[] { "30 models, 30 MB", "org/m7: warning: a secret", "only 5 MB", "only 3 more" })
-            Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        string[] texts = ["30 models, 30 MB", "Warning:     org/m7: a secret", "only 5 MB", "only 3 more"];
+        foreach (var expected in texts) Assert.Contains(expected, result.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -96,9 +96,9 @@ public class TextOutputTests
     {
         var reply = new ShowReply { Model = Samples.Model(), Facts = Samples.Facts() };
         Assert.Contains("""
-            Weights:     LlamaForCausalLM, 8,030,261,248 parameters
+            Weights:     LlamaForCausalLM, 8,030,261,248 parameters, 3 weight files
             Data types:  BF16 8,030,261,248 (16.1 GB)
-            Shards:      3 of 4 present; incomplete; missing: model-00002-of-00004.safetensors
+            Warning:     incomplete, with 3 of 4 weight files; missing: model-00002-of-00004.safetensors
             Safety:      has pickle files, which can run code when loaded (contains-pickle)
             Broken:      1 weight file in an invalid format, stored unchanged
 
