@@ -75,7 +75,7 @@ internal sealed class HubDownloadSource(HubConnection access) : JobSource
     /// <summary>Whether the commit proof has been requested before the files.</summary>
     public bool HasTriedProof { get; set; }
 
-    /// <summary>Why this server cannot supply the commit proof at all; usually null.</summary>
+    /// <summary>Why this job does not ask for the commit proof again; usually null.</summary>
     public GitException? FinalProofError { get; set; }
 
     /// <summary>Whether the server rejected the access token, so that the files were downloaded anonymously.</summary>

@@ -4,8 +4,8 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 
 /// <summary>
-/// A hub's storage server that sends weights up to a ration, and then has an outage. Its responses are short but
-/// complete, so that no bytes are lost in a socket and <see cref="SentBytes"/> is exact. Thread-safe.
+/// A hub's storage server that sends weights up to a ration, and then has an outage with status 403. Its responses
+/// are short but complete, so that no bytes are lost in a socket and <see cref="SentBytes"/> is exact. Thread-safe.
 /// </summary>
 internal sealed class RationedStorage
 {
@@ -32,7 +32,7 @@ internal sealed class RationedStorage
         var bytes = Math.Min(MaxResponseBytes, request.Last + 1 - request.First);
         if (!TryTake(bytes))
         {
-            request.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            request.Response.StatusCode = StatusCodes.Status403Forbidden;
             return true;
         }
         request.Response.StatusCode = StatusCodes.Status206PartialContent;
