@@ -28,7 +28,7 @@ namespace WeightSwarm.Control.Health;
 public sealed class ModelHealthHandler(
     ModelReportReader reports, ModelLookup lookup, DaemonRuntimeInfo daemon, NodeStore store,
     TestRestoreHistoryStore testRestores, SwarmHandle swarm, NetworkMembershipService network,
-    PortForwardingAdvice ports, CopyCountAcknowledgement acknowledgement, CheckProgress checks,
+    PortForwardingAdvice ports, NetworkDiagnostics networkProblems, CheckProgress checks,
     ChosenHubs hubs) : IControlHandler
 {
     private const string Basis =
@@ -154,8 +154,8 @@ public sealed class ModelHealthHandler(
         reply.CutOff = !reach.Connectivity.HasPeers && reach.View.Nodes.Keys.Any(node => node != reach.View.Self);
         if (reply.CutOff || new AlertEvaluator(reach).CheckIsolation() != AlertState.None)
             Add(NetworkDiagnostics.CreateIsolated(reach, portAdvice));
-        else if (!reach.Others.Any() && portAdvice.Length > 0 && !acknowledgement.IsAccepted(reach))
-            Add(NetworkDiagnostics.CreateNoSpareNode(reach, portAdvice));
+        else if (!reach.Others.Any() && portAdvice.Length > 0)
+            Add(networkProblems.FindShortageOfNodes(reach));
         if (only is null || only.Any(reach.View.Unchecked.ContainsKey)) Add(checks.Note);
         Add(UnreachableHolderDiagnostics.Check(Select(reach, only), portAdvice));
         if (reply.Models.Count == 0 || reply.Models.Any(model => model.StalledBy == DiagnosticKinds.SharedSubnet.Name))

@@ -25,6 +25,10 @@ public static class DiagnosticGrouper
         return items;
     }
 
+    /// <summary>Returns the note to show as the next step; null if there is none, or a problem comes first.</summary>
+    public static TroubleInfo? FindNextStep(IReadOnlyCollection<TroubleInfo> diagnostics) =>
+        diagnostics.All(t => t.Gravity == Note) ? diagnostics.FirstOrDefault(t => t.NextStep) : null;
+
     /// <summary>Returns a sentence for each problem of a group. A shared cause is given only the first time.</summary>
     public static IEnumerable<string> Describe(IEnumerable<TroubleInfo> group)
     {

@@ -40,12 +40,12 @@ internal static class AcknowledgeCommand
             reply,
             text => text.Hanging("", (reply.FewCopies, reply.Acknowledged) switch
             {
-                (true, true) => "Having no spare node is no longer reported as a problem. The loss of a copy is " +
+                (true, true) => "Having no spare node is no longer reported. The loss of a copy is " +
                     "still reported, and `weightswarm health` still shows the risk.",
-                (true, false) => "From now on, having no spare node is reported as a problem again.",
-                (false, true) => "Until another node joins, having a single copy is no longer reported as a " +
-                    "problem. Damage and loss are still reported, and `weightswarm health` still shows the risk.",
-                _ => "From now on, having a single copy is reported as a problem again.",
+                (true, false) => "From now on, having no spare node is reported again.",
+                (false, true) => "Until another node joins, having a single copy is no longer reported. " +
+                    "Damage and loss are still reported, and `weightswarm health` still shows the risk.",
+                _ => "From now on, having a single copy is reported again.",
             }));
     }
 }

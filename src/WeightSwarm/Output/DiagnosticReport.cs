@@ -17,6 +17,7 @@ internal static class DiagnosticReport
     public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => DiagnosticGrouper.Group(diagnostics) switch
     {
         [] => "No problems.",
+        // Older daemons report the next step as a problem.
         [[{ NextStep: true } step, ..]] => $"Next step: {step.Brief} with {GetNextStep(step)}",
         [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
         [_] => "1 problem needs attention.",
@@ -46,20 +47,24 @@ internal static class DiagnosticReport
     }
 
     /// <summary>
-    /// Writes the problems that need attention and their remedies, numbered if there are several. Unless
-    /// <paramref name="now"/> is null, also writes each diagnostic's identifier and when it was seen.
+    /// Writes the problems that need attention and their remedies, numbered if there are several, or else the next
+    /// step. Unless <paramref name="now"/> is null, also writes each problem's identifier and when it was seen.
     /// </summary>
-    public static void WriteActionable(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset? now)
+    public static void WriteActionable(
+        TextOutput text, IReadOnlyCollection<TroubleInfo> diagnostics, DateTimeOffset? now)
     {
         var groups = DiagnosticGrouper.Group(diagnostics);
         for (var i = 0; i < groups.Count; i++)
             Write(text, groups.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), groups[i], now);
+        if (DiagnosticGrouper.FindNextStep(diagnostics) is { } step)
+            text.Hanging("Next step: ", $"{step.Text}. {step.Remedy}.");
     }
 
     /// <summary>Writes the informational diagnostics, which need no action.</summary>
-    public static void WriteNotes(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset now)
+    public static void WriteNotes(TextOutput text, IReadOnlyCollection<TroubleInfo> diagnostics, DateTimeOffset now)
     {
-        var notes = diagnostics.Where(t => t.Gravity == Note).ToList();
+        var nextStep = DiagnosticGrouper.FindNextStep(diagnostics);
+        var notes = diagnostics.Where(t => t.Gravity == Note && t != nextStep).ToList();
         if (notes.Count == 0) return;
         text.Line();
         text.Line("Notes:");

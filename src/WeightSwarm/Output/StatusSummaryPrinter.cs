@@ -68,7 +68,7 @@ internal static class StatusSummaryPrinter
     private static void WriteNotes(TextOutput text, StatusReply reply)
     {
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 }).ToList();
-        notes.RemoveAll(note => note.Name == DiagnosticKinds.Checking.Name);
+        notes.RemoveAll(note => note.NextStep || note.Name == DiagnosticKinds.Checking.Name);
         // A founder who waits for the first member looks here to learn why nobody arrives.
         var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
             || t.Name == DiagnosticKinds.DhtUnlimited.Name

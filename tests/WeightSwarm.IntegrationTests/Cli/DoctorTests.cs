@@ -35,7 +35,7 @@ public sealed class DoctorTests
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("peers")).GetProperty("peers").EnumerateArray()
                 .Any(peer => peer.GetProperty("liveness").GetString() != "online"), "the only peer to go offline");
-        await WaitForDoctorAsync(swarm, swarm[1], "no-spare-node");
+        await WaitForDoctorAsync(swarm, swarm[1], "nobody-online");
         await swarm[1].KillAsync();
         await WaitForDoctorAsync(swarm, swarm[1], "daemon-down");
     }

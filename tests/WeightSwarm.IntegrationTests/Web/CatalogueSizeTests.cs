@@ -62,8 +62,6 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await Assertions.Expect(GetNames(tab)).ToHaveTextAsync(["acme/m-40", "acme/m-20", "acme/m-0"]);
 
         await tab.PressAsync("Overview");
-        await tab.Page.Locator(".troubles summary").First.ClickAsync();
-        await tab.PressAsync("Use this machine on its own");
         await tab.ExpectAsync("No problems");
         await tab.ExpectAsync("the last copy");
         await Assertions.Expect(tab.Page.Locator(".warnings")).ToHaveCountAsync(0);

@@ -12,11 +12,9 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>The replica counts that the owner of a node in a small network has acknowledged.</summary>
 /// <param name="Nodes">Number of independent nodes that can hold a copy; null for <c>single-copy</c>.</param>
 /// <param name="SingleCopyModels">How many models may have only one copy, because no other node can take one.</param>
-/// <param name="Loss">A sentence on what has been lost since; empty if nothing has.</param>
-internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, string Loss = "")
+/// <param name="IsLapsed">Whether a copy has failed or left since.</param>
+internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, bool IsLapsed = false)
 {
-    public bool IsLapsed => Loss.Length > 0;
-
     /// <summary>Whether the models that have only one copy are within what the owner has accepted.</summary>
     public bool Covers(IEnumerable<ModelAtRisk> models) => !IsLapsed && (Nodes is null or <= 1
         || models.Count(model => model.Health.Counted == 1) <= SingleCopyModels);
@@ -31,17 +29,17 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, stri
             $"The nodes can hold only {Plural.Format(nodes, "copy", "copies")} of each model, and no node can take " +
             "over if one leaves. You have acknowledged that; the loss of a copy is still reported",
             Undo(RemedyActionKind.AcceptFewCopies, "few-copies")
-                .Suggest(command => $"To report it as a problem again: {command}"))
+                .Suggest(command => $"To take that back: {command}"))
         : new(
             DiagnosticKinds.SingleCopy, "",
             "This node is alone in its network, so a model is lost if its disk fails. You have acknowledged that; " +
             "damage and loss are still reported" + (portAdvice.Length == 0 ? ""
                 : $". If someone has tried to join with an invite, their node cannot reach this one. {portAdvice}"),
             Undo(RemedyActionKind.AcceptSingleCopy, "single-copy")
-                .Suggest(command => $"To report single copies as a problem again: {command}"));
+                .Suggest(command => $"To take that back: {command}"));
 
     private static RemedyAction Undo(RemedyActionKind kind, string name) =>
-        new(kind, $"acknowledge {name} --undo", "Report it as a problem again") { Value = "undo" };
+        new(kind, $"acknowledge {name} --undo", "Take that back") { Value = "undo" };
 }
 
 /// <summary>
@@ -57,10 +55,6 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
     private readonly Lock _lock = new();
     private readonly StoredValue<string?> _singleCopy = store.Values.SingleCopyNetwork;
     private readonly StoredValue<FewCopiesAcknowledgement?> _fewCopies = store.Values.FewCopies;
-
-    /// <summary>Whether the owner has accepted a single copy, or few, in the current network.</summary>
-    public bool IsAccepted(PeerReachability reach) =>
-        Find(reach.WithView(NetworkDiagnostics.WithCurrentDonations(reach.View, ledger))) is { IsLapsed: false };
 
     /// <exception cref="CommandException">The node has no network, or is not alone in it.</exception>
     public async Task AcknowledgeSingleCopyAsync(CancellationToken cancellation)
@@ -99,10 +93,10 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
         }
     }
 
-    /// <summary>Reports models with a single copy as problems again.</summary>
+    /// <summary>Takes back <c>single-copy</c>.</summary>
     public void WithdrawSingleCopy() => _singleCopy.Save(null);
 
-    /// <summary>Reports the lack of a spare node as a problem again.</summary>
+    /// <summary>Takes back <c>few-copies</c>.</summary>
     public void WithdrawFewCopies()
     {
         lock (_lock) _fewCopies.Save(null);
@@ -136,9 +130,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
     {
         var nodes = NetworkDiagnostics.CountStoring(reach.View, reach.Now);
         if (nodes > reach.View.Policy.Copies) return null;
-        if (nodes < saved.Nodes)
-            return saved with { Loss = $"They could hold {saved.Nodes} when you acknowledged that, so a copy is gone" };
-        if (DescribeFailedCopy(reach) is { } failure) return saved with { Loss = failure };
+        if (nodes < saved.Nodes || DescribeFailedCopy(reach) is not null) return saved with { IsLapsed = true };
         // Just after startup, the view may still lack models.
         var isCurrent = saved.SingleCopyModels == 0 || reach.AwakeMs < reach.View.Policy.Timings.OnlineMs;
         return new AcceptedCopies(

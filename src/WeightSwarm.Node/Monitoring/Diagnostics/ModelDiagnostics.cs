@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal sealed class ModelDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    CopyCountAcknowledgement acknowledgement, NodeStore store) : IDiagnosticSource
+    CopyCountAcknowledgement acknowledgement, DepartureTracker departures, NodeStore store) : IDiagnosticSource
 {
     private const string ExtraCopies = "The network makes extra copies of models that change on their site";
 
@@ -29,18 +29,18 @@ internal sealed class ModelDiagnostics(
         var moved = new Lazy<IReadOnlySet<Hash256>>(store.Membership.ListRecentlyMoved);
         return CheckModels(
             reach, network.IsFounder, ports.Text, acknowledgement.Find(reach),
-            isNew: !reach.Others.Any() && !store.Lifetimes.HasSeenPeers(reach.View.Self), store.Unshared.List(),
+            hasShrunk: departures.ListDeparted(reach.View, reach.Now).Count > 0, store.Unshared.List(),
             model => moved.Value.Contains(model), AdviceContext.Curates(snapshot, reach.Now));
     }
 
     /// <summary>
-    /// Checks a snapshot. <paramref name="isNew"/> is whether this node has never had a peer, and
+    /// Checks a snapshot. <paramref name="hasShrunk"/> is whether a node has left without a replacement, and
     /// <paramref name="unshared"/> lists the models that its owner has removed. <paramref name="hasMoved"/> tells
     /// whether a model recently came from another network.
     /// </summary>
     internal static IEnumerable<Diagnostic> CheckModels(
         PeerReachability reach, bool isFounder = false, string portAdvice = "", AcceptedCopies? accepted = null,
-        bool isNew = false, IReadOnlySet<Hash256>? unshared = null, Func<Hash256, bool>? hasMoved = null,
+        bool hasShrunk = false, IReadOnlySet<Hash256>? unshared = null, Func<Hash256, bool>? hasMoved = null,
         bool isCurator = false)
     {
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
@@ -54,12 +54,14 @@ internal sealed class ModelDiagnostics(
             .Select(m => new RatedModel(
                 m.Health, m.State, verdicts.Decide(view.Find(m.Health.Entry.ModelId)!, m.Health)))
             .GroupBy(m => m.Verdict.Condition).OrderByDescending(group => group.Key).ToList();
-        var isNextStep = isNew && groups is [{ Key: ModelCondition.LastCopy }];
+        var hasYetToGrow = groups.Count > 0 && !hasShrunk && NetworkDiagnostics.CountStoring(view, reach.Now) < 2;
         foreach (var (index, group) in groups.Index())
         {
             var first = group.First();
             var (id, isLost) = (first.Health.Entry.ModelId, group.Key == ModelCondition.Lost);
-            var remedies = SuggestRemedy(first, reach, portAdvice);
+            var isNextStep = hasYetToGrow && group.Key == ModelCondition.LastCopy && group.All(HasOneHolder);
+            var remedies = isNextStep && !first.Verdict.Remedies.Choices.IsEmpty ? first.Verdict.Remedies
+                : SuggestRemedy(first, reach, portAdvice);
             var awaitsHolders = isLost && hasMoved?.Invoke(id) == true;
             if (!awaitsHolders && unshared?.Contains(id) == true)
                 remedies = AddWithdrawal(remedies, first.Health, context);
@@ -70,6 +72,10 @@ internal sealed class ModelDiagnostics(
         foreach (var problem in CheckCommits(reach, alerts, context.CanCurate)) yield return problem;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
+
+        // A second holder has a copy that has failed or no longer counts.
+        bool HasOneHolder(RatedModel model) =>
+            view.Find(model.Health.Entry.ModelId)!.Holders.Count(holder => !holder.Verified.IsEmpty) == 1;
     }
 
     private static IEnumerable<Diagnostic> CheckCommits(PeerReachability reach, AlertEvaluator alerts, bool canWithdraw)
@@ -116,9 +122,9 @@ internal sealed class ModelDiagnostics(
     {
         var (verdict, names) = (models[0].Verdict, models.ConvertAll(m => m.Health.Entry.Model));
         var kind = isNextStep
-            ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Attention, Brief = "get a second copy" }
+            ? DiagnosticKinds.ModelAtRisk with { Severity = Severity.Note, Brief = "get a second copy" }
             : ModelRiskMessages.GetKind(verdict.Condition, models.Count);
-        var text = isNextStep ? $"The only copy of {SentenceFormatter.JoinFirst(names)} is on this machine so far"
+        var text = isNextStep ? $"There is only one copy of {SentenceFormatter.JoinFirst(names)} so far"
             : ModelRiskMessages.Describe(verdict.Condition, models.ConvertAll(m => m.Health));
         if (verdict.Obstacle.Length > 0)
             text += models.TrueForAll(m => m.Verdict.Obstacle == verdict.Obstacle) ? $", because {verdict.Obstacle}"
@@ -146,7 +152,7 @@ internal sealed class ModelDiagnostics(
         // The network's own problem has the same remedy, so that the two are shown as one.
         if (verdict.Failure is { LacksPath: true }) return verdict.Remedies;
         var lacksOnlyATaker = verdict is { Failure: not null, Condition: ModelCondition.LastCopy };
-        return lacksOnlyATaker ? NetworkDiagnostics.AddAcknowledgement(verdict.Remedies, reach) : withDetails;
+        return lacksOnlyATaker ? SmallNetworkCheck.AddAcknowledgement(verdict.Remedies, reach) : withDetails;
     }
 
     /// <summary>Adapts the remedy for a model that the owner has removed from this node on purpose.</summary>

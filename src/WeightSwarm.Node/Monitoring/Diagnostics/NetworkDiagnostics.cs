@@ -14,7 +14,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Reports when this node has no network, cannot reach other nodes, or has too few of them.</summary>
 public sealed class NetworkDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
-    CopyCountAcknowledgement acknowledgement, DaemonOptions options, NodeStore store) : IDiagnosticSource
+    CopyCountAcknowledgement acknowledgement, DepartureTracker departures, DaemonOptions options, NodeStore store)
+    : IDiagnosticSource
 {
     internal static RemedyList DonateRemedy { get; } =
         new RemedyAction(RemedyActionKind.Donate, "donate 100GB", "Donate space") { Value = "100GB" }
@@ -28,12 +29,21 @@ public sealed class NetworkDiagnostics(
     {
         if (snapshot is null) return [NoNetwork];
         if (snapshot.Reach is not { } reach) return [CreateNotJoined(ports.Text)];
-        reach = reach.WithView(WithCurrentDonations(reach.View, ledger));
-        var isCurator = AdviceContext.Curates(snapshot, reach.Now);
-        return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text, isCurator)
+        return CheckThisNode(reach, AdviceContext.Curates(snapshot, reach.Now))
             .Where(found => found.Kind != DiagnosticKinds.NoDonation || options.GatewayPort == 0)
             .Select(ApplyDeclinedDonation)
             .Concat(SharedHomeCheck.Check(reach, snapshot.LanPeers));
+    }
+
+    /// <summary>Returns <c>no-spare-node</c>; null if it does not apply, or the owner has acknowledged it.</summary>
+    public Diagnostic? FindShortageOfNodes(PeerReachability reach) => CheckThisNode(reach, isCurator: false)
+        .FirstOrDefault(found => found.Kind.Name == DiagnosticKinds.NoSpareNode.Name);
+
+    private IEnumerable<Diagnostic> CheckThisNode(PeerReachability reach, bool isCurator)
+    {
+        reach = reach.WithView(WithCurrentDonations(reach.View, ledger));
+        var departed = departures.ListDeparted(reach.View, reach.Now);
+        return Check(reach, acknowledgement.Find(reach), network.IsFounder, ports.Text, isCurator, departed);
     }
 
     private Diagnostic ApplyDeclinedDonation(Diagnostic found) =>
@@ -42,11 +52,12 @@ public sealed class NetworkDiagnostics(
 
     /// <summary>
     /// Returns the network problems of a node that has received its network's rules. A lasting one is still reported
-    /// while the peers are offline, so that it does not seem to be resolved every night.
+    /// while the peers are offline, so that it does not seem to be resolved every night. <paramref name="departed"/>
+    /// comes from <see cref="DepartureTracker"/>.
     /// </summary>
     internal static IEnumerable<Diagnostic> Check(
         PeerReachability reach, AcceptedCopies? accepted = null, bool isFounder = false, string portAdvice = "",
-        bool isCurator = false)
+        bool isCurator = false, IReadOnlyList<MemberObstacle>? departed = null)
     {
         var context = new AdviceContext(isFounder, portAdvice, isCurator);
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
@@ -62,42 +73,22 @@ public sealed class NetworkDiagnostics(
                 DiagnosticKinds.NoDonation, "",
                 "This node has no donated space and serves none of your folders, so it is not preserving any models",
                 DonateRemedy);
+        if (isFounder && SmallNetworkCheck.CheckTarget(view, reach.Now) is { } lowTarget) yield return lowTarget;
+        // A node that has had a peer does not need to be told to forward ports.
+        if (departed is [_, ..] && !reach.Others.Any()) context = context with { PortAdvice = "" };
         if (accepted is { IsLapsed: false })
         {
-            yield return accepted.CreateNote(portAdvice);
+            yield return accepted.CreateNote(context.PortAdvice);
             yield break;
         }
         var subnet = SharedSubnetCheck.Check(view, reach.Now, isFounder);
         if (subnet is not null) yield return subnet;
         if (isIdle || HasSpareNode(view, reach.Now)) yield break;
-        if (accepted is null && subnet is null && MeetsTarget(view, reach.Now, alerts))
-        {
-            yield return CreateSpareNodeNote(
-                view.Policy.Copies,
-                new ObstacleRemedies(reach, context).Suggest(ListObstacles(view, reach.Now), lacksTaker: true));
-            yield break;
-        }
-        // After a weekend off, a member that is only asleep may seem to be past its grace period.
-        var isUnsure = !reach.Connectivity.HasPeers && !reach.Others.All(alerts.IsOverdue);
-        var spare = CreateNoSpareNode(reach, context).WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);
-        if (accepted is not null) spare = spare with { Text = $"{spare.Text}. {accepted.Loss}" };
-        // Another invite would only add a node to the same subnet. Problems with one remedy are shown as one.
-        yield return subnet is null ? spare : spare with { Remedies = subnet.Remedies };
+        var losses = SmallNetworkCheck.ListLosses(reach, departed ?? []);
+        if (losses.Count > 0) yield return SmallNetworkCheck.CreateLossProblem(reach, context, losses);
+        // Another invite would only add a node to the same subnet.
+        else if (subnet is null) yield return SmallNetworkCheck.CreateNote(reach, context);
     }
-
-    /// <summary>Whether the nodes can hold the whole target, and that survives the loss of one of them.</summary>
-    private static bool MeetsTarget(SwarmView view, Instant now, AlertEvaluator alerts) =>
-        view.Policy.Copies > 1 && CountStoring(view, now) == view.Policy.Copies
-        && !view.Watched.Any(alerts.HasFailedCopy);
-
-    private static Diagnostic CreateSpareNodeNote(int copies, RemedyList remedies) => new(
-        DiagnosticKinds.NoSpareNode with
-        {
-            Severity = Severity.Note,
-            Brief = $"{(copies == 2 ? "a third" : "one more")} node could replace a lost copy",
-        },
-        "", $"The nodes can hold the {copies} copies of each model, but if one leaves, no other can take over",
-        remedies);
 
     private static Diagnostic? CheckStandings(PeerReachability reach, AdviceContext context)
     {
@@ -183,24 +174,6 @@ public sealed class NetworkDiagnostics(
         "Run `weightswarm setup`, which joins or creates a network and donates disk space. To only join one: " +
         "`weightswarm network join INVITE`");
 
-    /// <summary>Offers to accept too few nodes, unless a copy has failed or a member only awaits approval.</summary>
-    internal static RemedyList AddAcknowledgement(RemedyList remedies, PeerReachability reach)
-    {
-        var single = new RemedyAction(
-            RemedyActionKind.AcceptSingleCopy, "acknowledge single-copy", "Use this machine on its own");
-        if (remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.AcceptFewCopies)) return remedies;
-        if (!reach.Others.Any())
-            return remedies.Or(single.Suggest(
-                command => $"Or, to use this machine on its own: {command}", "A model is then lost if its disk fails"));
-        var awaitsApproval = remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.Approve);
-        var hasFailedCopy = reach.View.Watched.Any(new AlertEvaluator(reach).HasFailedCopy);
-        if (awaitsApproval || hasFailedCopy || HasSpareNode(reach.View, reach.Now)) return remedies;
-        var few = new RemedyAction(RemedyActionKind.AcceptFewCopies, "acknowledge few-copies", "Accept these copies");
-        return remedies.Or(few.Suggest(
-            command => $"Or, to accept the copies that the nodes can hold: {command}",
-            "The loss of a copy is still reported"));
-    }
-
     /// <summary>Creates the problem of a node that has joined, but has not received the network rules yet.</summary>
     public static Diagnostic CreateNotJoined(string portAdvice) => new(
         DiagnosticKinds.NobodyOnline, "", "This node has joined a network but has not reached any of its nodes yet",
@@ -237,7 +210,7 @@ public sealed class NetworkDiagnostics(
                 .Or(Rejoin.Suggest(
                     command => $"or ask someone for a new invite and run {command}",
                     "If their addresses changed"), "; ")
-                .Or(portAdvice));
+                .Or(reach.HaveOthersStopped ? "" : portAdvice));
     }
 
     /// <summary>Returns a sentence to append that lists members; empty if none of them has a name.</summary>
@@ -246,31 +219,6 @@ public sealed class NetworkDiagnostics(
         var ids = members.Distinct().OrderBy(id => view.GetName(id).Length == 0).ToList();
         var listed = ids.ConvertAll(id => NodeName.Format(view.GetName(id), id.ShortId));
         return ids.Exists(id => view.GetName(id).Length > 0) ? $". {label}: {SentenceFormatter.JoinFirst(listed)}" : "";
-    }
-
-    /// <summary>
-    /// Creates the problem of a network in which no node could take another copy; only a note while the catalogue is
-    /// empty, because nothing can be lost.
-    /// </summary>
-    public static Diagnostic CreateNoSpareNode(PeerReachability reach, string portAdvice) =>
-        CreateNoSpareNode(reach, new AdviceContext(PortAdvice: portAdvice));
-
-    private static Diagnostic CreateNoSpareNode(PeerReachability reach, AdviceContext context)
-    {
-        var (view, obstacles) = (reach.View, ListObstacles(reach.View, reach.Now));
-        var kind = view.Models.IsEmpty
-            ? DiagnosticKinds.NoSpareNode with { Severity = Severity.Note, Brief = "there are too few nodes so far" }
-            : DiagnosticKinds.NoSpareNode;
-        var closedPorts = context.PortAdvice.Length == 0 ? ""
-            : $". If someone has already used an invite, their node cannot reach this one. {context.PortAdvice}";
-        var detail = obstacles.Count == 0 ? ": if one node leaves, no other can take over"
-            : $", because {ObstacleFormatter.Describe(view, obstacles)}";
-        var text = !reach.Others.Any()
-            ? $"This node is alone in its network, so its models have no other copy{closedPorts}"
-            : $"Each model should have {Plural.Format(view.Policy.Copies, "copy", "copies")}, and the nodes " +
-                $"can hold only {CountStoring(view, reach.Now)}{detail}";
-        var remedies = new ObstacleRemedies(reach, context).Suggest(obstacles, lacksTaker: true);
-        return new Diagnostic(kind, "", text, AddAcknowledgement(remedies, reach));
     }
 
     /// <summary>Whether the network could still reach its replica target after losing one failure domain.</summary>

@@ -42,6 +42,7 @@ public static class ObstacleFormatter
         return obstacle.Kind switch
         {
             ObstacleKind.DiskMissing => $"{have} a missing disk",
+            ObstacleKind.FailedAudit => $"failed a check of {(isOne ? "its" : "their")} copies",
             ObstacleKind.Unapproved => $"await{ending} approval",
             ObstacleKind.Unconfirmed => $"{have} an unconfirmed location",
             ObstacleKind.OverLimit => $"{be} over the limit of nodes in one location",
@@ -55,6 +56,7 @@ public static class ObstacleFormatter
             ObstacleKind.Declines => $"decline{ending} the model (by {obstacle.Rule})",
             ObstacleKind.Draining => $"{be} draining",
             ObstacleKind.Blocked => $"{be} blocked",
+            ObstacleKind.Left => $"{have} left the network",
             _ => $"{have} been offline for too long",
         };
     }

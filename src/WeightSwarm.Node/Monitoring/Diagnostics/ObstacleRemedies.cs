@@ -68,6 +68,7 @@ internal sealed class ObstacleRemedies(PeerReachability reach, AdviceContext con
         var request = kind switch
         {
             ObstacleKind.DiskMissing => "reconnect the disk",
+            ObstacleKind.FailedAudit => "check the disk with \"weightswarm verify\"",
             ObstacleKind.NoDonation => "donate some space",
             ObstacleKind.Full => "donate more space, or to resume copying",
             ObstacleKind.Closed => "accept copies again",

@@ -25,7 +25,7 @@ public static class SharedSubnetCheck
         var remedy = RiskyRemedy.CountEachNode(isFounder);
         // Reports quote the first command without its condition, and in one home it would make a false "safe".
         remedy = ObstacleRemedies.ShowMembers.Suggest(command => $"Find out where the nodes are: {command}").Or(remedy);
-        remedy = NetworkDiagnostics.AddAcknowledgement(remedy, PeerReachability.FromView(view, now));
+        remedy = SmallNetworkCheck.AddAcknowledgement(remedy, PeerReachability.FromView(view, now));
         return new Diagnostic(DiagnosticKinds.SharedSubnet, "", text, remedy);
     }
 

@@ -44,7 +44,7 @@ public sealed partial record Diagnostic(DiagnosticKind Kind, string About, strin
     /// </summary>
     public IReadOnlyList<string> Deferred { get; init; } = [];
 
-    /// <summary>Whether this is only what remains to be done on a new node, rather than a fault.</summary>
+    /// <summary>Whether this is a note on what remains to be done in a young network.</summary>
     public bool IsNextStep { get; init; }
 
     /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>

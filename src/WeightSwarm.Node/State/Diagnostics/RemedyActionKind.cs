@@ -18,6 +18,9 @@ public enum RemedyActionKind
     /// <summary>Counts every node as a location.</summary>
     CountEachNode,
 
+    /// <summary>Shows the network's target, and lets the founder change it.</summary>
+    SetTarget,
+
     /// <summary>Accepts a single copy; the value "undo" withdraws that.</summary>
     AcceptSingleCopy,
 

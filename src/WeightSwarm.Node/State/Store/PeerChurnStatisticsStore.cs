@@ -40,11 +40,6 @@ public sealed class PeerChurnStatisticsStore(Database database)
         });
     }
 
-    /// <summary>Whether this node remembers any other node, whether or not that is still a member.</summary>
-    internal bool HasSeenPeers(NodeId self) => database.Read(session => session.Scalar(
-        "SELECT EXISTS (SELECT 1 FROM acquaintance WHERE node != $self) OR (SELECT nodes FROM departure) > 0",
-        ("$self", self.Hash.ToArray()))) == 1;
-
     /// <summary>Deletes nodes not heard from for 30 days, after adding them to the all-time totals.</summary>
     internal static void Prune(Database database, long nowMs) => database.Write(session =>
     {

@@ -46,6 +46,12 @@ internal sealed record MonthlyTrafficState(MonthTraffic Current, MonthTraffic? P
 /// <summary>The size of the small network, given by its id in hex, whose few copies the owner accepts.</summary>
 internal sealed record FewCopiesAcknowledgement(string Network, int Nodes, int SingleCopyModels);
 
+/// <summary>The nodes that store a network's copies, and those that did and have not been replaced.</summary>
+internal sealed record StoringNodes(NetworkId Network, IReadOnlyList<StoringNode> Nodes);
+
+/// <summary>A node's id and display name, which may be empty.</summary>
+internal sealed record StoringNode(NodeId Id, string Name);
+
 /// <summary>
 /// A donated folder's id and quota as set by the configuration file. If the current values differ, they were changed
 /// through the CLI.

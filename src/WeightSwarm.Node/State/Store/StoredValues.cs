@@ -59,6 +59,13 @@ public sealed class StoredValues(Database database)
             && int.TryParse(second, CultureInfo.InvariantCulture, out var models) ? new(id, nodes, models) : null,
         few => $"{few.Network} {few.Nodes} {few.SingleCopyModels}");
 
+    /// <summary>The nodes that have stored copies, in the network that this node was in at the time.</summary>
+    internal StoredValue<StoringNodes?> StoringNodes => Text<StoringNodes>(
+        MetaKey.StoringNodes,
+        text => text.Split('\n') is [var first, .. var lines] && NetworkId.TryParse(first, out var network)
+            ? new(network, [.. lines.Select(ParseStoringNode).OfType<StoringNode>()]) : null,
+        saved => $"{saved.Network}{string.Concat(saved.Nodes.Select(node => $"\n{node.Id} {node.Name}"))}");
+
     /// <summary>This node's display name; null if the owner has chosen none.</summary>
     public StoredValue<string?> Name => Text<string>(MetaKey.NodeName, text => text, name => $"{name}");
 
@@ -265,6 +272,9 @@ public sealed class StoredValues(Database database)
         line.Split(' ') is [var id, var first, var second] && NodeId.TryParse(id, out var node)
         && uint.TryParse(first, CultureInfo.InvariantCulture, out var round)
         && ulong.TryParse(second, CultureInfo.InvariantCulture, out var place) ? new(node, round, place) : null;
+
+    private static StoringNode? ParseStoringNode(string line) =>
+        line.Split(' ', 2) is [var id, var name] && NodeId.TryParse(id, out var node) ? new(node, name) : null;
 
     private static SavedTime? ParseTime(string line) => line.Split(' ') is [var name, var first, var second]
         && long.TryParse(first, CultureInfo.InvariantCulture, out var atMs)

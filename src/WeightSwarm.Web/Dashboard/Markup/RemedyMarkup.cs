@@ -32,6 +32,7 @@ internal static class RemedyMarkup
             RemedyActionKind.Approve => Post("review-approval"),
             RemedyActionKind.Separate => Post("review-separation"),
             RemedyActionKind.CountEachNode => Post("review-locations"),
+            RemedyActionKind.SetTarget => Link("/settings"),
             RemedyActionKind.AcceptSingleCopy => Post("single-copy"),
             RemedyActionKind.AcceptFewCopies => Post("few-copies"),
             RemedyActionKind.Resume => Post("resume"),

@@ -16,7 +16,7 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
 
     public ModelLossRisk? Risk => Health?.GetRisk();
 
-    /// <summary>Whether the owner has accepted the copies that the network can hold, or has just begun.</summary>
+    /// <summary>Whether the owner has accepted the copies that the network can hold, or it has yet to grow.</summary>
     public bool IsSingleCopyAccepted { get; init; }
 
     /// <summary>Whether the model is below its target, but not in a way that the owner wants to be warned of.</summary>
@@ -25,8 +25,8 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
 
     public static bool AcceptsSingleCopy(StatusReply node) =>
         node.Troubles.FirstOrDefault(problem => problem.Name == DiagnosticKinds.ModelAtRisk.Name)?.NextStep
-        ?? node.Troubles.Any(
-            note => note.Name == DiagnosticKinds.SingleCopy.Name || note.Name == DiagnosticKinds.FewCopies.Name);
+        ?? node.Troubles.Any(note => note.NextStep
+            || note.Name == DiagnosticKinds.SingleCopy.Name || note.Name == DiagnosticKinds.FewCopies.Name);
 
     public static IOrderedEnumerable<ModelRow> OrderByRisk(IEnumerable<ModelRow> rows) => rows
         .OrderByRisk(row => row.Risk).ThenByDescending(row => row.Health?.Origin?.ExtraCopies > 0)

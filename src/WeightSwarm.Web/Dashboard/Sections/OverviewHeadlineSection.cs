@@ -18,7 +18,6 @@ internal static class OverviewHeadlineSection
     {
         (null, _) => "Welcome",
         (_, 0) => "No problems",
-        (_, 1) when node.Troubles.Any(diagnostic => diagnostic.NextStep) => "Next step",
         (_, 1) => "1 problem needs attention",
         var (_, count) => $"{count} problems need attention",
     };
@@ -27,8 +26,11 @@ internal static class OverviewHeadlineSection
     {
         var needs = GetActionItems(node).OrderByDescending(IsDanger).ToList();
         var lines = Math.Max(MaxLines, needs.Count(IsDanger));
-        var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note).Select(note => new[] { note });
         var cssClass = needs.Count == 0 ? "well" : IsDanger(needs[0]) ? "danger" : "care";
+        var nextStep = DiagnosticGrouper.FindNextStep(node.Troubles);
+        if (nextStep is not null) needs.Add([nextStep]);
+        var notes = node.Troubles.Where(diagnostic => diagnostic.Gravity == Note && diagnostic != nextStep)
+            .Select(note => new[] { note });
         return Html.Of($"""
             <section class="{(node.Network is null ? "answer" : "strip")} {cssClass}" aria-labelledby="answer">
             <h1 id="answer"><span role="status">{GetTitle(node)}</span></h1>
@@ -71,11 +73,12 @@ internal static class OverviewHeadlineSection
         var first = need[0];
         var since = first.SinceMs == 0 ? "" : $"First seen {DashboardTimeFormatter.FormatAge(first.SinceMs, now)}";
         var isDanger = IsDanger(need);
+        var label = isDanger ? "Danger" : first.NextStep ? "Next step" : "";
         var related = Html.Each(DiagnosticGrouper.Describe(need).Skip(1), text => ShellCommandMarkup.Plain($"{text} "));
         return Html.Of($"""
             <li class="{(isDanger ? Danger : first.Gravity)}" data-key="{first.Name} {first.About}">
             <details{(isDanger ? Html.Of($" open") : Html.None)}>
-            <summary>{(isDanger ? Html.Of($"<b>Danger:</b> ") : Html.None)}{Summarise(need)}</summary>
+            <summary>{(label.Length > 0 ? Html.Of($"<b>{label}:</b> ") : Html.None)}{Summarise(need)}</summary>
             <p class="what">{ShellCommandMarkup.Plain(first.Text)}.</p>
             {RemedyMarkup.Render(ListChoices(first), controls)}
             <p class="since">{related}{since}</p>

@@ -118,6 +118,9 @@ public sealed class DaemonRemedyTests
         await using var chat = await WebhookSink.StartAsync();
         chat.Status = StatusCodes.Status503ServiceUnavailable;
         await rig.Node.AskAsync("notify", "add", chat.Address);
+        // A missing disk gives the node something to report.
+        await rig.Swarm.DonateAsync(0, "50MB");
+        Directory.Move(rig.Swarm.GetDonation(0), rig.Swarm.At("unplugged"));
         var problem = await rig.WaitForAsync("not-told");
         var retry = await rig.PrepareRetryAsync(surface, problem, RemedyActionKind.TestNotifications);
 

@@ -132,10 +132,12 @@ public sealed class NetworkRemedyTests
     }
 
     [RemedyTheory("single-copy"), EachSurface]
-    public async Task SingleCopy_AcknowledgeAndUndo(Surface surface)
+    public async Task OnlyFriendLeaves_IsNamedAlsoAfterARestart_UntilAcknowledged(Surface surface)
     {
-        await using var rig = await RemedyRig.StartAsync(copies: 2);
-        var problem = await rig.WaitForAsync("model-at-risk");
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 5);
+        var problem = await LetLastNodeLeaveAsync(rig);
+        await rig.RestartAsync();
+        Assert.Equal(problem.Text, (await rig.WaitForAsync("no-spare-node")).Text);
 
         await rig.ApplyAsync(surface, problem, RemedyActionKind.AcceptSingleCopy, problem.FindCommand("acknowledge"));
 
@@ -149,10 +151,8 @@ public sealed class NetworkRemedyTests
     [Trait("takes", "long")]
     public async Task FewCopies_AcknowledgeAndUndo_AndALossIsReportedAgain(Surface surface)
     {
-        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 5);
-        await rig.Swarm.DonateAsync(1, "50MB");
-        await rig.Swarm.WaitForCopiesAsync(rig.Node, RemedyRig.Model, 2);
-        var problem = await rig.WaitForAsync("no-spare-node");
+        await using var rig = await RemedyRig.StartAsync(nodes: 3, copies: 5);
+        var problem = await LetLastNodeLeaveAsync(rig);
 
         await rig.ApplyAsync(surface, problem, RemedyActionKind.AcceptFewCopies, problem.FindCommand("acknowledge"));
         var note = await rig.WaitForAsync("few-copies");
@@ -164,6 +164,24 @@ public sealed class NetworkRemedyTests
         await rig.AssertResolvedAsync(problem);
         await rig.WaitForAsync("model-at-risk");
         await rig.WaitForAsync("no-spare-node");
+    }
+
+    [RemedyTheory("target-low"), EachSurface]
+    [Trait("takes", "long")]
+    public async Task TargetLow_Raise(Surface surface)
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 1);
+        await rig.Swarm.DonateAsync(1, "50MB");
+        var note = await rig.WaitForAsync("target-low");
+
+        if (surface == Surface.Terminal) await rig.RunAsync(note.Command);
+        else
+        {
+            var page = await rig.Browser.PressAsync(note, RemedyActionKind.SetTarget);
+            (await page.PressAsync("^Set the target$", ("copies", "2"))).Succeeded();
+        }
+
+        await rig.AssertResolvedAsync(note, holder: rig.Swarm[1]);
     }
 
     [RemedyTheory("nobody-online"), EachSurface]
@@ -305,6 +323,29 @@ public sealed class NetworkRemedyTests
         await rig.ApplyAsync(surface, problem, RemedyActionKind.CancelHandover, problem.FindCommand("drain cancel"));
 
         await rig.AssertResolvedAsync(problem);
+    }
+
+    /// <summary>Gives every node a copy, lets the last one leave, and returns the problem that names it.</summary>
+    private static async Task<ReportedProblem> LetLastNodeLeaveAsync(RemedyRig rig)
+    {
+        var (count, friend) = (rig.Swarm.Nodes.Count, rig.Swarm.Nodes[^1]);
+        await friend.AskAsync("labels", "set", "--name", "garage");
+        for (var node = 1; node < count; node++) await rig.Swarm.DonateAsync(node, "50MB");
+        await rig.Swarm.WaitForCopiesAsync(rig.Node, RemedyRig.Model, count);
+        await rig.Swarm.UntilAsync(
+            async () => (await rig.Node.RunAsync("peers")).Output.Contains("garage", StringComparison.Ordinal)
+                && (await rig.Node.RunAsync("doctor")).ExitCode == 0,
+            "the friend's name to arrive, and no problem");
+
+        await friend.AskAsync("network", "leave", "--yes");
+
+        ReportedProblem? problem = null;
+        await rig.Swarm.UntilAsync(
+            async () => (problem = await rig.WaitForAsync("no-spare-node")).Text
+                .EndsWith("has left the network", StringComparison.Ordinal),
+            "the founder to report the departure");
+        Assert.Contains("garage", problem!.Text, StringComparison.Ordinal);
+        return problem;
     }
 
     /// <summary>Starts a node that joins with the remedy's invite and donates space.</summary>

@@ -53,9 +53,9 @@ public sealed class NotifyTests
         await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
         await node.AskAsync("notify", "add", chat.Address);
         chat.Status = StatusCodes.Status302Found;
-        // A model's single copy gives the node something to report.
-        var folder = ModelFolder.Create(work.At("model"), seed: 1, shards: 1, 5000);
-        await node.AskAsync("add", folder, "--name", "org/model", "--licence", "MIT");
+        // A missing disk gives the node something to report.
+        await node.AskAsync("donate", "50MB", work.At("donation"));
+        Directory.Move(work.At("donation"), work.At("unplugged"));
         var test = await node.RunAsync("notify", "test");
         Assert.Equal(1, test.ExitCode);
         Assert.Contains("returned 302", test.Output, StringComparison.Ordinal);

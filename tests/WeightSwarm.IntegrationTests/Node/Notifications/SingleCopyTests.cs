@@ -17,7 +17,7 @@ public sealed class SingleCopyTests
         var (node, folder) = (swarm[0], ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB));
         await swarm.AddAsync(0, folder, Model);
         await node.AskAsync("notify", "add", chat.Address);
-        await WaitForAlertsAsync(1);
+        Assert.True((await node.AskAsync("doctor")).GetProperty("all_well").GetBoolean());
 
         await node.AskAsync("acknowledge", "single-copy");
         await node.StopAsync();
@@ -31,14 +31,11 @@ public sealed class SingleCopyTests
 
         File.Delete(Directory.GetFiles(folder, "*.bin")[0]);
         await node.RunAsync("verify");
-        await WaitForAlertsAsync(2);
+        await swarm.UntilAsync(
+            () => Task.FromResult(chat.ReportedProblems.Contains("model-at-risk")), "the alert about the loss");
         Assert.Contains("model-at-risk", await ListAsync(node));
         Assert.DoesNotContain("-model-at-risk", chat.ReportedProblems);
         Assert.DoesNotContain("-no-spare-node", chat.ReportedProblems);
-
-        Task WaitForAlertsAsync(int count) => swarm.UntilAsync(
-            () => Task.FromResult(chat.ReportedProblems.Count(name => name == "model-at-risk") >= count),
-            $"notification {count} of model-at-risk");
     }
 
     [Fact]

@@ -140,15 +140,26 @@ public sealed class AlertEvaluator(PeerReachability reach)
         return sources.Any(Awaited.IsOnline) ? AlertState.Deferred : Lasting;
     }
 
-    /// <summary>
-    /// Whether a copy has failed: its holder is overdue but still counted, reports its disk as unavailable, or failed
-    /// an audit.
-    /// </summary>
-    public bool HasFailedCopy(ModelView model) => model.Holders.Where(holder => !holder.Verified.IsEmpty)
-        .Any(holder => !holder.Unavailable.IsEmpty || IsOverdueButCounted(holder.Node) || FailedAudit(model, holder));
+    /// <summary>Whether <see cref="ListFailedCopies"/> finds any.</summary>
+    public bool HasFailedCopy(ModelView model) => ListFailedCopies(model).Any();
 
-    private bool IsOverdueButCounted(NodeId id) => reach.View.Nodes.TryGetValue(id, out var node) && IsOverdue(node)
-        && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs;
+    /// <summary>
+    /// Lists the holders whose copy has failed: they report its disk as unavailable, are overdue but still counted, or
+    /// failed an audit.
+    /// </summary>
+    public IEnumerable<MemberObstacle> ListFailedCopies(ModelView model)
+    {
+        foreach (var holder in model.Holders)
+        {
+            if (holder.Verified.IsEmpty || reach.View.FindMember(holder.Node) is not { } node) continue;
+            if (!holder.Unavailable.IsEmpty) yield return new(node, ObstacleKind.DiskMissing);
+            else if (IsOverdueButCounted(node)) yield return new(node, ObstacleKind.Offline);
+            else if (FailedAudit(model, holder)) yield return new(node, ObstacleKind.FailedAudit);
+        }
+    }
+
+    private bool IsOverdueButCounted(NodeView node) =>
+        IsOverdue(node) && node.GetAbsentMs(reach.Now) <= reach.View.Policy.Timings.GraceMs;
 
     private bool FailedAudit(ModelView model, ModelSlicesOnNode holder) =>
         !reach.View.FailedAudits.IsEmpty && holder.Verified.Slices.Any(

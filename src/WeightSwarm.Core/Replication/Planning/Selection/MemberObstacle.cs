@@ -12,6 +12,9 @@ public enum ObstacleKind
     /// <summary>The disk with its copy is unavailable.</summary>
     DiskMissing,
 
+    /// <summary>Its copy has failed an audit by this node.</summary>
+    FailedAudit,
+
     /// <summary>The network requires an approval, and the member has none.</summary>
     Unapproved,
 
@@ -53,6 +56,9 @@ public enum ObstacleKind
 
     /// <summary>The member has been offline for longer than the grace period.</summary>
     Gone,
+
+    /// <summary>The node is no longer a member: it has left, or its record has expired.</summary>
+    Left,
 }
 
 /// <summary>The reason why one member provides no copy.</summary>

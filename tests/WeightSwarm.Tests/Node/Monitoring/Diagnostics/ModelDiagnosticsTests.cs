@@ -9,19 +9,20 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
 public sealed class ModelDiagnosticsTests
 {
-    private static IEnumerable<Diagnostic> Check(SwarmView view, AcceptedCopies? accepted = null, bool isNew = false) =>
-        ModelDiagnostics.CheckModels(
-            PeerReachability.FromView(view, SwarmFixture.Now), accepted: accepted, isNew: isNew);
+    private static IEnumerable<Diagnostic> Check(
+        SwarmView view, AcceptedCopies? accepted = null, bool hasShrunk = false) => ModelDiagnostics.CheckModels(
+        PeerReachability.FromView(view, SwarmFixture.Now), accepted: accepted, hasShrunk: hasShrunk);
 
     [Fact]
-    public void FirstModel_OnANewNode_IsANextStep_ButALostPartIsNot()
+    public void FirstCopy_IsANextStep_ButALostPartOrALastCopyIsNot()
     {
         var swarm = new SwarmFixture().With(SwarmFixture.Model(0, slices: 2)).Nodes(1, 1);
-        var lost = Assert.Single(Check(swarm.SeenBy(1), isNew: true));
+        var lost = Assert.Single(Check(swarm.SeenBy(1)));
         Assert.Equal((Severity.Danger, false), (lost.Kind.Severity, lost.IsNextStep));
-        var first = Assert.Single(Check(swarm.Holds(1, 0, 1).SeenBy(1), isNew: true));
-        Assert.Equal((Severity.Attention, true), (first.Kind.Severity, first.IsNextStep));
-        Assert.Equal(Severity.Danger, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
+        var first = Assert.Single(Check(swarm.Holds(1, 0, 1).SeenBy(1)));
+        Assert.Equal((Severity.Note, true), (first.Kind.Severity, first.IsNextStep));
+        Assert.Equal("weightswarm invite", first.Command);
+        Assert.Equal(Severity.Danger, Assert.Single(Check(swarm.SeenBy(1), hasShrunk: true)).Kind.Severity);
     }
 
     [Fact]
@@ -58,7 +59,7 @@ public sealed class ModelDiagnosticsTests
             .SeenBy(1);
         Assert.Empty(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1)));
         Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 0)));
-        Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1, Loss: "A copy is gone")));
+        Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1, IsLapsed: true)));
     }
 
     [Fact]
@@ -68,18 +69,6 @@ public sealed class ModelDiagnosticsTests
         var diagnostic = Assert.Single(Check(swarm.SeenBy(1)));
         Assert.Equal(("model-at-risk", "weightswarm why org/model-0"), (diagnostic.Kind.Name, diagnostic.Command));
         Assert.Empty(Check(swarm.Holds(2, 0).SeenBy(1)));
-    }
-
-    [Fact]
-    public void LastCopy_OnLoneNode_UsesMembershipRemedy()
-    {
-        var view = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 1).Holds(1, 0)
-            .SeenBy(1);
-        var diagnostic = Assert.Single(Check(view));
-        Assert.Contains("org/model-0 is down to its last copy", diagnostic.Text, StringComparison.Ordinal);
-        Assert.Equal(
-            NetworkDiagnostics.Check(PeerReachability.FromView(view, SwarmFixture.Now)).Single().Remedy,
-            diagnostic.Remedy);
     }
 
     [Fact]

@@ -56,6 +56,10 @@ public sealed class ModelVerdictTests
             $"{Ben} shares a location with this node", "--domains node|review-locations"),
     };
 
+    // In these, the network has never had a second place for a copy.
+    private static readonly string[] _nextSteps =
+        ["unapproved", "unconfirmed", "blocked", "no donation", "draining", "shared location"];
+
     public static TheoryData<string, int> ListSituations()
     {
         var rows = new TheoryData<string, int>();
@@ -76,7 +80,9 @@ public sealed class ModelVerdictTests
         var problem = Assert.Single(ModelDiagnostics.CheckModels(reach, isFounder: true));
         var surfaces = Render(reach);
 
-        Assert.Matches($"^{(models == 1 ? "a model" : "3 models")} .*{situation.Brief}$", problem.Kind.Brief);
+        Assert.Equal(_nextSteps.Contains(name), problem.IsNextStep);
+        var subject = models == 1 ? "a model" : "3 models";
+        Assert.Matches(problem.IsNextStep ? "second copy" : $"^{subject} .*{situation.Brief}$", problem.Kind.Brief);
         Assert.DoesNotMatch(@"`|\. ", problem.Text);
         Assert.All(surfaces, surface =>
         {

@@ -33,17 +33,6 @@ public sealed class NetworkDiagnosticsTests
             GetDiagnosticName(new SwarmFixture().WithCopies(2).Nodes(1, 2).Node(3, draining: true).SeenBy(1)));
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void NoSpareNode_IsOnlyANote_UntilThereIsAModel(int nodes)
-    {
-        var swarm = new SwarmFixture().WithCopies(5).Nodes(1, nodes);
-        Assert.Equal(Severity.Note, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
-        swarm.With(SwarmFixture.Model(0, slices: 1)).Holds(1, 0);
-        Assert.Equal(Severity.Attention, Assert.Single(Check(swarm.SeenBy(1))).Kind.Severity);
-    }
-
     [Fact]
     public void TwoFriendsWithTwoCopies_GetANote_UntilACopyFails()
     {
@@ -87,24 +76,10 @@ public sealed class NetworkDiagnosticsTests
         Assert.Equal((severity, isDeferred), (found[0].Kind.Severity, found[0].Deferred.Count > 0));
     }
 
-    [Theory]
-    [InlineData(2_000, true)]
-    [InlineData(7_000, false)]
-    public void NoSpareNode_Waits_OnANodeThatHasJustStartedAndReachedNobody(long awakeMs, bool isDeferred)
-    {
-        var view = new SwarmFixture().WithCopies(1).Node(1).Node(2, TimingProfile.Drill.GraceMs + 1).SeenBy(1);
-        var reach = new PeerReachability(view, new(view, [], []), SwarmFixture.Now) { AwakeMs = awakeMs };
-        var problem = Assert.Single(NetworkDiagnostics.Check(reach), each => each.Kind.Name == "no-spare-node");
-        Assert.Equal(isDeferred, problem.Deferred.Count > 0);
-    }
-
     [Fact]
-    public void FewCopies_IsOfferedAsARemedy_AndThenOnlyANote_AlsoAtNight()
+    public void FewCopies_ReplacesTheNextStep_AlsoAtNight()
     {
         var swarm = CreateFriends().Holds(3, 0);
-        Assert.EndsWith(
-            "`weightswarm acknowledge few-copies`", Assert.Single(Check(swarm.SeenBy(1))).Remedy,
-            StringComparison.Ordinal);
         Assert.Equal("few-copies", Assert.Single(Check(swarm.SeenBy(1), new(Nodes: 3))).Kind.Name);
         swarm.Node(3, absentMs: TimingProfile.Drill.NightMs);
         Assert.Equal("few-copies", Assert.Single(Check(swarm.SeenBy(1), new(Nodes: 3))).Kind.Name);

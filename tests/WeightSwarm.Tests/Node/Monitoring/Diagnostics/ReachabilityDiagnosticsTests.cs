@@ -95,7 +95,8 @@ public sealed class ReachabilityDiagnosticsTests
     public void NodeWithoutPeers_NamesPorts() => Assert.All(
         [
             NetworkDiagnostics.CreateNotJoined(_advice),
-            NetworkDiagnostics.CreateNoSpareNode(GetReach(new SwarmFixture().Nodes(1, 1), hasPeers: false), _advice),
+            SmallNetworkCheck.CreateNote(
+                GetReach(new SwarmFixture().Nodes(1, 1), hasPeers: false), new AdviceContext(PortAdvice: _advice)),
             NetworkDiagnostics.CreateIsolated(GetReach(new SwarmFixture().Nodes(1, 2), hasPeers: false), _advice),
         ],
         problem => Assert.Contains(Ports, problem.ToString(), StringComparison.Ordinal));
