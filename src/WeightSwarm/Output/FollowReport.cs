@@ -33,9 +33,7 @@ internal static class FollowReport
             .ThenBy(model => model.GetState() == FollowStatus.Preserved && model.Reason.Length == 0);
         var (table, shown) = (new Table("MODEL", ">SIZE", "STATE"), text.GetShownCount(rule.Models.Count, maxShown));
         foreach (var (model, state) in models.Take(shown).Select(one => (one, FollowFormatter.FormatState(one))))
-            table.Add(
-                model.Name, model.Bytes == 0 ? "-" : ByteSize.FormatCompact(model.Bytes),
-                text.Commands?.Complete(state) ?? state);
+            table.Add(model.Name, model.Bytes == 0 ? "-" : ByteSize.FormatCompact(model.Bytes), state);
         if (shown > 0) text.Table(table);
         if (shown < rule.Models.Count) text.Line($"--wide lists all {rule.Models.Count} repositories.");
     }

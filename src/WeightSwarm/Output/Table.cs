@@ -24,6 +24,15 @@ internal sealed class Table(params string[] headings)
         return wider;
     }
 
+    /// <summary>Returns the table with the commands in its cells completed.</summary>
+    public Table WithCommands(SuggestedCommandRewriter commands)
+    {
+        var completed = new Table(_headings);
+        completed._rows.AddRange(
+            _rows.Select(row => Array.ConvertAll(row, cell => cell with { Text = commands.Complete(cell.Text) })));
+        return completed;
+    }
+
     public Table WithoutDetails()
     {
         var kept = Enumerable.Range(0, Columns.Count).Where(i => !Columns[i].IsDetail).ToList();

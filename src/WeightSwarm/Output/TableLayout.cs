@@ -66,7 +66,10 @@ internal sealed class TableLayout
         ? _naturalWidths[column]
         : Math.Min(_naturalWidths[column], Math.Max(limit, _table.Columns[column].Heading.Length));
 
-    /// <summary>Wraps a row into lines so that each cell fits its column.</summary>
+    /// <summary>
+    /// Wraps a row into lines so that each cell fits its column. A cell with a command or link that is wider than its
+    /// column goes below the row, except for a leading label such as "failed:".
+    /// </summary>
     private IEnumerable<IReadOnlyList<TableCell>> WrapRow(TableCell[] row, int[] widths)
     {
         TableCell[] cells = [.. _shown.Select(i => row[i])];
@@ -76,12 +79,25 @@ internal sealed class TableLayout
             cells[0] = "";
         }
         var texts = cells.Select((cell, i) => TextWrapper.Wrap(cell.Text, widths[i])).ToArray();
+        List<TableCell> below = [];
+        for (var i = 0; i < texts.Length; i++)
+        {
+            if (texts[i].Max(TextWrapper.GetWidth) <= widths[i]) continue;
+            var text = cells[i].Text;
+            var label = text[..(text.IndexOf(": ", StringComparison.Ordinal) + 1)];
+            if (TextWrapper.GetWidth(label) > widths[i]) label = "";
+            texts[i] = [label];
+            below.Add(cells[i] with { Text = text[label.Length..].TrimStart() });
+        }
         for (var line = 0; line < texts.Max(text => text.Count); line++)
         {
             var at = line;
             yield return BuildLine(
                 [.. cells.Select((cell, i) => cell with { Text = texts[i].ElementAtOrDefault(at) ?? "" })], widths);
         }
+        foreach (var cell in below)
+            foreach (var part in TextWrapper.Wrap(cell.Text, _width - Indent.Length))
+                yield return [Indent, cell with { Text = part }];
     }
 
     private List<TableCell> BuildLine(TableCell[] cells, int[] widths)

@@ -32,7 +32,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
 
     /// <summary>
     /// Rewrites commands suggested in the output so that this user can run them, for example by adding sudo or
-    /// <c>--state</c>. Not applied to tables and unwrapped lines.
+    /// <c>--state</c>. Not applied to unwrapped lines.
     /// </summary>
     public SuggestedCommandRewriter? Commands { get; init; }
 
@@ -127,6 +127,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
 
     public void Table(Table table)
     {
+        if (Commands is not null) table = table.WithCommands(Commands);
         var layout = new TableLayout(ShowsDetails ? table : table.WithoutDetails(), IsWide ? int.MaxValue : width);
         var plain = new StringBuilder();
         foreach (var line in layout.GetLines())

@@ -51,6 +51,27 @@ public sealed class TableTests
         """, Print(28));
 
     [Fact]
+    public void CommandInACell_IsCompleted_AndGoesBelowItsRowIfTheColumnIsTooNarrow()
+    {
+        var table = new Table("FOLDER", ">USED", "STATE");
+        table.Add("/mnt/a-disk-with-a-long-name", "16 GB", "failed: run `weightswarm donate SIZE PATH`, and retry");
+        table.Add("/mnt/b", "1 GB", "see `weightswarm ls`");
+        using var text = new StringWriter { NewLine = "\n" };
+        var commands = new SuggestedCommandRewriter(_ => true) { UsesSudo = true };
+
+        new TextOutput(text, TimeProvider.System, colour: false, 66) { Commands = commands }.Table(table);
+
+        Assert.Equal(
+            """
+            FOLDER                          USED   STATE
+            /mnt/a-disk-with-a-long-name   16 GB   failed:
+              run `sudo weightswarm donate SIZE PATH`, and retry
+            /mnt/b                          1 GB   see `sudo weightswarm ls`
+
+            """, text.ToString());
+    }
+
+    [Fact]
     public void Wide_ShowsAllColumns_HoweverNarrowTheTerminal() =>
         Assert.Equal(Print(int.MaxValue), Print(30, isWide: true));
 
