@@ -96,5 +96,8 @@ internal static class DiagnosticReport
 
     /// <summary>Returns the command that fixes the problem, or else the first sentence of the remedy.</summary>
     private static string GetNextStep(TroubleInfo diagnostic) =>
-        diagnostic.Command.Length > 0 ? $"`{diagnostic.Command}`" : $"{diagnostic.Remedy.Split(". ")[0]}.";
+        diagnostic.Command.Length > 0 ? $"`{diagnostic.Command}`" : $"{GetFirstRemedy(diagnostic)}.";
+
+    /// <summary>Returns the first sentence of a diagnostic's remedy, without its full stop.</summary>
+    public static string GetFirstRemedy(TroubleInfo diagnostic) => diagnostic.Remedy.Split(". ")[0];
 }

@@ -68,11 +68,15 @@ internal static class StatusSummaryPrinter
     private static void WriteNotes(TextOutput text, StatusReply reply)
     {
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 }).ToList();
-        notes.RemoveAll(note => note.NextStep || note.Name == DiagnosticKinds.Checking.Name);
-        // A founder who waits for the first member looks here to learn why nobody arrives.
-        var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
-            || t.Name == DiagnosticKinds.DhtUnlimited.Name
-            || (t.Name == DiagnosticKinds.NoSpareNode.Name && reply.NodesKnown == 0));
+        notes.RemoveAll(note => note.Name == DiagnosticKinds.Checking.Name);
+        // The next step is printed above, and stands for the shortage of nodes.
+        if (DiagnosticGrouper.FindNextStep(reply.Troubles) is not null)
+            notes.RemoveAll(note => note.NextStep || note.Name == DiagnosticKinds.NoSpareNode.Name);
+        var steps = notes.FindAll(t => t.Name == DiagnosticKinds.NoBackup.Name
+            || t.Name == DiagnosticKinds.NoSpareNode.Name || t.Name == DiagnosticKinds.TargetLow.Name);
+        foreach (var step in steps) text.Field("Note", $"{step.Brief}. {DiagnosticReport.GetFirstRemedy(step)}");
+        notes.RemoveAll(steps.Contains);
+        var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.DhtUnlimited.Name);
         inFull.AddRange(notes.Where(t => t.Name == DiagnosticKinds.DependencyMissing.Name).Take(MaxDependencyNotes));
         foreach (var note in inFull) text.Field("Note", $"{note.Text}. {note.Remedy}");
         notes.RemoveAll(inFull.Contains);

@@ -116,6 +116,20 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public async Task NotesOfANewNode_GiveOnlyTheNextStep()
+    {
+        var reply = CreateHealthyReply();
+        reply.NodesKnown = 0;
+        var alone = DiagnosticKinds.NoSpareNode with { Severity = Severity.Note, Brief = "too few nodes" };
+        reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(alone, "", "Forward ports", "Invite someone. Or wait")));
+        reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.NoBackup, "", "Details", "Save it")));
+
+        Assert.EndsWith(
+            $"Note:        too few nodes. Invite someone\nNote:        {DiagnosticKinds.NoBackup.Brief}. Save it\n",
+            await ReadAsync(reply), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task PauseAndNotes_AreShown_EvenWithoutProblems()
     {
         var reply = CreateHealthyReply();
