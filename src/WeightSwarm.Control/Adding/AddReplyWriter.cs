@@ -21,7 +21,7 @@ namespace WeightSwarm.Control.Adding;
 /// <summary>Reports the preview, progress and result of <c>add</c> and <c>adopt</c> to a control client.</summary>
 public sealed class AddReplyWriter(
     SwarmHandle swarm, ModelLookup lookup, DownloadJobManager jobs, ChosenHubs hubs, FindabilityReporter findability,
-    Clock clock)
+    SigningKeySelector keys, Clock clock)
 {
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -63,6 +63,8 @@ public sealed class AddReplyWriter(
             Models = { previews.Select(one => one.Info) },
             PrivateNetwork = swarm.Charter is { Policy.IsPrivate: true },
         };
+        foreach (var model in reply.Models.Where(model => model is { Problem: null, Held: false, Alike: "" }))
+            model.Proposal = keys.MustPropose(model.Name);
         if (previews.All(one => one.Related is null)) return reply;
         var dependencies = await ReadDependenciesAsync(cancellation);
         foreach (var (info, related) in previews) info.Needed.AddRange(dependencies.Map(related));

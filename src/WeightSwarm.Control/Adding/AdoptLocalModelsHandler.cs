@@ -4,6 +4,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
@@ -17,7 +18,8 @@ namespace WeightSwarm.Control.Adding;
 /// </summary>
 internal sealed class AdoptLocalModelsHandler(
     LocalModelCatalogueMatcher matcher, DiscoveredModelSharer sharer, ModelVisibilityChecker visibility,
-    SwarmHandle swarm, StateFolder state, AddReplyWriter replies, ProofHubSelector proofHubs) : IControlHandler
+    SwarmHandle swarm, StateFolder state, AddReplyWriter replies, ProofHubSelector proofHubs,
+    SigningKeySelector keys) : IControlHandler
 {
     public IEnumerable<Rpc> Rpcs =>
     [
@@ -44,7 +46,11 @@ internal sealed class AdoptLocalModelsHandler(
             statuses.Select(
                 (status, i) => MapStatus(status, ExplainUnreadable(sandbox, request.Models[i]), access[i])));
         var names = catalogue.Select(listed => listed.Entry.Model).ToHashSet();
-        foreach (var (model, status) in models.Zip(reply.Models)) status.NameConfirmed |= names.Contains(model.Name);
+        foreach (var (model, status) in models.Zip(reply.Models))
+        {
+            status.NameConfirmed |= names.Contains(model.Name);
+            status.Proposal = status.Model.Length == 0 && keys.MustPropose(model.Name);
+        }
         return reply;
 
         // Files that differ from their catalogued commit may be damaged, and a licence would make them a new revision.

@@ -18,9 +18,13 @@ public static class NetworkChangeMessages
                 "offer them to its catalogue or it already lists them.";
     }
 
-    /// <summary>Says who can fetch the models that are offered to a network.</summary>
-    public static string DescribeAudience(NetworkInfo network) =>
-        !network.CharterKnown ? "Unless the network is private, anyone can fetch and keep what you offer."
-        : network.Private ? $"Any current or future node of {network.Name} can fetch and keep what you offer."
-        : $"{network.Name} is public: anyone can fetch and keep what you offer.";
+    /// <summary>Says who can fetch the models that are offered to a network, and if they are only proposals.</summary>
+    public static string DescribeAudience(NetworkInfo network)
+    {
+        if (!network.CharterKnown) return "Unless the network is private, anyone can fetch and keep what you offer.";
+        var audience = network.Private ? $"Any current or future node of {network.Name}"
+            : $"{network.Name} is public: anyone";
+        return $"{audience} can fetch and keep what you offer."
+            + (network.Founder || network.Curator ? "" : " It is only a proposal until the founder accepts it.");
+    }
 }

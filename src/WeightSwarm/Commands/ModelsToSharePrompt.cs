@@ -24,6 +24,8 @@ internal static class ModelsToSharePrompt
             session.PrintMessage(GuessedNameMessages.Warn(row.Title));
         if (rows.Length > 1)
             session.PrintMessage($"Total: {ModelListSummary.FormatTotal([.. rows.Select(r => (ulong)r.Model.Bytes)])}");
+        if (PrePublishNotices.DescribeProposals([.. rows.Select(row => row.Status.Proposal)]) is { } notice)
+            session.PrintMessage(notice);
         session.PrintMessage(PrePublishNotices.DescribeAudience(isPrivateNetwork));
         var answer = ReadSelection(session, "Share", rows.Length);
         return ParseSelection(answer, rows) ?? throw CommandException.Usage(

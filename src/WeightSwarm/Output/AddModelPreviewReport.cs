@@ -1,3 +1,4 @@
+using WeightSwarm.Control.Adding;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -37,6 +38,8 @@ internal static class AddModelPreviewReport
         else WriteDetails(text, preview);
         foreach (var model in valid.Where(model => model.Obstacle is not null))
             text.Field("Warning", $"cannot be added as it is: {model.Obstacle.Message}");
+        if (PrePublishNotices.DescribeProposals(valid.ConvertAll(model => model.Proposal)) is { } notice)
+            text.Line(notice);
     }
 
     private static void WriteTotal(TextOutput text, PreviewReply preview)

@@ -39,6 +39,13 @@ public sealed class SigningKeySelector(
             ? AsCurator(charter.FindCurator(own.Id)!) : null;
     }
 
+    /// <summary>Whether this node may only propose the named model.</summary>
+    public bool MustPropose(string model)
+    {
+        using var key = FindForModel(model);
+        return key is null;
+    }
+
     /// <exception cref="CommandException">This node has no key that may sign the model's catalogue entry.</exception>
     internal CatalogueSigningKey RequireForModel(string model) => FindForModel(model) ?? throw CreateRefusal(
         ErrorCode.NoCurator,

@@ -80,6 +80,8 @@ internal static class AddModelPreviewPage
         var model = preview.Models[0];
         var isCatalogued = model.Alike.Length > 0;
         var publishes = !isCatalogued || preview.Needed is { Models.Count: > 0 };
+        var proposals = PrePublishNotices.DescribeProposals(
+            [model.Proposal, .. preview.Needed?.Models.Select(needed => needed.Proposal) ?? []]);
         return Html.Of($"""
             <section class="card" aria-label="The model">
             <dl class="facts">
@@ -93,6 +95,7 @@ internal static class AddModelPreviewPage
             </dl>
             {ShellCommandMarkup.Notes(model.Notes)}
             {(isCatalogued ? Html.Of($"<p>{AlreadyCatalogued}</p>") : Html.None)}
+            {(proposals is null ? Html.None : Html.Of($"<p>{proposals}</p>"))}
             {(publishes ? Html.Of($"<p>{PrePublishNotices.DescribeAudience(preview.PrivateNetwork)}</p>") : Html.None)}
             </section>
             """);

@@ -41,9 +41,15 @@ public sealed class CommitListingTests
         var (founder, member) = (lab.Swarm[0], lab.Swarm[1]);
         await lab.Swarm.JoinAsync([member]);
         await lab.Swarm.WaitForCopiesAsync(member, Model, 1);
+        var wanted = lab.Push((Template, 10));
+        foreach (var node in new[] { founder, member })
+        {
+            var preview = await CommandLineUnderTest.RunAsync(
+                ["--state", node.State, "add", Model, "--hub", lab.Hub.Url, "--dry-run"]);
+            Assert.Equal(node == member, preview.Output.Contains("only be a proposal", StringComparison.Ordinal));
+        }
         var requests = lab.Hub.Log.Count;
 
-        var wanted = lab.Push((Template, 10));
         Assert.True((await lab.AddAsync(node: 1)).Succeeded().Json.GetProperty("proposed").GetBoolean());
         var unwanted = lab.Push(("modeling.py", 10));
         (await lab.AddAsync(node: 1)).Succeeded();

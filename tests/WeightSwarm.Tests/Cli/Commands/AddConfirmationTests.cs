@@ -25,6 +25,22 @@ public sealed class AddConfirmationTests
     }
 
     [Theory]
+    [InlineData("This will only be a proposal", "member/a")]
+    [InlineData("These will only be proposals", "member/a", "member/b")]
+    [InlineData("1 of these will only be a proposal", "member/a", "curated/b")]
+    public async Task Proposal_IsAnnouncedBeforeTheQuestion(string notice, params string[] models)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Control.OnPreview = request => new PreviewReply
+        {
+            Models = { new PreviewInfo { Name = request.Path, Proposal = request.Path != "curated/b" } },
+        };
+        var result = await daemon.RunAsync(_terminal, ["add", .. models]);
+
+        Assert.Matches($@"(?s)\n{notice}: .*\[y/N\]", result.Error);
+    }
+
+    [Theory]
     [InlineData(2)]
     [InlineData(0, "--dry-run")]
     public async Task ModelThatWouldBeRejected_IsReportedWithoutAQuestion(int code, params string[] options)
