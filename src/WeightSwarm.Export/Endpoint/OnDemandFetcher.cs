@@ -227,10 +227,15 @@ public sealed class OnDemandFetcher(
         if (bytes <= free + cache.SpareBytes + cache.BusyBytes) return bytes > free + cache.SpareBytes;
         var kept = cache.KeptBytes == 0 ? ""
             : $" ({ByteSize.Format(cache.KeptBytes)} of cache cannot be evicted: too few verified copies elsewhere)";
+        if (ledger.GetStatus().IsEmpty)
+            throw CreateNoSpaceError(
+                $"this node must fetch {entry.Model} ({ByteSize.Format(entry.Bytes)}) into donated space, and " +
+                "has none: donate some with `weightswarm donate SIZE`");
+        // Data is fetched in slices, which may be far larger than the file.
         throw CreateNoSpaceError(
-            $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donated folders have " +
-            $"only {ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more with " +
-            "`weightswarm donate SIZE PATH`");
+            $"to serve {file.File.Path}, this node must fetch {ByteSize.Format(bytes)} of {entry.Model}, and its " +
+            $"donated folders have only {ByteSize.Format(free + cache.SpareBytes)} of free space{kept}: donate more " +
+            "with `weightswarm donate SIZE PATH`");
 
         long GetMissingBytes() =>
             slices.Where(slice => table.FindShared(entry)?[slice] is null or SliceState.Missing)

@@ -128,6 +128,9 @@ public sealed class ReadThroughCacheTests
                 await swarm.AddAsync(0, swarm.At(name), $"org/{name}");
                 await swarm.WaitForCopiesAsync(swarm[1], $"org/{name}", 1);
             }
+            Assert.Matches(
+                @"must fetch org/a \(12\.6 MB\) into donated space.*weightswarm donate SIZE",
+                await GetErrorAsync(swarm, "a", HttpStatusCode.InsufficientStorage));
             await swarm.DonateAsync(1, "18MiB");
             await AssertLoadsAsync(swarm, "a");
             await WaitForSlicesAsync(swarm, held: 0, cached: Slices);

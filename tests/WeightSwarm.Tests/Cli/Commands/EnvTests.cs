@@ -5,7 +5,11 @@ namespace WeightSwarm.Tests.Cli.Commands;
 
 public class EnvTests
 {
-    private static readonly StatusReply _status = new() { Ports = new Ports { Http = 7001 } };
+    private static readonly StatusReply _status = new()
+    {
+        Ports = new Ports { Http = 7001 },
+        Donations = { Samples.Donation() },
+    };
 
     [Fact]
     public async Task Env_WithoutTool_PrintsShellExports()
@@ -16,6 +20,18 @@ public class EnvTests
             "export HF_HUB_DISABLE_XET=1\n",
             run.Out);
         Assert.Equal("", run.Error);
+    }
+
+    [Theory]
+    [InlineData(1, 0, true)]
+    [InlineData(1, 1, true)]
+    [InlineData(0, 1, false)]
+    public async Task Env_WithoutADonation_WarnsUnderEval_UnlessAllModelsAreItsOwn(uint nodes, uint held, bool warns)
+    {
+        var status = new StatusReply { Ports = _status.Ports, NodesKnown = nodes, ModelsHeld = held };
+        var run = await FakeDaemon.Run(status, "env");
+        Assert.Equal((await FakeDaemon.Run(_status, "env")).Out, run.Out);
+        Assert.Equal(warns, run.Error.Contains("donate SIZE`", StringComparison.Ordinal));
     }
 
     [Fact]
