@@ -88,8 +88,8 @@ internal static class DonateCommand
     /// Donates a folder. If the sandboxed service cannot write there, first offers to grant it access.
     /// </summary>
     public static Task<DonationsReply> DonateAsync(
-        DonateRequest request, bool yes, CliSession session, HostMachine machine) =>
-        new FolderAccessGranter(session, machine, yes).WriteAsync(request.Path, async folder =>
+        DonateRequest request, bool yes, CliSession session, HostMachine machine, bool isChosen = false) =>
+        new FolderAccessGranter(session, machine, yes) { IsChosen = isChosen }.WriteAsync(request.Path, async folder =>
         {
             using var daemon = await session.ConnectAsync();
             session.BeginChange("weightswarm donate");

@@ -27,6 +27,12 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
     /// </summary>
     public bool CanAsk => CanGrant && (yes || session.CanAsk);
 
+    /// <summary>
+    /// Whether the user has just chosen the folder in <c>setup</c>. Creating it then needs no confirmation, unless that
+    /// changes anything of the user's.
+    /// </summary>
+    public bool IsChosen { get; init; }
+
     private bool CanGrant => machine.HasSystemd && _installer.CanManage(session.DaemonFolder);
 
     /// <summary>
@@ -49,7 +55,9 @@ internal sealed class FolderAccessGranter(CliSession session, HostMachine machin
             if (!CanAsk) throw AddHint(error);
             var folder = await _folders.ChooseAsync(Path.TrimEndingDirectorySeparator(path));
             if (check is not null) await check(folder.Path);
-            Confirm($"The service cannot write to {path}.", Describe(folder));
+            var onlyCreates = folder is { Exists: false, Acls.Count: 0, Volume: null or { IsWritable: true } };
+            if (IsChosen && onlyCreates) session.PrintHint($"Creating {folder.Path}, and restarting the service.");
+            else Confirm($"The service cannot write to {path}.", Describe(folder));
             await GrantAsync([folder], []);
             return await work(folder.Path);
         }

@@ -25,6 +25,9 @@ internal sealed record HostMachine
     public required Func<string, IReadOnlyList<string>, CancellationToken, Task<ExternalProgramResult>> Run
     { get; init; }
 
+    /// <summary>The host name; empty if it is unknown.</summary>
+    public string HostName { get; init; } = "";
+
     /// <summary>Looks up an account by name; null if there is none.</summary>
     public Func<string, UnixUser?> FindUser { get; init; } = _ => null;
 
@@ -42,6 +45,7 @@ internal sealed record HostMachine
         IsRoot = Environment.IsPrivilegedProcess,
         ProgramFolder = Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory),
         DotnetFolder = FindDotnet(RuntimeEnvironment.GetRuntimeDirectory(), AppContext.BaseDirectory),
+        HostName = Environment.MachineName,
         Run = RunProgramAsync,
         FindUser = UnixUser.Find,
     };

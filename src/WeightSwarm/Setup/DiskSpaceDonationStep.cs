@@ -40,9 +40,12 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
             if (!await prompt.ConfirmAsync("Donate space on another disk, or change the amount?", fallback: false))
                 return [];
         }
+        prompt.Introduce(
+            "Models are stored in disk space that you donate. The node uses a folder of its own, never uses more " +
+            "than you donate, and gives the space back when you ask.");
         // A container's disk was chosen when its volume was mounted.
         var disks = options.Folder is null && prompt.IsInteractive && !ContainerEnvironment.IsCurrent
-            ? await OfferDisksAsync(status.StateFolder) : [];
+            ? await OfferDisksAsync(status) : [];
         return await AskAndDonateAsync(options, status, disks);
     }
 
@@ -57,12 +60,18 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
         {
             folder ??= await AskFolderAsync(disks);
             if (folder is null) return;
-            var suggested = await SuggestSizeAsync(folder, status);
-            // A size that was meant for another folder must not shrink an existing donation.
-            if (suggested == SetupOptions.None) keptSize = null;
-            var answer = keptSize
-                ?? await prompt.AskAsync("Size to donate, such as 500GB or 50%, or 'none'", suggested);
-            keptSize = null;
+            string suggested, answer;
+            do
+            {
+                suggested = await SuggestSizeAsync(folder, status);
+                // A size that was meant for another folder must not shrink an existing donation.
+                if (suggested == SetupOptions.None) keptSize = null;
+                answer = keptSize
+                    ?? await prompt.AskAsync("Size to donate, such as 500GB or 50%, or 'none'", suggested);
+                keptSize = null;
+                if (Path.IsPathRooted(answer)) folder = _folderAnswer = Path.GetFullPath(answer);
+            }
+            while (Path.IsPathRooted(answer));
             if (ParseSize(answer) is not { } size) return;
             try
             {
@@ -103,12 +112,18 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
         return size.Bytes == 0 ? null : size;
     }
 
-    private async Task<IReadOnlyList<Disk>> OfferDisksAsync(string stateFolder)
+    /// <summary>Lists the disks to choose from. Returns none if the first donation can go only to one.</summary>
+    private async Task<IReadOnlyList<Disk>> OfferDisksAsync(StatusReply status)
     {
-        var disks = await DiskFinder.FindAsync(machine, stateFolder, session.Terminal.Clock, session.Cancellation);
-        prompt.Introduce(
-            "Models are stored in disk space that you donate. The node uses a folder of its own, never uses more " +
-            "than you donate, and gives the space back when you ask.");
+        var disks = await DiskFinder.FindAsync(
+            machine, status.StateFolder, session.Terminal.Clock, session.Cancellation);
+        if (disks is [var only] && status.Donations.Count == 0)
+        {
+            session.PrintMessage(
+                $"The disk has {ByteSize.FormatCompact(only.FreeBytes)} free. " +
+                "To choose the folder, enter its full path.");
+            return [];
+        }
         var table = new Table(">#", "DISK", "TYPE", ">FREE");
         foreach (var (index, disk) in disks.Index())
             table.Add($"{index + 1}", disk.MountPoint, disk.Type, ByteSize.FormatCompact(disk.FreeBytes));
@@ -153,6 +168,6 @@ internal sealed class DiskSpaceDonationStep(CliSession session, HostMachine mach
     private Task<DonationsReply> DonateAsync(DonateArguments size, bool yes)
     {
         var request = new DonateRequest { Bytes = size.Bytes, Share = size.Share, Path = size.Path };
-        return DonateCommand.DonateAsync(request, yes, session, machine);
+        return DonateCommand.DonateAsync(request, yes, session, machine, isChosen: prompt.IsInteractive);
     }
 }

@@ -9,6 +9,8 @@ namespace WeightSwarm.Cli.Setup;
 /// <summary>Joins or creates a network, unless the node already has one.</summary>
 internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
 {
+    private const string DefaultName = "my-network";
+
     /// <summary>
     /// Joins or creates a network during setup. Returns the result of contacting the network's members, or null if no
     /// invite was used.
@@ -27,26 +29,15 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
             return outcome;
         if (options.At.Count > 0)
             throw CommandException.Usage("--at requires --invite, because this node has no network");
-        if (options.Create is { } name) await CreateAsync(name, options.Private);
-        else await AskToCreateAsync(options.Private ? true : null);
+        await CreateAsync(options.Create ?? DefaultName, options.Private || !await AskIfPublicAsync());
         return null;
     }
-
-    private Task AskToCreateAsync(bool? isPrivate) => prompt.RetryAsync(async () =>
-    {
-        var name = await prompt.AskAsync("Name of the new network", "my-network");
-        // The choice is permanent, so a rejected name must not reset it to the default.
-        isPrivate ??= !await AskIfPublicAsync();
-        await CreateAsync(name, isPrivate.Value);
-    });
 
     /// <summary>Returns null if the user wants to start a network instead.</summary>
     private async Task<JoinOutcome?> AskToJoinAsync(IReadOnlyList<string> at)
     {
         JoinOutcome? outcome = null;
-        prompt.Introduce(
-            "A network is a group of machines that keep copies of the same models. To join one, you need an invite " +
-            "from someone who is in it.");
+        prompt.Introduce("A network is a group of machines that keep copies of the same models.");
         await prompt.RetryAsync(async () =>
         {
             if (await ReadInviteAsync() is { Length: > 0 } text)
@@ -70,8 +61,8 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     private Task<bool> AskIfPublicAsync()
     {
         prompt.Introduce(
-            "A network is either public or private, and the choice is permanent. Anyone can find and download a " +
-            "public network's models by BitTorrent. A private network sends them only to its own nodes.");
+            "Anyone can find and download a public network's models, and see its nodes' addresses. A private " +
+            "network sends its models only to its own nodes.");
         return prompt.ConfirmAsync("Make it public, permanently? 'n' makes it private", fallback: true);
     }
 

@@ -11,7 +11,9 @@ internal sealed record Reachability(string State, string Text, IReadOnlyList<str
 /// <summary>Reports whether other members could connect back to this node. Uses no external service.</summary>
 internal static class ReachabilityCheck
 {
-    private const string Untested = "untested", NoMember = "no-member";
+    public const string Untested = "untested", Closed = "closed";
+
+    private const string NoMember = "no-member";
 
     // A dial-back to a port that drops packets takes several seconds to fail.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15), _poll = TimeSpan.FromMilliseconds(250);

@@ -1,4 +1,3 @@
-using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Recovery;
 using WeightSwarm.Node.Lifecycle.Backups;
 using WeightSwarm.Platform.Linux;
@@ -19,9 +18,8 @@ internal sealed class RecoveryStep(CliSession session, SetupPrompt prompt)
         var disks = SurvivingDisks.FindAll(session.Machine, named);
         if (disks.Find(disk => disk.Marker.Node != status.NodeId) is not { } found) return false;
 
-        var sudo = SettingsReport.GetSudo(session);
-        var restore = $"`{sudo}weightswarm keys restore FILE --replace`";
-        var takeOver = $"`{sudo}{SurvivingDisks.FormatDonate(found.Marker.QuotaBytes, found.Path)} --take-over`";
+        var restore = "`weightswarm keys restore FILE --replace`";
+        var takeOver = $"`{SurvivingDisks.FormatDonate(found.Marker.QuotaBytes, found.Path)} --take-over`";
         var finding = $"{found.Path} is another node's donated folder. If that node was lost with its system disk, " +
             "its backup brings it back, with its network and settings";
         if (!prompt.IsInteractive)

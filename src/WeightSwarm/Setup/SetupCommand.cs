@@ -21,7 +21,7 @@ internal static class SetupCommand
         var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
         var at = Syntax.Value<string[]>(
             "--at", "HOST:PORT", "Address or DNS name of a node to try besides those in the invite; may be repeated");
-        var create = CreateOption("--create", "NAME", "Create a network with this name");
+        var create = CreateOption("--create", "NAME", "Create a network with this name (default: my-network)");
         var isPrivate = Syntax.Flag(
             "--private", "Let only the new network's nodes download its models; otherwise anyone can");
         var donate = CreateOption(
@@ -30,7 +30,7 @@ internal static class SetupCommand
             "--folder", "PATH", "Folder or disk for the donated space (default: a folder named 'donation' in the " +
                 "state folder)");
         var user = CreateOption("--user", "USER", "Let USER control the service without sudo; 'none' skips this step");
-        var name = CreateOption("--name", "NAME", "Name that other nodes show beside this node's id (default: none)");
+        var name = CreateOption("--name", "NAME", "Name that other nodes show beside this node's id");
         var singleCopy = Syntax.Choice(
             "--single-copy", ["yes", "no"],
             "'yes' stops the warning that each model has only one copy, for a node that is alone");
@@ -85,13 +85,13 @@ internal static class SetupCommand
         if (!prompt.HasAnswers) RequireAnswers(options, status);
 
         var join = await new NetworkStep(session, prompt).RunAsync(options, status.Network);
+        await SetNameAsync(options.Name, status, session, prompt);
         var warnings = await new DiskSpaceDonationStep(session, machine, prompt).RunAsync(options, status);
         var user = await membership.RunAsync(options.User);
         // Opening a folder to the service restarts it.
         var current = await GetStatusAsync(session);
         await DeclinedDonationStep.RunAsync(current, session);
-        await AcknowledgeSingleCopyAsync(options.SingleCopy, current, session, prompt);
-        await SetNameAsync(options.Name, status.NodeName, session, prompt);
+        if (options.SingleCopy is { } isAccepted) await AcknowledgeSingleCopyAsync(isAccepted, current, session);
         var reachability = await ReachabilityCheck.RunAsync(session, join);
         if (prompt.IsInteractive) session.PrintMessage("");
         SetupReport.Print(session, await GetStatusAsync(session), reachability, user, warnings);
@@ -130,35 +130,33 @@ internal static class SetupCommand
         };
     }
 
-    private static Task SetNameAsync(string? option, string current, CliSession session, SetupPrompt prompt)
+    // A host name may be private, so it becomes the node's name only as the answer to a question.
+    private static async Task SetNameAsync(string? option, StatusReply status, CliSession session, SetupPrompt prompt)
     {
-        if (option is not null) return SetAsync(option);
-        prompt.Introduce("A name, such as attic-nas, helps people to recognise this node. Every node can see it.");
-        return prompt.RetryAsync(async () => await SetAsync(await prompt.AskAsync(
-            current.Length == 0 ? "Name of this node, or press Enter for none" : "Name of this node", current)));
+        var isSetUp = status is { Network: not null, Donations.Count: > 0 };
+        if (option is not null) await SetAsync(option);
+        else if (prompt.IsInteractive && !isSetUp && status.NodeName.Length == 0)
+        {
+            var offered = NodeName.Suggest(session.Machine.HostName) is { Length: > 0 } host ? host : SetupOptions.None;
+            prompt.Introduce("A name helps people to recognise this node. Every node can see it.");
+            await prompt.RetryAsync(async () =>
+            {
+                var answer = await prompt.AskAsync("Name of this node, or 'none'", offered);
+                if (!answer.Equals(SetupOptions.None, StringComparison.OrdinalIgnoreCase)) await SetAsync(answer);
+            });
+        }
 
-        Task SetAsync(string name) => name == current ? Task.CompletedTask
+        Task SetAsync(string name) => name == status.NodeName ? Task.CompletedTask
             : session.CallAsync(daemon => daemon.Client.SetLabelsAsync(new() { Name = name }, daemon.Unary()));
     }
 
-    private static async Task AcknowledgeSingleCopyAsync(
-        bool? answer, StatusReply status, CliSession session, SetupPrompt prompt)
+    private static async Task AcknowledgeSingleCopyAsync(bool isAccepted, StatusReply status, CliSession session)
     {
         var isAlone = status is { Network.CharterKnown: true, NodesKnown: 0 };
-        if (answer is null && isAlone && !SetupReport.HasSingleCopy(status))
-        {
-            prompt.Introduce(
-                "Until someone joins, each model has a single copy. If you will use this machine on its own, you can " +
-                "turn off the warning about this.");
-            if (await prompt.ConfirmAsync("Turn off the single-copy warning?", fallback: false)) answer = true;
-        }
-        if (answer is true && !isAlone) session.PrintHint("--single-copy is ignored: the network has other nodes.");
-        else if (answer is { } acknowledged)
-        {
-            using var daemon = await session.ConnectAsync();
-            await daemon.Client.AcknowledgeSingleCopyAsync(
-                new SingleCopyRequest { Acknowledged = acknowledged }, daemon.Unary());
-        }
+        if (isAccepted && !isAlone) session.PrintHint("--single-copy is ignored: the network has other nodes.");
+        else
+            await session.CallAsync(daemon =>
+                daemon.Client.AcknowledgeSingleCopyAsync(new() { Acknowledged = isAccepted }, daemon.Unary()));
     }
 
     /// <summary>Returns the node's status, waiting for a daemon that is still starting.</summary>

@@ -10,7 +10,7 @@ namespace WeightSwarm.Cli.Setup;
 /// <summary>Prints the node's state after <c>setup</c>, and the next step.</summary>
 internal static class SetupReport
 {
-    public static bool HasSingleCopy(StatusReply status) =>
+    private static bool HasSingleCopy(StatusReply status) =>
         status.Troubles.Any(problem => problem.Name == DiagnosticKinds.SingleCopy.Name);
 
     public static string FormatDonations(IEnumerable<DonationInfo> donations) => string.Join(", ", donations.Select(
@@ -38,7 +38,9 @@ internal static class SetupReport
         };
         session.Print(output, text =>
         {
-            NetworkReport.WriteText(text, status.Network);
+            if (!text.ShowsDetails && status.Network is { CharterKnown: true } network)
+                text.Field("Network", $"{network.Name}, {(network.Private ? "private" : "public")}");
+            else NetworkReport.WriteText(text, status.Network);
             text.Field("This node", NodeName.Format(status.NodeName, status.NodeId) +
                 (status.NodeName.Length == 0 ? "; to name it: `weightswarm labels set --name NAME`" : ""));
             text.Field("Donated", status.Donations.Count == 0 ? "nothing" : FormatDonations(status.Donations));
@@ -46,18 +48,12 @@ internal static class SetupReport
             if (user is not null) text.Field("Access", $"{user} can run weightswarm without sudo");
             if (HasSingleCopy(status))
                 text.Field("Copies", "one of each model; you have turned off the single-copy warning");
-            var backUp = $"`{SettingsReport.GetSudo(session)}weightswarm keys backup FILE`";
-            if (status.Network is { Founder: true })
-                text.Field(
-                    "Keys", $"only the founder's key on this machine can change the network. Back it up: {backUp}");
-            else if (status.Network is not null) text.Field("Backup", $"to recover if the system disk fails: {backUp}");
             if (status.Findable)
                 text.Field(
                     "Findable",
-                    "in a public network, anyone can find this node by the name of a public model that it holds. " +
-                    $"To opt out: `{SettingsReport.GetSudo(session)}weightswarm config set network.findable false`");
-            text.Field("Reachable", reachability.Text);
-            text.Notes(reachability.Advice);
+                    "by anyone who looks for a public model on it. To opt out: " +
+                    "`weightswarm config set network.findable false`");
+            WriteReachability(text, reachability, isConnected: status.NodesOnline > 0);
             text.Line();
             // Unlike other lines, an unwrapped one does not get the sudo that the user no longer needs.
             Action<string> suggest = user is not null && user == session.SudoUser?.Name
@@ -66,6 +62,18 @@ internal static class SetupReport
             else text.Line("Next, share a model that is on this machine: `weightswarm add FOLDER`");
             if (status is { Network.CharterKnown: true, NodesKnown: 0 } && !HasSingleCopy(status))
                 suggest("For a second copy, invite someone: `weightswarm invite`");
+            if (status.Network is { Founder: var isFounder })
+                text.Line(
+                    $"Back up {(isFounder ? "the founder's key" : "this node")}: `weightswarm keys backup FOLDER`");
         });
+    }
+
+    /// <summary>On a terminal, gives the advice about ports only if they keep this node from all others.</summary>
+    private static void WriteReachability(TextOutput text, Reachability reachability, bool isConnected)
+    {
+        var isHarmless = isConnected && reachability.State == ReachabilityCheck.Closed;
+        text.Field("Reachable", reachability.Text + (isHarmless ? ", but it can connect to other nodes" : ""));
+        var isCutOff = !isConnected && reachability.State != ReachabilityCheck.Untested;
+        if (isCutOff || text.ShowsDetails) text.Notes(reachability.Advice);
     }
 }

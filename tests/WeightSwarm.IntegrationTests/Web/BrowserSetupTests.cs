@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
@@ -27,11 +28,15 @@ public sealed class BrowserSetupTests(BrowserFixture fixture) : IClassFixture<Br
         await tab.PressAsync("Set the password");
         await tab.Page.GetByText("Or create your own").ClickAsync();
         await tab.Page.GetByLabel("Network name").FillAsync("home");
+        var name = tab.Page.Locator("#create").GetByLabel("This node's name");
+        await Assertions.Expect(name).ToHaveValueAsync(NodeName.Suggest(Environment.MachineName));
+        await name.FillAsync("attic");
         await tab.Page.GetByLabel("Private").CheckAsync();
         await tab.CheckLayoutAsync("create");
         await tab.PressAsync("Create a network");
         await tab.PressAsync("Invite someone");
         await tab.ExpectAsync("This invite is a secret");
+        Assert.Equal("attic", (await node.AskAsync("status")).GetProperty("node_name").GetString());
 
         Assert.Equal(403, (await stranger.PostAsync(link.PathAndQuery, form)).Status);
         Assert.Equal(200, (await stranger.SignInAsync()).Status);

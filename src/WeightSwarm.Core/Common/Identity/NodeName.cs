@@ -23,6 +23,15 @@ public static partial class NodeName
             ? $"the name '{name}' could be mistaken for the program's own text: choose another"
         : null;
 
+    /// <summary>Returns the name to offer for a host; empty if its name is invalid or identifies nothing.</summary>
+    public static string Suggest(string hostName)
+    {
+        var name = hostName.Split('.')[0];
+        // Docker names a container's host after the container's id.
+        var isGenerated = name.Length == 12 && name.All(char.IsAsciiHexDigitLower);
+        return isGenerated || name == "localhost" || Validate(name) is not null ? "" : name;
+    }
+
     /// <summary>Whether a valid name that a user typed means a node's name, ignoring case and punctuation.</summary>
     public static bool Matches(string typed, string name) =>
         name.Length > 0 && Fold(typed) == Fold(name) && Validate(typed) is null;

@@ -11,7 +11,8 @@ namespace WeightSwarm.Web.Dashboard.Networks;
 
 /// <summary>Handles the forms that create, join and leave a network.</summary>
 internal sealed class MembershipActions(
-    JoinNetworkHandler joins, LeaveNetworkHandler departures, SwarmHandle swarm, NetworkPage page) : IHttpRouteProvider
+    JoinNetworkHandler joins, LeaveNetworkHandler departures, NodeLabelHandler labels, SwarmHandle swarm,
+    NetworkPage page) : IHttpRouteProvider
 {
     public void Map(WebApplication app)
     {
@@ -25,8 +26,16 @@ internal sealed class MembershipActions(
     private Task<DashboardPage> RetryAsync(FormValues form, CancellationToken cancellation) =>
         page.ReadAsync(DashboardActionControls.Owner, form, cancellation);
 
+    private async Task SetNodeNameAsync(FormValues form, CancellationToken cancellation)
+    {
+        // A form that was opened before the node had a network must not rename it.
+        if (form.Has(NetworkForms.NodeNameField) && swarm.Network is null)
+            await labels.SetLabelsAsync(new() { Name = form[NetworkForms.NodeNameField] }, cancellation);
+    }
+
     private async Task<DashboardActionResult> CreateAsync(FormValues form, CancellationToken cancellation)
     {
+        await SetNodeNameAsync(form, cancellation);
         await joins.CreateNetworkAsync(new() { Name = form["name"], Private = form.Has("private") }, cancellation);
         return DashboardActionResult.Overview;
     }
@@ -34,6 +43,7 @@ internal sealed class MembershipActions(
     private async Task<DashboardActionResult> JoinAsync(FormValues form, CancellationToken cancellation)
     {
         var (request, before) = (CreateRequest(form), swarm.Network);
+        await SetNodeNameAsync(form, cancellation);
         try
         {
             var reply = await joins.JoinNetworkAsync(request, cancellation);

@@ -8,7 +8,8 @@ using WeightSwarm.Web.Http;
 namespace WeightSwarm.Web.Dashboard.Networks;
 
 /// <summary>Serves /network, where the owner joins, creates or leaves a network, or corrects its address.</summary>
-internal sealed class NetworkPage(NetworkCommandHandler network, OfferActions offers) : IHttpRouteProvider
+internal sealed class NetworkPage(NetworkCommandHandler network, NodeLabelHandler labels, OfferActions offers)
+    : IHttpRouteProvider
 {
     public void Map(WebApplication app) =>
         app.MapPage("/network", (context, controls) => ReadAsync(controls, FormValues.None, context.RequestAborted));
@@ -19,21 +20,24 @@ internal sealed class NetworkPage(NetworkCommandHandler network, OfferActions of
         var current = await network.GetInfoAsync(cancellation);
         var offerable = current is { CharterKnown: true } && controls.IsOwner
             ? await offers.RenderCardAsync(current, cancellation) : Html.None;
+        var forms = current is not null ? RenderMember(current, typed, controls)
+            : RenderWithoutNetwork(typed, controls, (await labels.ShowLabelsAsync(cancellation)).Name);
         return new DashboardPage("Network", Html.Of($"""
             <h1 class="title">Network</h1>
             <div class="stack">
-            {(current is null ? RenderWithoutNetwork(typed, controls) : RenderMember(current, typed, controls))}
+            {forms}
             {offerable}
             </div>
             """));
     }
 
-    private static Html RenderWithoutNetwork(FormValues typed, DashboardActionControls controls) => Html.Of($"""
+    private static Html RenderWithoutNetwork(
+        FormValues typed, DashboardActionControls controls, string nodeName) => Html.Of($"""
         {Html.Card("join", "Join a network", "", $"""
             <p>Ask someone in the network for an invite.</p>
-            {NetworkForms.RenderJoin("Join", typed, controls)}
+            {NetworkForms.RenderJoin(typed, controls, nodeName)}
             """)}
-        {Html.Card("create", "Or create your own", "", $"{NetworkForms.RenderCreate(typed, controls)}")}
+        {Html.Card("create", "Or create your own", "", $"{NetworkForms.RenderCreate(typed, controls, nodeName)}")}
         """);
 
     private static Html RenderMember(NetworkInfo current, FormValues typed, DashboardActionControls controls)
@@ -44,7 +48,7 @@ internal sealed class NetworkPage(NetworkCommandHandler network, OfferActions of
             {Html.Card("join", "Use another invite", "", $"""
                 <p>A node belongs to one network. If the invite is for another one, you first see what leaving means.
                 A new invite for this network only adds its addresses.</p>
-                {NetworkForms.RenderJoin("Join", hasInvite ? typed : FormValues.None, controls)}
+                {NetworkForms.RenderJoin(hasInvite ? typed : FormValues.None, controls, nodeName: null)}
                 """)}
             {Html.Card("address", "Correct the address", "", $"""
                 <p>If the other nodes cannot be reached, ask one of their owners for a public address or host name.</p>

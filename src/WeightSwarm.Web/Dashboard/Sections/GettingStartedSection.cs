@@ -1,4 +1,3 @@
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -13,7 +12,7 @@ internal static class GettingStartedSection
         <section class="begin" aria-label="Getting started">
         <ol class="cards">
         <li class="card"><h2>1. Join a network</h2>
-        {RenderNetwork(node.Network, controls)}</li>
+        {RenderNetwork(node, controls)}</li>
         <li class="card"><h2>2. Donate disk space</h2>
         <p>The network stores copies in it. You can stop donating at any time.</p>
         {RenderDonation(node, isDonationUndecided, controls)}</li>
@@ -25,23 +24,24 @@ internal static class GettingStartedSection
             : controls.Link("/add", "Choose a model", "weightswarm add ORG/MODEL"))}
         </li>
         </ol>
-        <p class="more">In a terminal, {ShellCommandMarkup.Inline(
-            $"`{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm setup`")} takes you through steps 1 and 2.</p>
+        <p class="more">In a terminal, {ShellCommandMarkup.Inline("`weightswarm setup`")} takes you through steps 1
+        and 2.</p>
         </section>
         """);
 
-    private static Html RenderNetwork(NetworkInfo? network, DashboardActionControls controls) => network switch
+    private static Html RenderNetwork(StatusReply node, DashboardActionControls controls) => node.Network switch
     {
         null => Html.Of($"""
             <p>Ask someone in the network for an invite.</p>
-            {NetworkForms.RenderJoin("Join", FormValues.None, controls)}
+            {NetworkForms.RenderJoin(FormValues.None, controls, node.NodeName)}
             <details id="create"><summary>Or create your own</summary>
-            {NetworkForms.RenderCreate(FormValues.None, controls)}
+            {NetworkForms.RenderCreate(FormValues.None, controls, node.NodeName)}
             </details>
             <p class="small">In a public network, anyone can find a new node by the name of a public model that it
             holds. The setting <code>network.findable</code> turns that off.</p>
             """),
-        { CharterKnown: true } => Html.Of($"""<p class="done">This node is in <bdi>{network.Name}</bdi>.</p>"""),
+        { CharterKnown: true } network =>
+            Html.Of($"""<p class="done">This node is in <bdi>{network.Name}</bdi>.</p>"""),
         _ => Html.Of($"""
             <p>The invite was accepted, but no other node has answered yet.</p>
             <p><a href="/network">Correct the address, or use another invite</a></p>

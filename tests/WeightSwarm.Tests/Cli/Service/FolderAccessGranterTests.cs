@@ -68,13 +68,19 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     [InlineData("--yes", true)]
     public async Task Setup_WithoutATerminal_GrantsAccessOnlyWithYes(string option, bool opens)
     {
-        FailUntilRestart("not-writable", new DonationsReply());
-        var donate = _daemon.Control.Replies;
-        _daemon.Control.Replies = cancellation => _daemon.Control.Requests[^1] is StatusRequest
-            ? new IMessage[] { new StatusReply { Network = new NetworkInfo() } }.ToAsyncEnumerable()
-            : donate(cancellation);
-        var result = await RunAsync(null, "setup", "--donate", "1GB", "--folder", Disk, option);
+        var result = await RunSetupAsync(null, option);
         Assert.Equal((opens ? 0 : 1, opens), (result.Code, _machine.Runs.Contains(Restart)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Setup_OnATerminal_AsksOnlyIfItChangesTheUsersFolders(bool needsAcl)
+    {
+        if (!needsAcl) File.SetUnixFileMode(At("/media/ann"), (UnixFileMode)0b111_101_101);
+        // The name gets its default, and any further question is answered with no.
+        var result = await RunSetupAsync("\nn\n");
+        Assert.Equal((needsAcl ? 1 : 0, !needsAcl), (result.Code, _machine.Runs.Contains(Restart)));
     }
 
     [Fact]
@@ -254,6 +260,16 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
             {"filesystems": [{"target": "{{Disk}}", "source": "/dev/sdb1", "fstype": "exfat",
               "options": "rw,uid=1000,fmask=0177,iocharset=utf8"}]}
             """);
+    }
+
+    private Task<CliResult> RunSetupAsync(string? answers, params string[] options)
+    {
+        FailUntilRestart("not-writable", new DonationsReply());
+        var donate = _daemon.Control.Replies;
+        _daemon.Control.Replies = cancellation => _daemon.Control.Requests[^1] is StatusRequest
+            ? new IMessage[] { new StatusReply { Network = new NetworkInfo() } }.ToAsyncEnumerable()
+            : donate(cancellation);
+        return RunAsync(answers, ["setup", "--donate", "1GB", "--folder", Disk, .. options]);
     }
 
     private void FailUntilRestart(string code, IMessage reply) => _daemon.Control.Replies = _ =>

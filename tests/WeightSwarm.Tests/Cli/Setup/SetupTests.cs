@@ -15,6 +15,7 @@ public sealed class SetupTests : IDisposable
 
     private readonly FakeMachine _machine = new(isRoot: false);
     private readonly StatusReply _status = new() { StateFolder = "/state" };
+    private string _hostName = "";
 
     public SetupTests()
     {
@@ -29,24 +30,73 @@ public sealed class SetupTests : IDisposable
     [Fact]
     public async Task Answers_CreateAPrivateNetwork_OnTheChosenDisk()
     {
-        var (result, changes) = await RunAsync("\nhome\nn\n2\n50 GB\ny\nanna-nas\n");
+        var (result, changes) = await RunAsync("\nn\nanna-nas\n2\n50 GB\n");
         Assert.Equal(0, result.Code);
-        Assert.Contains("keys backup FILE", result.Out, StringComparison.Ordinal);
-        Assert.Contains("public or private, and the choice is permanent", result.Error, StringComparison.Ordinal);
+        Assert.Contains("keys backup FOLDER", result.Out, StringComparison.Ordinal);
+        Assert.Contains("Make it public, permanently?", result.Error, StringComparison.Ordinal);
         Assert.Matches(@"2 +/mnt/disk2 +xfs", result.Error);
         Assert.Equal(
             [
-                new CreateNetworkRequest { Name = "home", Private = true },
-                new DonateRequest { Bytes = 50_000_000_000, Path = "/mnt/disk2/weightswarm" },
-                new SingleCopyRequest { Acknowledged = true },
+                new CreateNetworkRequest { Name = "my-network", Private = true },
                 new SetLabelsRequest { Name = "anna-nas" },
+                new DonateRequest { Bytes = 50_000_000_000, Path = "/mnt/disk2/weightswarm" },
             ],
             changes);
     }
 
     [Theory]
+    [InlineData("attic.lan", "", "attic")]
+    [InlineData("attic", "<b>\nshed", "shed")]
+    [InlineData("attic", "none", null)]
+    [InlineData("localhost", "", null)]
+    [InlineData("3f9c01d8be10", "", null)]
+    [InlineData("(none)", "", null)]
+    public async Task HostName_IsOfferedAsTheName_IfItIdentifiesTheMachine(string host, string answer, string? name)
+    {
+        _hostName = host;
+        var (result, changes) = await RunAsync($"\n\n{answer}\nnone\n");
+        Assert.Equal(0, result.Code);
+        Assert.Equal(name, changes.OfType<SetLabelsRequest>().SingleOrDefault()?.Name);
+    }
+
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("/chosen\n", "/chosen")]
+    public async Task OnlyDisk_IsNotAskedFor_ButAFolderCanBeChosen(string answer, string path)
+    {
+        File.WriteAllText(_machine.Root + "/proc/self/mountinfo", "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n");
+        var (result, changes) = await RunAsync($"\n\n\n{answer}1GB\n");
+        Assert.Equal(0, result.Code);
+        Assert.Equal(new DonateRequest { Bytes = 1_000_000_000, Path = path }, changes[^1]);
+    }
+
+    [Fact]
+    public async Task CreateOption_OnATerminal_StillAsksBeforeTheNetworkIsPublic()
+    {
+        var (_, changes) = await RunAsync("n\n", "--create", "home", "--name", "attic", "--donate", "none");
+        Assert.Equal(new CreateNetworkRequest { Name = "home", Private = true }, changes[0]);
+    }
+
+    [Theory]
+    [InlineData("untested", 0, false)]
+    [InlineData("closed", 1, false)]
+    [InlineData("closed", 0, true)]
+    public async Task Summary_IsShort_AndAdvisesOnPortsOnlyIfTheNodeIsCutOff(string state, uint online, bool advises)
+    {
+        _status.Network = Samples.Network();
+        _status.NodesOnline = online;
+        _status.Inbound = new InboundInfo { Reachability = state, Answer = "no", Advice = { "Forward the ports." } };
+
+        var (result, _) = await RunAsync("\nnone\n");
+
+        Assert.Equal(advises, result.Out.Contains("Forward the ports.", StringComparison.Ordinal));
+        Assert.DoesNotContain("Rules:", result.Out, StringComparison.Ordinal);
+        Assert.InRange(result.Out.Count(c => c == '\n'), 5, 9);
+    }
+
+    [Theory]
     [InlineData("\n", 0, "keys restore FILE --replace")]
-    [InlineData("n\n\nhome\nn\nnone\nn\n\n", 1, "weightswarm --take-over")]
+    [InlineData("n\n\nn\n\nnone\n", 1, "weightswarm --take-over")]
     public async Task LostNodesDisk_LeadsToAnOfferToRestoreIt(string answers, int changeCount, string advice)
     {
         var folder = Directory.CreateDirectory(_machine.Root + "/mnt/disk2/weightswarm").FullName;
@@ -63,7 +113,7 @@ public sealed class SetupTests : IDisposable
     public async Task BadAnswers_AreAskedAgain()
     {
         var pasted = $"weightswarm network join {_invite} --at nas.example.org";
-        var (result, changes) = await RunAsync($"wsw1typo\n\n\n{pasted}\n7\n1\n500\n9PB\n1GB\n\n");
+        var (result, changes) = await RunAsync($"wsw1typo\n\n\n{pasted}\n\n7\n1\n500\n9PB\n1GB\n");
         Assert.Equal(0, result.Code);
         Assert.All(
             ["mistyped", "'7' is neither", "has no unit", "does not fit"],
@@ -84,7 +134,7 @@ public sealed class SetupTests : IDisposable
     {
         var wrapped = string.Join(lineBreak, _invite.Chunk(30).Select(line => new string(line)));
 
-        var (result, changes) = await RunAsync($"{start}{wrapped} --at{lineBreak}nas.example.org\nnone\n\n");
+        var (result, changes) = await RunAsync($"{start}{wrapped} --at{lineBreak}nas.example.org\n\nnone\n");
 
         Assert.Equal(0, result.Code);
         var join = Assert.IsType<JoinNetworkRequest>(Assert.Single(changes));
@@ -93,16 +143,15 @@ public sealed class SetupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("home\nn\n/chosen\n51\n9PB\n51 MB")]
-    [InlineData("home\nn\n/typo\n51 MB\n\n/chosen")]
-    [InlineData("typo\nn\nhome\n/chosen\n51 MB")]
+    [InlineData("/chosen\n51\n9PB\n51 MB")]
+    [InlineData("/typo\n51 MB\n\n/chosen")]
     public async Task Typo_RepeatsOnlyItsOwnQuestion(string answers)
     {
-        var (result, changes) = await RunAsync($"\n{answers}\n\n\n");
+        var (result, changes) = await RunAsync($"\nn\n\n{answers}\n");
         Assert.Equal(0, result.Code);
         Assert.Equal(
             [
-                new CreateNetworkRequest { Name = "home", Private = true },
+                new CreateNetworkRequest { Name = "my-network", Private = true },
                 new DonateRequest { Bytes = 51_000_000, Path = "/chosen" },
             ],
             changes);
@@ -117,11 +166,12 @@ public sealed class SetupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\n\n\n")]
-    [InlineData("y\n1\n\n\n\n")]
-    [InlineData("y\n1\n0\n\n\n")]
+    [InlineData("\n")]
+    [InlineData("y\n1\n\n")]
+    [InlineData("y\n1\n0\n")]
     public async Task ConfiguredNode_WithEmptyOrZeroAnswers_IsUnchanged(string answers)
     {
+        _hostName = "attic";
         _status.Network = new NetworkInfo { CharterKnown = true };
         _status.Donations.Add(new DonationInfo { Path = "/state/donation", QuotaBytes = 1000, State = "draining" });
         var (result, changes) = await RunAsync(answers);
@@ -130,8 +180,9 @@ public sealed class SetupTests : IDisposable
     }
 
     [Fact]
-    public async Task YesOption_UsesTheDefaultFolder_AndAcknowledgesNothing()
+    public async Task YesOption_UsesTheDefaultFolder_AndPublishesNoName()
     {
+        _hostName = "attic";
         var (result, changes) = await RunAsync(null, "--yes");
         Assert.Equal((0, 2), (result.Code, changes.Count));
         Assert.Equal(new CreateNetworkRequest { Name = "my-network" }, changes[0]);
@@ -189,7 +240,7 @@ public sealed class SetupTests : IDisposable
         {
             IsTerminal = answers is not null,
             Answers = answers,
-            Machine = _machine.Machine,
+            Machine = _machine.Machine with { HostName = _hostName },
             Width = 200,
         };
         return (await daemon.RunAsync(run, ["setup", .. options]), changes);
@@ -197,7 +248,7 @@ public sealed class SetupTests : IDisposable
 
     private IMessage Apply(IMessage request)
     {
-        if (request is CreateNetworkRequest { Name: "typo" })
+        if (request is SetLabelsRequest { Name: "<b>" })
             throw new RpcException(new Status(StatusCode.InvalidArgument, "the name is invalid"));
         if (request is CreateNetworkRequest or JoinNetworkRequest)
         {
@@ -215,7 +266,6 @@ public sealed class SetupTests : IDisposable
                 throw new RpcException(new Status(StatusCode.FailedPrecondition, "it is not writable")),
             DonateRequest => new DonationsReply(),
             SetLabelsRequest => new LabelsReply(),
-            SingleCopyRequest => new SingleCopyReply(),
             _ => _status,
         };
     }
