@@ -140,11 +140,26 @@ internal sealed class CommandLine(Terminal terminal, HostMachine machine, Daemon
         new(word => CliCommandFactory.CreateNamed(this, [word]).Any())
         {
             UsesSudo = !json && CliSession.IsRoot && terminal.Environment("SUDO_UID") is { Length: > 0 } and not "0",
+            IsServiceClient = !json && !CliSession.IsRoot && IsSystemService(state),
             ProgramPath = !json && terminal.ErrorIsTerminal ? terminal.FindProgramPath() : null,
             State = string.IsNullOrEmpty(state) ? null : Path.GetFullPath(state),
             StateFromEnvironment = !json && terminal.Environment("WEIGHTSWARM_STATE") is { Length: > 0 } named
                 ? Path.GetFullPath(named) : null,
         };
+
+    private bool IsSystemService(string? state)
+    {
+        try
+        {
+            return StateFolder.SystemPath == StateFolderResolver.ResolveForClient(
+                state, terminal.Environment, CliSession.IsRoot, StateFolderResolver.IsUsed);
+        }
+        catch (CommandException)
+        {
+            // A command that needs a state folder reports this itself.
+            return false;
+        }
+    }
 
     private RootCommand CreateRoot(IEnumerable<Command> commands)
     {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Platform.Linux;
 
@@ -7,7 +8,7 @@ namespace WeightSwarm.Platform.Linux;
 /// access. System errors are misleading in the sandbox: home folders appear empty and disks appear read-only, even to
 /// root.
 /// </summary>
-public sealed class ServiceSandbox
+public sealed partial class ServiceSandbox
 {
     /// <summary>Name of the subfolder that the service writes to when a user gives it one of their folders.</summary>
     public const string Subfolder = "weightswarm";
@@ -34,6 +35,12 @@ public sealed class ServiceSandbox
     public static bool IsService => !string.IsNullOrEmpty(StateDirectory);
 
     private static string? StateDirectory => Environment.GetEnvironmentVariable("STATE_DIRECTORY");
+
+    /// <summary>
+    /// Whether a text starts with a suggested <c>weightswarm</c> command that needs root for the system service,
+    /// because it uses the service's files or opens a folder to it.
+    /// </summary>
+    public static bool NeedsRoot(ReadOnlySpan<char> text) => RootCommand().IsMatch(text);
 
     /// <summary>Reads the current sandbox state of this process.</summary>
     public static ServiceSandbox Detect() => new(File.ReadAllText("/proc/self/mountinfo"), StateDirectory);
@@ -119,4 +126,9 @@ public sealed class ServiceSandbox
     }
 
     private static bool IsWritable(string path) => Libc.Access(path, CanWrite) == 0;
+
+    [GeneratedRegex(
+        "^weightswarm (setup|keys|adopt|export|config (un)?set|dashboard (on|off)|donate [^`]* --take-over" +
+        @"|(add|donate SIZE|publish) (PATH|FOLDER|DIR))\b")]
+    private static partial Regex RootCommand();
 }

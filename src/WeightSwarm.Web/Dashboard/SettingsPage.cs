@@ -133,6 +133,6 @@ internal sealed class SettingsPage(
         <p>A backup contains this node's keys, so it is made on the command line{ContainerEnvironment.OnHost}. Keep the
         file private, and on another machine.</p>
         {ShellCommandMarkup.Line(ContainerEnvironment.IsCurrent ? ContainerEnvironment.BackupCommand
-            : $"{(ServiceSandbox.IsService ? "sudo " : "")}weightswarm keys backup FOLDER")}
+            : "weightswarm keys backup FOLDER")}
         """);
 }

@@ -53,12 +53,11 @@ internal static class RemoteAccessReport
     public static void PrintNextSteps(CliSession session, DashboardReply reply)
     {
         var inContainer = ContainerEnvironment.IsSet(session.Terminal.Environment);
-        var sudo = SettingsReport.GetSudo(session);
         if (reply.Listen.Length == 0)
             session.PrintHint(inContainer
                 ? "To reach the dashboard from outside the container, create the container with "
                     + $"`-e {SettingTable.DashboardListen.Variable}=6894 -p 6894:6894`."
-                : $"To reach the dashboard from other machines, run `{sudo}weightswarm dashboard on`.");
+                : "To reach the dashboard from other machines, run `weightswarm dashboard on`.");
         if (!reply.HasPassword && (inContainer || reply.Listen.Length > 0))
             session.PrintHint(reply.PasswordFile.Length == 0
                 ? "Remote access needs a password: run `weightswarm dashboard password`."
@@ -71,7 +70,7 @@ internal static class RemoteAccessReport
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
             session.PrintHint(
                 $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. If " +
-                $"you use a reverse proxy, run `{sudo}weightswarm config set {SettingTable.DashboardUrl.Name} URL`.");
+                $"you use a reverse proxy, run `weightswarm config set {SettingTable.DashboardUrl.Name} URL`.");
     }
 
     /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>

@@ -1,4 +1,3 @@
-using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -69,10 +68,6 @@ internal static class SettingsReport
             foreach (var setting in reply.Settings.Where(setting => setting is { Item: 0, Problem.Length: > 0 }))
                 text.Line($"{setting.Name} could not be applied: {setting.Problem}");
         });
-
-    /// <summary>Returns the prefix for a suggested command that needs the daemon's keys or configuration.</summary>
-    public static string GetSudo(CliSession session) =>
-        session.DaemonFolder == StateFolder.SystemPath && !CliSession.IsRoot ? "sudo " : "";
 
     public static string FormatFault(SettingFaultInfo fault) => fault.Setting.Length == 0 || fault.Line == 0
         ? $"{fault.Place}: {fault.Message}" : $"{fault.Place}: {fault.Setting}: {fault.Message}";

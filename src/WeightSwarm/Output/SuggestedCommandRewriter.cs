@@ -14,6 +14,9 @@ internal sealed partial class SuggestedCommandRewriter(Func<string, bool> isComm
 
     public bool UsesSudo { get; init; }
 
+    /// <summary>Whether an ordinary user controls the system service, so that some commands need sudo.</summary>
+    public bool IsServiceClient { get; init; }
+
     /// <summary>The program's full path; null if it is on PATH.</summary>
     public string? ProgramPath { get; init; }
 
@@ -24,15 +27,16 @@ internal sealed partial class SuggestedCommandRewriter(Func<string, bool> isComm
     public string? StateFromEnvironment { get; init; }
 
     public string Complete(string text) =>
-        (UsesSudo || (ProgramPath ?? State ?? StateFromEnvironment) is not null)
+        (UsesSudo || IsServiceClient || (ProgramPath ?? State ?? StateFromEnvironment) is not null)
         && text.Contains(DefaultProgram + " ", StringComparison.Ordinal)
-            ? CommandPattern().Replace(text, Complete) : text;
+            ? CommandPattern().Replace(text, match => Complete(match, text)) : text;
 
-    private string Complete(Match match)
+    private string Complete(Match match, string text)
     {
         var word = match.Groups["word"].Value;
         if (!word.StartsWith("--", StringComparison.Ordinal) && !isCommand(word)) return match.Value;
-        var hasSudo = UsesSudo || match.Groups["sudo"].Success;
+        var needsSudo = IsServiceClient && ServiceSandbox.NeedsRoot(text.AsSpan(match.Index));
+        var hasSudo = UsesSudo || needsSudo || match.Groups["sudo"].Success;
         // `service` rejects --state.
         var state = word is "--state" or "service" ? null : State ?? (hasSudo ? StateFromEnvironment : null);
         return (hasSudo ? "sudo " : "") + ShellQuoting.Quote(ProgramPath ?? DefaultProgram)

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Web.Dashboard.Markup;
 
@@ -21,8 +22,13 @@ internal static class ShellCommandMarkup
         sentence.Split('`').Index(), part => part.Index % 2 == 1 ? renderCode(part.Item) : Html.Of($"{part.Item}"));
 
     /// <summary>Renders a command with a copy button, which is visible only if the page's JavaScript runs.</summary>
-    private static Html RenderCode(string command) => Html.Of($"""
-        <span class="code"><code>{command}</code><button type="button" class="copy" aria-label="Copy"><svg width="14"
-            height="14" aria-hidden="true"><path d="M5 5h7.5v7.5H5zM3 9H1.5V1.5H9V3"/></svg></button></span>
-        """);
+    private static Html RenderCode(string command)
+    {
+        if (ServiceSandbox.IsService && ServiceSandbox.NeedsRoot(command)) command = $"sudo {command}";
+        return Html.Of($"""
+            <span class="code"><code>{command}</code><button type="button" class="copy" aria-label="Copy"><svg
+                width="14" height="14" aria-hidden="true"><path
+                d="M5 5h7.5v7.5H5zM3 9H1.5V1.5H9V3"/></svg></button></span>
+            """);
+    }
 }

@@ -26,6 +26,26 @@ public sealed class SuggestedCommandRewriterTests
         Assert.Equal(completed, commands.Complete(completed));
     }
 
+    [Theory]
+    [InlineData("keys restore FILE", true)]
+    [InlineData("config set hub.fallback URL", true)]
+    [InlineData("dashboard on", true)]
+    [InlineData("donate SIZE PATH", true)]
+    [InlineData("donate 5GB '/mnt/my disk' --take-over", true)]
+    [InlineData("add FOLDER", true)]
+    [InlineData("adopt org/model", true)]
+    [InlineData("config reload", false)]
+    [InlineData("dashboard password", false)]
+    [InlineData("donate SIZE", false)]
+    [InlineData("add ORG/MODEL", false)]
+    public void UserOfTheService_GetsSudo_OnlyWhereItIsNeeded(string command, bool needsSudo)
+    {
+        var commands = new SuggestedCommandRewriter(_ => true) { IsServiceClient = true };
+        var completed = $"run `{(needsSudo ? "sudo " : "")}weightswarm {command}`";
+        Assert.Equal(completed, commands.Complete($"run `weightswarm {command}`"));
+        Assert.Equal(completed, commands.Complete(completed));
+    }
+
     [Fact]
     public void StateFromTheEnvironment_IsNamedOnlyWhereSudoWouldDropIt() => Assert.Equal(
         "`weightswarm ls` or `sudo weightswarm --state /s ls`",
