@@ -28,7 +28,7 @@ EXIT_CODES = {"weightswarm health": 10} | {command: 7 for command in EXPECTED if
 
 def check_next_steps(terminal: Terminal) -> None:
     """Types the commands in README's sentences, and the everyday ones of the manual."""
-    check(terminal, "weightswarm status", r"You keep 2 models alive", r"weightswarm acknowledge single-copy")
+    check(terminal, "weightswarm status", r"(?m)^No problems", r"You keep 2 models alive", r"weightswarm invite")
     check(terminal, "weightswarm invite", r"(?m)^wsw1\w+$")
     link = check(terminal, "weightswarm open", r"(?m)^http://127\.0\.0\.1:6892/\S+$")
     if not failures:

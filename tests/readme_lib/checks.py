@@ -16,8 +16,7 @@ ANSWERS = {
     r"Share which\? \[.*\]": "all",
     r"\[(Y/n|y/N)\]": "",
     r"to start a network:": "",
-    r"press Enter for none:": "",
-    r"(new network|'none') \[[^\]]+\]:": "",
+    r"'none' \[[^\]]+\]:": "",
 }
 
 failures: list[str] = []

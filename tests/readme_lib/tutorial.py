@@ -20,7 +20,6 @@ EXPECTED = {
     "sudo weightswarm keys backup /media/stick": r"1 founder's key",
     "weightswarm add ORG/MODEL": r"Added ORG/MODEL@",
     "weightswarm restore ORG/MODEL ~/models/ORG/MODEL": r"all\s+verified",
-    "weightswarm network set --copies 2": r"2",
     "weightswarm invite": r"(?m)^wsw1\w+$",
 }
 
@@ -53,14 +52,14 @@ def main() -> None:
     for command in "weightswarm add ORG/MODEL", "weightswarm restore ORG/MODEL ~/models/ORG/MODEL":
         check_transcript(readme, command, outputs[command])
     check(founder, "diff --recursive /srv/hub ~/models/ORG/MODEL")
-    check(founder, "weightswarm health", r"1 of 2 +critical", code=10)
+    check(founder, "weightswarm health", r"1 of 5 +critical", code=10)
 
     mailed = textwrap.fill(re.findall(r"wsw1\w+", outputs["weightswarm invite"])[0], 72)
     friend = log_in(friends_process, ANSWERS | {"to start a network:": mailed})
     check(friend, INSTALL)
     check(friend, "sudo weightswarm setup", r"my-network")
     for terminal in founder, friend:
-        check_transcript(page, "weightswarm health", wait_for(terminal, "weightswarm health", r"2 of 2 +safe"))
+        check_transcript(page, "weightswarm health", wait_for(terminal, "weightswarm health", r"2 of 5 +endangered"))
         check_transcript(page, "weightswarm status", wait_for(terminal, "weightswarm status", r"^No problems"))
 
     check_rejections(founder)
