@@ -4,6 +4,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -32,6 +33,7 @@ public sealed class ReplicationPlanHandler(
 
     internal async Task<PlanReply> PlanAsync(CancellationToken cancellation)
     {
+        swarm.Post(new CoreInput.PlanRequested());
         var (snapshot, releases) = await ReleaseReplyMapper.ReadAsync(swarm, cancellation);
         if (snapshot is null) throw SwarmHandle.NoNetwork();
         var (plan, reach) = (snapshot.Plan, snapshot.GetReachability(clock.Now));

@@ -28,7 +28,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     private long _version = -1, _plannedLiveness = -1, _validUntilMs = long.MinValue;
     private long _livenessSeen = -1;
 
-    private bool _hasNewSource, _hasNewDemand;
+    private bool _hasNewSource, _hasNewDemand, _isRequested;
     private ImmutableArray<FreeUpSpaceRequest> _demands = [];
     private long _earliestPassMs = long.MinValue, _plannedUnixMs;
 
@@ -58,7 +58,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         or CoreInput.DialBackEnded
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.SavedAuditResultsLoaded
         or CoreInput.WantedModelsChanged or CoreInput.TimedAuditEnded or CoreInput.DownloadProofChallengeEnded
-        or CoreInput.OriginChecked);
+        or CoreInput.OriginChecked or CoreInput.PlanRequested);
 
     /// <summary>
     /// Requests an extra pass if a record adds a model, or may offer a slice that nobody had. A new entry waits briefly
@@ -74,6 +74,17 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
     }
 
     /// <summary>
+    /// Makes a pass due if the plan's inputs have changed, and returns whether it did. Unlike the other extra passes,
+    /// it also runs while this node may not fetch. Only a new or removed model overrides the throttle.
+    /// </summary>
+    public bool RequestPass(Instant now)
+    {
+        var hasChanged = _ownChanged || _version != parts.Views.Version;
+        var hasOtherModels = parts.View.Get().Models.Length != _plannedView?.Models.Length;
+        return _isRequested = hasOtherModels || (hasChanged && now.MonotonicMs >= _earliestPassMs);
+    }
+
+    /// <summary>
     /// Runs the replication planner if it is due and its result could have changed. Also advances the replica deletions
     /// in progress.
     /// </summary>
@@ -83,7 +94,8 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         // Liveness verdicts depend on which nodes this node monitors.
         parts.Detector.SyncMembership();
         _livenessSeen = parts.Liveness.Version;
-        var isDue = now.MonotonicMs >= GetPassDueMs(now) && MayDiffer(now);
+        var isDue = _isRequested || (now.MonotonicMs >= GetPassDueMs(now) && MayDiffer(now));
+        _isRequested = false;
         if (isDue) Plan(parts.View.Get(), now);
         if (isDue || parts.Releases.IsBusy) UpdateReleases(parts.View.Get(), isDue, now);
         return isDue;

@@ -64,6 +64,7 @@ public sealed class SwarmCore
         switch (input)
         {
             case CoreInput.Tick: Tick(now); break;
+            case CoreInput.PlanRequested when Charter is not null && _plan.RequestPass(now): Tick(now); break;
             case CoreInput.BroadcastDue: gossip.UpdateBroadcast(now); break;
 
             case CoreInput.SessionOpened opened: gossip.OnOpened(opened, now); break;

@@ -236,6 +236,9 @@ public abstract record CoreInput
     /// <summary>The owner states that these nodes no longer share a home with this one.</summary>
     public sealed record SeparationRequested(IReadOnlyList<NodeId> Nodes) : CoreInput;
 
+    /// <summary>The user is about to read the plan, so it should reflect the latest changes.</summary>
+    public sealed record PlanRequested : CoreInput;
+
     /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
