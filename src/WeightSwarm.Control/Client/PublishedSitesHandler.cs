@@ -89,13 +89,13 @@ public sealed class PublishedSitesHandler : IDisposable
     {
         var listed = _sites.SelectMany(site => site.Catalogue.Models.Select(model => (Site: site, Model: model)));
         var text = _sites.Aggregate(request.Text, (current, site) => site.ResolveVersion1(current));
-        var named = new CatalogueSearchIndex([.. listed.Select(one => one.Model.Entry)]).Find(text, out var by)
-            .Select(entry => entry.ModelId).ToHashSet();
-        HashSet<Hash256> resolved = [];
-        foreach (var site in _sites)
-            resolved.UnionWith((await site.ResolveAsync(text, [], cancellation)).Matches.Select(one => one.ModelId));
-        if (resolved.Count > 0) (named, by) = (resolved, CatalogueMatchKind.Name);
-        var output = new FindSitesOutput { By = FindModelHandler.FormatFoundBy(by), Sites = { Sites } };
+        List<ModelCommit> resolved = [];
+        foreach (var site in _sites) resolved.AddRange((await site.ResolveAsync(text, [], cancellation)).Matches);
+        var result = CatalogueFuzzySearch.Find(
+            text, [.. listed.Select(one => one.Model.Entry)], resolved.ListEntries());
+        var named = result.Best.Select(entry => entry.ModelId).ToHashSet();
+        var output = new FindSitesOutput { By = FindModelHandler.FormatFoundBy(result.By), Sites = { Sites } };
+        output.AlsoMatching.Add(result.ListOtherNames());
         var found = new ConcurrentBag<ModelOnSite>(
             listed.Where(one => named.Contains(one.Model.Entry.ModelId)).Select(one => Map(one.Site, one.Model)));
         if (found.IsEmpty && FindModelHandler.CreateFileQuery(request) is { } query)

@@ -55,6 +55,21 @@ public sealed class ModelLookup(
         return new(await RequireAsync(text, snapshot, ListAll(snapshot, store), cancellation), store.Entries.Get);
     }
 
+    /// <summary>Returns the ids, in hex, of all catalogued and local models that match a search.</summary>
+    public async Task<IReadOnlySet<string>> SearchAsync(string text, CancellationToken cancellation)
+    {
+        var result = await SearchAsync(text, ListAll(await swarm.GetSnapshotAsync(cancellation), store), cancellation);
+        return result.Best.Concat(result.Others).Select(entry => entry.ModelId.ToString()).ToHashSet();
+    }
+
+    /// <summary>Searches the given entries. Reads their file lists if the text names a quantisation or file.</summary>
+    internal async Task<CatalogueSearchResult> SearchAsync(
+        string text, IReadOnlyCollection<CatalogueEntry> entries, CancellationToken cancellation)
+    {
+        var name = await contents.MatchAsync(text, new(entries.ListCommits()), cancellation);
+        return CatalogueFuzzySearch.Find(text, entries, name.Matches.ListEntries());
+    }
+
     /// <inheritdoc cref="RequireModels"/>
     public async Task<List<CatalogueEntry>> ListCataloguedAsync(CancellationToken cancellation) =>
         [.. RequireModels(await swarm.GetSnapshotAsync(cancellation)).Select(model => model.Entry)];

@@ -1,7 +1,6 @@
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
-using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
@@ -15,13 +14,10 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 namespace WeightSwarm.Control.Models;
 
 /// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
-internal sealed class FindModelHandler(
-    SwarmHandle swarm, ModelContentProvider contents, ManifestFileSearcher files, ModelLookup lookup, Clock clock)
+internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher files, ModelLookup lookup, Clock clock)
     : IControlHandler
 {
     internal const string ByFile = "file";
-
-    private volatile CatalogueSearchIndex _index = new([]);
 
     public IEnumerable<Rpc> Rpcs => [new("Find", FindAsync)];
 
@@ -30,29 +26,23 @@ internal sealed class FindModelHandler(
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
             throw new CommandException(ErrorCode.BadFind, "give either text to search for or the SHA-256 of a file");
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var index = GetIndex(ModelLookup.RequireModels(snapshot));
-        var named = index.Find(request.Text, out var by);
-        // Only file lists show which entries have a quantisation or a file.
-        if (await contents.MatchAsync(request.Text, new(index.Entries.ListCommits()), cancellation)
-            is { Matches: [_, ..] matches })
-            (named, by) = (matches.ListEntries(), CatalogueMatchKind.Name);
-        if (!named.IsEmpty)
-            return BuildReply(snapshot!, FormatFoundBy(by), [.. named.Select(one => (one.FirstCommit, NoFiles))], 0);
-        if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, index.Entries, 0);
-        var found = await files.FindAsync(index.Entries, query, cancellation);
+        ImmutableArray<CatalogueEntry> entries = [.. ModelLookup.RequireModels(snapshot).Select(model => model.Entry)];
+        var result = await lookup.SearchAsync(request.Text, entries, cancellation);
+        if (!result.Best.IsEmpty)
+        {
+            var reply = BuildReply(
+                snapshot!, FormatFoundBy(result.By), [.. result.Best.Select(one => (one.FirstCommit, NoFiles))], 0);
+            reply.AlsoMatching.Add(result.ListOtherNames());
+            return reply;
+        }
+        if (CreateFileQuery(request) is not { } query) throw CreateNotFoundError(request, entries, 0);
+        var found = await files.FindAsync(entries, query, cancellation);
         return found.Models.IsEmpty
-            ? throw CreateNotFoundError(request, index.Entries, found.Unread)
+            ? throw CreateNotFoundError(request, entries, found.Unread)
             : BuildReply(snapshot!, ByFile, found.Models, found.Unread);
     }
 
     private static ImmutableArray<ManifestFile> NoFiles => [];
-
-    /// <summary>Returns the cached search index, rebuilding it if any model's catalogue entry has changed.</summary>
-    private CatalogueSearchIndex GetIndex(ImmutableArray<ModelView> models)
-    {
-        var (index, entries) = (_index, models.Select(model => model.Entry));
-        return entries.SequenceEqual(index.Entries) ? index : _index = new CatalogueSearchIndex([.. entries]);
-    }
 
     /// <summary>Creates a query for files; null if the text is neither a hash nor a file name.</summary>
     internal static ManifestFileQuery? CreateFileQuery(FindRequest request)

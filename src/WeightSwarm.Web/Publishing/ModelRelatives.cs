@@ -13,7 +13,7 @@ internal sealed class ModelRelatives(IReadOnlyList<ListedModel> models)
         .ToLookup(one => one.Name, one => one.Model, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns the names of the models that one was made from, as its card declares them.</summary>
-    public static IEnumerable<string> ListBases(ListedModel model) =>
+    private static IEnumerable<string> ListBases(ListedModel model) =>
         model.Entry.WeightMetadata?.Related.DerivedFrom ?? [];
 
     /// <summary>Lists a model's other revisions, then its bases, then the models that were made from it.</summary>

@@ -61,6 +61,7 @@ internal static class SiteModelList
             isAlone ? FormatVersion(main) : "", main.Site.IsVanished ? SitePages.FormatOrigin(main.Site) : "");
         return Html.Of($"""
             <li class="model {(isAlone ? main.Site.Health : "")}" data-words="{(isAlone ? ListWords(main) : "")}"
+            data-hashes="{(isAlone ? ListHashes(main) : "")}"
             data-added="{versions.Max(version => version.Site.AddedMs)}" data-bytes="{entry.Bytes}"
             data-copies="{weakest.Site.Copies}" data-parameters="{entry.WeightMetadata?.Parameters ?? 0}">
             <div class="name"><a href="{main.GetPath(SitePages.Index)}"><bdi>{entry.Model}</bdi></a>
@@ -76,7 +77,8 @@ internal static class SiteModelList
     }
 
     private static Html RenderVersion(ListedModel model) => Html.Of($"""
-        <li data-words="{ListWords(model)}"><a href="{model.GetPath(SitePages.Index)}">{FormatVersion(model)}</a>
+        <li data-words="{ListWords(model)}" data-hashes="{ListHashes(model)}">
+        <a href="{model.GetPath(SitePages.Index)}">{FormatVersion(model)}</a>
         <span class="small">{SitePages.FormatDate(model.Site.AddedMs)} · {SitePages.FormatCopies(model.Site)},
         {Join(SitePages.FormatHealth(model.Site), model.Site.IsVanished ? SitePages.FormatOrigin(model.Site) : "")}
         </span></li>
@@ -86,14 +88,15 @@ internal static class SiteModelList
     private static string ListWords(ListedModel model)
     {
         var entry = model.Entry;
-        return string.Join(' ', (string[])
-        [
-            entry.Repository, entry.Revision, entry.Licence, entry.WeightMetadata?.Architecture ?? "", .. entry.Tags,
-            .. entry.Aliases.Names, .. entry.Aliases.Commits.SelectMany(alias => new[] { alias.Model, alias.Commit }),
-        .. entry.Attachments.SelectMany(commit => new[] { commit.Model, commit.Revision }).Distinct(),
-            .. ModelRelatives.ListBases(model),
-        ]);
+        return string.Join(' ', CatalogueFuzzySearch.ListKeywords(entry).Append(entry.Revision)
+            .Concat(entry.Aliases.Commits.Select(alias => alias.Commit))
+            .Concat(entry.Attachments.Select(commit => commit.Revision)).Distinct());
     }
+
+    /// <summary>Returns the info-hashes that a search finds besides the model's id.</summary>
+    private static string ListHashes(ListedModel model) =>
+        string.Join(' ', model.Entry.Aliases.Torrents.Prepend(Convert.ToHexString(model.Entry.InfoHashV1.AsSpan())))
+            .ToLowerInvariant();
 
     public static string Join(params string[] parts) => string.Join(" · ", parts.Where(part => part.Length > 0));
 }

@@ -1,6 +1,8 @@
+using Google.Protobuf.Collections;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -10,7 +12,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>find WHAT</c>: finds a model by name, commit, hash or file.</summary>
 internal static class FindCommand
 {
-    private const int Sha256Digits = 64;
+    private const int Sha256Digits = 64, MaxAlsoMatching = 10;
 
     // File lists may have to be fetched from other nodes.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(45);
@@ -50,6 +52,7 @@ internal static class FindCommand
         {
             if (DescribeMatch(output.By) is { Length: > 0 } reason) text.Line(reason);
             foreach (var found in output.Found) PublishedSitesReport.WriteFound(text, found);
+            WriteAlsoMatching(text, output.AlsoMatching);
             foreach (var line in PublishedSitesReport.Describe(output.Sites)) text.Line(line);
         });
     }
@@ -116,9 +119,18 @@ internal static class FindCommand
                 text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
             if (!found.Watched || found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");
         }
+        WriteAlsoMatching(text, reply.AlsoMatching);
         if (reply.Unread > 0)
             text.Line(
                 $"Not searched: {Plural.Format(reply.Unread, "model")} with no file list available from any node");
+    }
+
+    private static void WriteAlsoMatching(TextOutput text, RepeatedField<string> names)
+    {
+        if (names.Count == 0) return;
+        var shown = text.GetShownCount(names.Count, MaxAlsoMatching);
+        text.Line($"Also matching: {SentenceFormatter.JoinFirst(names, shown)}"
+            + (shown < names.Count ? " (use --wide to list all)" : ""));
     }
 
     private static string DescribeMatch(string by) => by switch

@@ -60,6 +60,8 @@ public sealed class CatalogueSizeTests(BrowserFixture fixture, ITestOutputHelper
         await Assertions.Expect(GetNames(tab).First).ToHaveTextAsync("acme/m-39");
         await SearchAsync(tab, "APACHE acme");
         await Assertions.Expect(GetNames(tab)).ToHaveTextAsync(["acme/m-40", "acme/m-20", "acme/m-0"]);
+        await SearchAsync(tab, "https://huggingface.co/acme/m-20/tree/main");
+        await Assertions.Expect(GetNames(tab)).ToHaveTextAsync(["acme/m-20"]);
 
         await tab.PressAsync("Overview");
         await tab.ExpectAsync("No problems");

@@ -124,7 +124,8 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
         {
             ("https://huggingface.co/acme/Wizard-7B/tree/main", 2), ("hf.co/acme/wizard-7b:Q8_0", 1),
             ("https://hf-mirror.com/acme/Wizard-7B/resolve/main/w.gguf?download=true", 2), (Commit, 1),
-            ("git@hf.co:acme/Wizard-7B.git", 2), ("Q2_K", 0), ("models--acme--Wizard-7B", 2), ("Q4_K_M", 1),
+            ("git@hf.co:acme/Wizard-7B.git", 2), ("Q2_K", 0), ("models--acme--Wizard-7B", 2), ("7b_wizard", 2),
+            ("Q4_K_M", 1),
         })
         {
             await tab.Page.GetByRole(AriaRole.Searchbox).FillAsync(text);

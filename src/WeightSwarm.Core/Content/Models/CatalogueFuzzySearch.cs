@@ -13,63 +13,85 @@ public enum CatalogueMatchKind
     OtherRevision,
     /// <summary>Matched by the model's source or download URL.</summary>
     Source,
-    /// <summary>The model name contains every word of the query.</summary>
+    /// <summary>Every word of the query occurs in the model's name or, failing that, in its keywords.</summary>
     Words,
     /// <summary>The model is derived from the requested model, or requires it.</summary>
     Relative,
 }
 
+/// <summary>The entries that match a search.</summary>
+/// <param name="Best">The closest matches.</param>
+/// <param name="By">How the closest matches were found.</param>
+/// <param name="Others">The remaining matches, such as models whose names contain the one that was asked for.</param>
+public sealed record CatalogueSearchResult(
+    ImmutableArray<CatalogueEntry> Best, CatalogueMatchKind By, ImmutableArray<CatalogueEntry> Others)
+{
+    /// <summary>Lists the names of the <see cref="Others"/> that no closer match has, sorted.</summary>
+    public IEnumerable<string> ListOtherNames() =>
+        Others.Select(entry => entry.Model).Except(Best.Select(entry => entry.Model)).Order(StringComparer.Ordinal);
+}
+
 /// <summary>
-/// Searches the catalogue from partial knowledge: a former name, a commit or a dead URL. Unlike
+/// The search rule of <c>find</c> and the dashboard; site.js applies it to a published site. Unlike
 /// <see cref="ModelReferenceResolver"/>, which resolves a command's argument to one entry, it returns every entry that
-/// may help, including withdrawn ones.
+/// may help someone with partial knowledge: part of a name, a former name, a commit or a dead URL.
 /// </summary>
-internal static class CatalogueFuzzySearch
+public static class CatalogueFuzzySearch
 {
     // git shows seven characters of a commit.
-    internal const int MinCommitLength = 7;
+    private const int MinCommitLength = 7;
 
     private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
 
     /// <summary>
-    /// Finds entries by name, commit, info-hash, magnet link or URL. Tries each <see cref="CatalogueMatchKind"/> in
-    /// order, and returns the matches of the first kind that has any.
+    /// Finds entries by name, commit, info-hash, magnet link, URL or words. The best matches are those of the first
+    /// <see cref="CatalogueMatchKind"/> that has any.
     /// </summary>
-    public static ImmutableArray<CatalogueEntry> Find(
-        string text, IReadOnlyCollection<CatalogueEntry> entries, out CatalogueMatchKind by)
+    /// <param name="text">The search text; an empty one matches nothing.</param>
+    /// <param name="entries">The entries to search.</param>
+    /// <param name="named">The entries that the caller has resolved the text to with their file lists, which alone
+    /// show who has a quantisation or a file.</param>
+    public static CatalogueSearchResult Find(
+        string text, IReadOnlyCollection<CatalogueEntry> entries, params ImmutableArray<CatalogueEntry> named)
     {
-        text = ExtractInfoHash(text.Trim());
-        foreach (var reason in Enum.GetValues<CatalogueMatchKind>())
-        {
-            by = reason;
-            if (Find(text, entries, reason) is { IsEmpty: false } found) return found;
-        }
-        by = default;
-        return [];
-    }
-
-    /// <summary>Returns a magnet link's info-hash, or any other text unchanged.</summary>
-    internal static string ExtractInfoHash(string text) => MagnetLink.Parse(text)?.InfoHashes.Last() ?? text;
-
-    private static ImmutableArray<CatalogueEntry> Find(
-        string text, IReadOnlyCollection<CatalogueEntry> entries, CatalogueMatchKind by)
-    {
+        text = MagnetLink.Parse(text.Trim())?.InfoHashes.Last() ?? text.Trim();
         var address = ModelReference.Parse(text);
-        return by switch
+        var words = Array.ConvertAll(
+            text.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries), word => new SearchWord(word));
+        var described = words.Length == 0 ? [] : entries.Where(entry => words.All(word => word.Describes(entry)))
+            .ToImmutableArray();
+        // ORG/NAME asks for a model, which the dataset of that name is no substitute for.
+        var substitutes = described.RemoveAll(
+            entry => entry.IsDataset && address.Name.Contains('/', StringComparison.Ordinal));
+        var (by, best) = ListStages().Select(stage => (stage.By, Found: stage.Found.ToImmutableArray()))
+            .FirstOrDefault(stage => !stage.Found.IsEmpty, (CatalogueMatchKind.Name, []));
+        return new(best, by, [.. described.ExceptBy(best.Select(entry => entry.ModelId), entry => entry.ModelId)]);
+
+        IEnumerable<(CatalogueMatchKind By, IEnumerable<CatalogueEntry> Found)> ListStages()
         {
-            CatalogueMatchKind.Name => ModelReferenceResolver.Find(text, entries),
-            CatalogueMatchKind.Revision =>
-                [.. entries.Where(entry => IsCommit(text, entry) || IsCommit(address.Revision, entry))],
-            CatalogueMatchKind.OtherRevision =>
-                address.Revision.Length > 0 ? ModelReferenceResolver.Find(address.Name, entries) : [],
-            CatalogueMatchKind.Source => [.. entries.Where(entry => HasSource(entry, address.Name))],
-            // ORG/NAME asks for a model, which the dataset of that name is no substitute for.
-            CatalogueMatchKind.Words => FindByWords(SplitWords(address.Name), entries)
-                .RemoveAll(entry => entry.IsDataset && address.Name.Contains('/', StringComparison.Ordinal)),
-            _ => [.. entries.Where(
-                entry => ListRelatives(entry).Contains(address.Name, StringComparer.OrdinalIgnoreCase))],
-        };
+            yield return (CatalogueMatchKind.Name, named.IsEmpty ? ModelReferenceResolver.Find(text, entries) : named);
+            yield return (CatalogueMatchKind.Revision,
+                entries.Where(entry => IsCommit(text, entry) || IsCommit(address.Revision, entry)));
+            if (address.Revision.Length > 0)
+                yield return (CatalogueMatchKind.OtherRevision, ModelReferenceResolver.Find(address.Name, entries));
+            yield return (CatalogueMatchKind.Source, entries.Where(entry => HasSource(entry, address.Name)));
+            yield return (CatalogueMatchKind.Words,
+                substitutes.Where(entry => words.All(word => word.IsInName(entry.Model))));
+            yield return (CatalogueMatchKind.Relative,
+                entries.Where(entry => ListRelatives(entry).Contains(address.Name, StringComparer.OrdinalIgnoreCase)));
+            yield return (CatalogueMatchKind.Words, substitutes);
+        }
     }
+
+    /// <summary>Lists what a search finds an entry by, besides its name and commits. Some may be empty.</summary>
+    public static IEnumerable<string> ListKeywords(CatalogueEntry entry) =>
+    [
+        entry.Repository, entry.Licence, .. entry.Tags, .. entry.Aliases.Names,
+        .. entry.Aliases.Commits.Select(one => one.Model).Concat(entry.Attachments.Select(one => one.Model)).Distinct(),
+        ModelReference.IsAddress(entry.Source) ? ModelReference.Parse(entry.Source).Name : "",
+        entry.WeightMetadata?.Architecture ?? "", entry.WeightMetadata?.Dtypes is [var most, ..] ? most.Dtype : "",
+        .. ListRelatives(entry),
+    ];
 
     private static bool IsCommit(string text, CatalogueEntry entry) =>
         text.Length >= MinCommitLength && entry.Aliases.Commits.Select(one => one.Commit).Append(entry.Revision)
@@ -87,18 +109,33 @@ internal static class CatalogueFuzzySearch
     private static bool RefersTo(string address, string name) =>
         ModelReference.Parse(address).Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    private static ImmutableArray<CatalogueEntry> FindByWords(
-        string[] words, IReadOnlyCollection<CatalogueEntry> entries) =>
-        words.Length == 0 ? [] : [.. entries.Where(entry =>
-        {
-            var own = SplitWords(entry.Model);
-            return words.All(word => own.Contains(word, StringComparer.OrdinalIgnoreCase));
-        })];
-
-    internal static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
-
     /// <summary>Lists the names of the models that a model is derived from or requires.</summary>
-    internal static IEnumerable<string> ListRelatives(CatalogueEntry entry) =>
+    private static IEnumerable<string> ListRelatives(CatalogueEntry entry) =>
         entry.WeightMetadata?.Related is { } related
             ? related.DerivedFrom.Concat(related.Required.Select(needed => needed.Model)) : [];
+
+    private static string[] SplitName(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>One word of a search. A link stands for the name in it.</summary>
+    private sealed class SearchWord
+    {
+        private readonly string _text, _name;
+        private readonly string[] _parts;
+
+        public SearchWord(string text)
+        {
+            (_text, _name) = (text, ModelReference.Parse(text).Name is { Length: > 0 } name ? name : text);
+            _parts = SplitName(_name);
+        }
+
+        /// <summary>Whether the name contains the word, or has all of its parts: "8b_llama" fits Llama-3-8B.</summary>
+        public bool IsInName(string name) =>
+            IsIn(name) || _parts.All(part => SplitName(name).Contains(part, StringComparer.OrdinalIgnoreCase));
+
+        public bool Describes(CatalogueEntry entry) =>
+            IsInName(entry.Model) || IsCommit(_text, entry) || ListKeywords(entry).Any(IsIn);
+
+        private bool IsIn(string text) => text.Contains(_text, StringComparison.OrdinalIgnoreCase)
+            || text.Contains(_name, StringComparison.OrdinalIgnoreCase);
+    }
 }

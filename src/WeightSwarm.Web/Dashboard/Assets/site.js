@@ -13,7 +13,8 @@ function fillInUrl() {
 
 // Reduces an address on a hub, or the name of a cache folder, to ORG/MODEL. Any revision of it is worth showing.
 function findName(word) {
-  if (word.startsWith("magnet:")) return word.match(/btmh:1220([0-9a-f]{64})/)?.[1] ?? word;
+  if (word.startsWith("magnet:"))
+    return (word.match(/btmh:1220([0-9a-f]{64})/) ?? word.match(/btih:([0-9a-f]{40})/))?.[1] ?? word;
   const host = /^(https?:\/\/[^/]+\/|hf:\/\/|git@[^:/]+:|(www\.)?(huggingface|hf)\.co\/)/;
   if (!host.test(word)) return word.replace(/^(?:models|datasets)--(.+?)--/, "$1/");
   const own = word.match(/\/(?:models|seed)\/([0-9a-f]{64})(\/|$)/);
@@ -36,6 +37,14 @@ function enableSorting(select) {
   addEventListener("pageshow", () => select.value && sort());
 }
 
+const splitName = name => name.split(/[/_. :@-]/).filter(Boolean);
+
+// The rule of CatalogueFuzzySearch. The text also has what the row shows, such as its quantisations.
+function matches({ text, parts, hashes }, word) {
+  return text.includes(word) || splitName(word).every(part => parts.includes(part))
+    || word.length >= 8 && hashes.some(hash => hash.startsWith(word));
+}
+
 function enableSearch(finder) {
   const input = finder.querySelector("input");
   const rows = [...document.querySelectorAll(".model")];
@@ -45,14 +54,14 @@ function enableSearch(finder) {
     return (listed.length > 0 ? listed : [row]).map(element => ({
       element,
       text: `${row.querySelector(".name").textContent} ${element.textContent} ${element.dataset.words}`.toLowerCase(),
-      id: element.querySelector("a").getAttribute("href").split("/")[1],
+      parts: splitName(row.querySelector(".name bdi").textContent.toLowerCase()),
+      hashes: [element.querySelector("a").getAttribute("href").split("/")[1], ...element.dataset.hashes.split(" ")],
     }));
   });
   const filter = () => {
     const words = input.value.toLowerCase().split(/\s+/).flatMap(word => findName(word).split(/[@:]/))
       .filter(word => word && !(["main", "latest"].includes(word) && /[@:]/.test(input.value)));
-    for (const { element, text, id } of versions)
-      element.hidden = !words.every(word => text.includes(word) || word.length >= 8 && id.startsWith(word));
+    for (const version of versions) version.element.hidden = !words.every(word => matches(version, word));
     for (const row of rows.filter(row => row.querySelector(".versions")))
       row.hidden = !row.querySelector(".versions li:not([hidden])");
     for (const list of document.querySelectorAll(".models")) list.hidden = !list.querySelector(".model:not([hidden])");

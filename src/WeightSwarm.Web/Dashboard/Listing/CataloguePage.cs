@@ -14,9 +14,13 @@ namespace WeightSwarm.Web.Dashboard.Listing;
 internal sealed class CataloguePage(ModelLookup lookup, ModelHealthHandler health, StatusHandler status, Clock clock)
     : IHttpRouteProvider
 {
-    public void Map(WebApplication app) => app.MapPage("/models", async (context, controls) => Render(
-        (await ReadAsync(context.RequestAborted)).Rows, CatalogueQuery.Parse(context.Request.Query), controls,
-        clock.Time.GetLocalNow()));
+    public void Map(WebApplication app) => app.MapPage("/models", async (context, controls) =>
+    {
+        var (query, cancellation) = (CatalogueQuery.Parse(context.Request.Query), context.RequestAborted);
+        var rows = (await ReadAsync(cancellation)).Rows;
+        var found = query.Text.Length == 0 ? null : await lookup.SearchAsync(query.Text, cancellation);
+        return Render(rows, found, query, controls, clock.Time.GetLocalNow());
+    });
 
     /// <summary>Reads the node's status, and a row for each model that is catalogued or stored here.</summary>
     public async Task<(StatusReply Node, IReadOnlyList<ModelRow> Rows)> ReadAsync(CancellationToken cancellation)
@@ -35,16 +39,21 @@ internal sealed class CataloguePage(ModelLookup lookup, ModelHealthHandler healt
         ]);
     }
 
+    /// <summary>Renders the page. <paramref name="found"/> has the ids that match; null without a search.</summary>
     internal static DashboardPage Render(
-        IReadOnlyList<ModelRow> all, CatalogueQuery query, DashboardActionControls controls, DateTimeOffset now) =>
-        new("Catalogue", Html.Of($"""
+        IReadOnlyList<ModelRow> all, IReadOnlySet<string>? found, CatalogueQuery query,
+        DashboardActionControls controls, DateTimeOffset now)
+    {
+        var rows = all.Where(row => found is null || found.Contains(row.Model.InfoHashV2)).ToList();
+        return new("Catalogue", Html.Of($"""
             <h1 class="title">Catalogue</h1>
             <section class="models" aria-label="Models">
-            {(all.Count > 0 ? RenderResults([.. query.Search(all)], query, controls, now) : Html.Of($"""
+            {(all.Count > 0 ? RenderResults(rows, query, controls, now) : Html.Of($"""
                 <p>The catalogue has no models yet. <a href="/add">Add the first one</a>.</p>
                 """))}
             </section>
             """));
+    }
 
     private static Html RenderResults(
         List<ModelRow> found, CatalogueQuery query, DashboardActionControls controls, DateTimeOffset now)
@@ -56,8 +65,8 @@ internal sealed class CataloguePage(ModelLookup lookup, ModelHealthHandler healt
         var rows = query.Order(shown).Skip(first).Take(CatalogueQuery.PageSize).ToList();
         return Html.Of($"""
             <form class="search" method="get" action="/models" role="search">
-            <input type="search" name="q" value="{query.Text}" aria-label="Name or licence"
-                placeholder="Name or licence" spellcheck="false">
+            <input type="search" name="q" value="{query.Text}" aria-label="Name, link or licence"
+                placeholder="Name, link or licence" spellcheck="false">
             {DashboardActionControls.Hidden("show", query.Show)}{DashboardActionControls.Hidden("sort", query.Sort)}
             <button>Search</button></form>
             <div class="views">

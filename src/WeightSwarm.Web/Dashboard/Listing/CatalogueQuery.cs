@@ -8,7 +8,8 @@ internal sealed record CatalogueQuery(string Text = "", string Show = "all", str
 {
     public const int PageSize = 20;
 
-    private const int MaxTextLength = 200;
+    // Long enough for a pasted link.
+    private const int MaxTextLength = 1_000;
 
     public static ImmutableArray<(string Key, string Label)> Filters { get; } =
         [("all", "All"), ("here", "On this node"), ("risk", "At risk"), ("pinned", "Pinned")];
@@ -35,14 +36,6 @@ internal sealed record CatalogueQuery(string Text = "", string Show = "all", str
             Sort == Orders[0].Key ? "" : $"sort={Sort}", Page == 1 ? "" : $"page={Page}",
         ];
         return $"/models?{string.Join('&', parts.Where(part => part.Length > 0))}".TrimEnd('?');
-    }
-
-    /// <summary>Keeps the models whose name or licence contains every word of the text, ignoring case.</summary>
-    public IEnumerable<ModelRow> Search(IEnumerable<ModelRow> rows)
-    {
-        var words = Text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return rows.Where(row => words.All(word => row.Model.Name.Contains(word, StringComparison.OrdinalIgnoreCase)
-            || row.Model.Licence.Contains(word, StringComparison.OrdinalIgnoreCase)));
     }
 
     public bool MatchesFilter(ModelRow row) => Show switch

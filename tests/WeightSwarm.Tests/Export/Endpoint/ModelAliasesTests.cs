@@ -175,7 +175,7 @@ public sealed class ModelAliasesTests
         var entry = _new with { Aliases = ModelAliases.Create([], [], torrents: [new string('f', 40)]) };
         var link = $"magnet:?xt=urn:btih:{new string('7', 32)}&dn=x";
 
-        Assert.Same(entry, Assert.Single(new CatalogueSearchIndex([_old, entry]).Find(link, out _)));
+        Assert.Same(entry, Assert.Single(CatalogueFuzzySearch.Find(link, [_old, entry]).Best));
         Assert.Same(entry, Assert.Single(ModelReferenceResolver.Find(link, [_old, entry])));
     }
 

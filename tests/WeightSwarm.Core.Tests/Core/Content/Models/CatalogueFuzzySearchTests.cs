@@ -18,6 +18,9 @@ public sealed class CatalogueFuzzySearchTests
         {
             WeightMetadata = new ModelWeightMetadata { Related = RelatedModels.Create([], ["gone/base"]) },
         },
+        NamedEntry.Create("northlab/Polar2.5-7B", "r1", 5) with { Licence = "Zlib" },
+        NamedEntry.Create("northlab/Polar2.5-7B-AWQ", "r1", 6) with { Tags = ["arctic"] },
+        NamedEntry.Create("old/igloo", "r1", 7) with { Licence = "polar-terms" },
     ];
 
     [Theory]
@@ -29,6 +32,13 @@ public sealed class CatalogueFuzzySearchTests
     [InlineData("https://huggingface.co/tatsu/alpaca-7b/tree/main", CatalogueMatchKind.Source, 3)]
     [InlineData("tatsu/alpaca-7b", CatalogueMatchKind.Source, 3)]
     [InlineData("llama 3 8b", CatalogueMatchKind.Words, 1, 2)]
+    [InlineData("tatsu/alpaca", CatalogueMatchKind.Words, 3)]
+    [InlineData("8b_llama", CatalogueMatchKind.Words, 1, 2)]
+    [InlineData("polar", CatalogueMatchKind.Words, 5, 6)]
+    [InlineData("AW polar", CatalogueMatchKind.Words, 6)]
+    [InlineData("zlib polar", CatalogueMatchKind.Words, 5)]
+    [InlineData("arctic", CatalogueMatchKind.Words, 6)]
+    [InlineData("llama 9921aa00", CatalogueMatchKind.Words, 2)]
     [InlineData("gone/base", CatalogueMatchKind.Relative, 4)]
     [InlineData("magnet:?xt=urn:btih:0404040404040404040404040404040404040404", CatalogueMatchKind.Name, 4)]
     [InlineData(
@@ -36,16 +46,30 @@ public sealed class CatalogueFuzzySearchTests
         CatalogueMatchKind.Name, 3)]
     public void Find_ByNameCommitOrUrl_ReturnsMatchingEntries(string text, CatalogueMatchKind by, params int[] found)
     {
-        var entries = CatalogueFuzzySearch.Find(text, _entries, out var reason);
-        Assert.Equal(found, entries.Select(entry => (int)entry.ModelId.ToArray()[0]));
-        Assert.Equal(by, reason);
+        var result = CatalogueFuzzySearch.Find(text, _entries);
+        Assert.Equal(found, result.Best.Select(entry => (int)entry.ModelId.ToArray()[0]));
+        Assert.Equal(by, result.By);
     }
 
     [Theory]
+    [InlineData("Polar2.5-7B", "northlab/Polar2.5-7B-AWQ")]
+    [InlineData("https://huggingface.co/northlab/Polar2.5-7B/tree/main", "northlab/Polar2.5-7B-AWQ")]
+    [InlineData("polar", "old/igloo")]
+    [InlineData("gone/bas", "acme/merge")]
+    [InlineData("meta-llama/Meta-Llama-3-8B-Instruct@5fa94bdc")]
+    public void Find_CloserMatch_HidesNoOtherModel(string text, params string[] others) => Assert.Equal(
+        others,
+        CatalogueFuzzySearch.Find(text, [.. _entries, NamedEntry.Create("gone/bass", "r1", 8)]).ListOtherNames());
+
+    [Theory]
     [InlineData("")]
-    [InlineData("tatsu/alpaca")]
+    [InlineData("tatsu/alpaca-13b")]
+    [InlineData("https://huggingface.co/")]
     [InlineData("5fa94")]
     [InlineData("llama-4")]
-    public void Find_NoMatch_ReturnsEmpty(string text) =>
-        Assert.Empty(CatalogueFuzzySearch.Find(text, _entries, out _));
+    public void Find_NoMatch_ReturnsEmpty(string text)
+    {
+        var result = CatalogueFuzzySearch.Find(text, _entries);
+        Assert.Empty(result.Best.Concat(result.Others));
+    }
 }

@@ -21,7 +21,7 @@ public sealed class DatasetReferenceTests
 
     [Fact]
     public void Search_ForAMissingModel_DoesNotOfferTheDataset() =>
-        Assert.Empty(new CatalogueSearchIndex(_entries.RemoveAt(0)).Find("https://huggingface.co/org/x", out _));
+        Assert.Empty(CatalogueFuzzySearch.Find("https://huggingface.co/org/x", _entries.RemoveAt(0)).Best);
 
     [Theory]
     [InlineData("https://huggingface.co/datasets/org/x/blob/main/a.csv", "org/x.dataset")]
@@ -39,6 +39,6 @@ public sealed class DatasetReferenceTests
     public void Reference_FindsOnlyItsOwnKind(string text, string? name)
     {
         Assert.Equal(name, ModelReferenceResolver.Find(text, _entries).SingleOrDefault()?.Model);
-        if (name is not null) Assert.Equal(name, new CatalogueSearchIndex(_entries).Find(text, out _).Single().Model);
+        if (name is not null) Assert.Equal(name, CatalogueFuzzySearch.Find(text, _entries).Best.Single().Model);
     }
 }

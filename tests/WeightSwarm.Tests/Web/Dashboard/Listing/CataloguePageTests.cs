@@ -27,7 +27,6 @@ public class CataloguePageTests
     [InlineData("page=-1&sort=x&show=y", "1–20 of 45")]
     [InlineData("show=risk", "1–5 of 5")]
     [InlineData("show=pinned&page=2", "1–1 of 1")]
-    [InlineData("q=M-4+mit", "1–6 of 6")]
     [InlineData("show=here", "No model matches")]
     public void Query_SelectsModels_AndToleratesBadValues(string query, string expected) =>
         Assert.Contains(expected, Render(_rows, query), StringComparison.Ordinal);
@@ -38,6 +37,10 @@ public class CataloguePageTests
     [InlineData("unreachable", true)]
     public void AtRisk_MeansWhatItDoesForLs(string risk, bool isListed) => Assert.Equal(
         isListed, ListIds(Render([CreateRow(1) with { Health = Samples.Health("", risk, 2) }], "show=risk")).Any());
+
+    [Fact]
+    public void Search_ShowsOnlyTheModelsThatWereFound() =>
+        Assert.Equal([$"{4:x64}"], ListIds(Render(_rows, "q=m-4", found: [$"{4:x64}"])));
 
     [Fact]
     public void SearchText_IsEscaped_InTheFieldAndInLinks()
@@ -77,7 +80,7 @@ public class CataloguePageTests
     private static IEnumerable<string> ListIds(string page) =>
         Regex.Matches(page, "data-key=\"(\\w+)\"").Select(match => match.Groups[1].Value);
 
-    private static string Render(ModelRow[] rows, string query) => CataloguePage.Render(
-        rows, CatalogueQuery.Parse(new QueryCollection(QueryHelpers.ParseQuery(query))), DashboardActionControls.Owner,
-        DateTimeOffset.UnixEpoch).Render().ToString();
+    private static string Render(ModelRow[] rows, string query, HashSet<string>? found = null) => CataloguePage.Render(
+        rows, found, CatalogueQuery.Parse(new QueryCollection(QueryHelpers.ParseQuery(query))),
+        DashboardActionControls.Owner, DateTimeOffset.UnixEpoch).Render().ToString();
 }
