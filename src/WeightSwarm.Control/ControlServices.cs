@@ -41,6 +41,7 @@ public static class ControlServices
         .Add<FindabilityReporter>()
         .Add<FindModelHandler>()
         .Add<FollowHandler>()
+        .Add<FormerCopyService>()
         .Add<HistoryHandler>()
         .Add<JoinNetworkHandler>()
         .Add<LeaveNetworkHandler>()

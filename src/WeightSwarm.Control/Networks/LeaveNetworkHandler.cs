@@ -44,6 +44,7 @@ public sealed class LeaveNetworkHandler(
             Curators = { snapshot.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
             CaughtUp = snapshot.HasReconciled || (network.IsFounder && !KnowsOthers(snapshot)),
             Inherited = { DescribeInherited(snapshot, withdrawals) },
+            Donations = { ListDonationsWithCopies(snapshot) },
             Private = snapshot.Charter?.Policy.IsPrivate ?? false,
             Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),
         };
@@ -66,6 +67,13 @@ public sealed class LeaveNetworkHandler(
             yield return $"The new network inherits {Plural.Format(blocked.Count, "block")}: " +
                 $"{SentenceFormatter.JoinFirst(blocked, MaxListed)}. To count a node's copies there: " +
                 "`weightswarm network unblock NODE`";
+    }
+
+    private IEnumerable<string> ListDonationsWithCopies(SwarmSnapshot snapshot)
+    {
+        var used = store.Models.List().Where(folder => snapshot.View?.Find(folder.Key.Model) is not null)
+            .Select(folder => folder.Donation).ToHashSet();
+        return store.Donations.List().Where(donation => used.Contains(donation.Id)).Select(donation => donation.Path);
     }
 
     private static bool KnowsOthers(SwarmSnapshot snapshot) => snapshot.Nodes.Keys.Any(node => node != snapshot.Self);

@@ -15,8 +15,8 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>donate</c>.</summary>
 public sealed class DonatedSpaceHandler(
     SwarmHandle swarm, DonationReporter reporter, DonationLedger ledger, NodeStore store,
-    OrphanedDonationImporter importer, IReplicaOperations operations, NetworkMembershipService network)
-    : IControlHandler
+    OrphanedDonationImporter importer, IReplicaOperations operations, NetworkMembershipService network,
+    FormerCopyService formerCopies) : IControlHandler
 {
     private const ulong MaxDeadlineS = 10L * 365 * 86_400;
     private const uint FullShare = 10_000;
@@ -38,17 +38,23 @@ public sealed class DonatedSpaceHandler(
                 "requires a size above 0 and cannot be used with --deadline, which is for donating less");
         if (bytes > 0 && !request.TakeOver) await importer.CheckNotUsedByCloneAsync(request.Path, cancellation);
 
+        var deadline = ComputeDeadline(store, request.DeadlineS);
+        var erased = bytes == 0 && request.Erase.Count > 0 && ledger.Find(request.Path) is not null
+            ? await formerCopies.EraseAsync(request.Path, request.Erase, cancellation) : null;
         List<string> warnings = [];
         var result = request.TakeOver ? await importer.RunAsync(bytes, request.Path, warnings, cancellation)
-            : await operations.ChangeDonationAsync(bytes, request.Path, ComputeDeadline(store, request.DeadlineS))
-                .WaitAsync(cancellation);
-        if (!result.Accepted) throw CreateError(request, result, sandbox);
+            : await operations.ChangeDonationAsync(bytes, request.Path, deadline).WaitAsync(cancellation);
+        // A folder that was already being emptied stops being donated as soon as its last model is erased.
+        var hasEnded = erased is not null && result.Outcome == DonateOutcome.NotFound;
+        if (!result.Accepted && !hasEnded) throw CreateError(request, result, sandbox);
 
         if (bytes == 0) store.Values.DonationDeclined.Save(true);
         var takesOverOwnFolder = request.TakeOver && result.Outcome != DonateOutcome.Created;
         if (takesOverOwnFolder && ledger.Find(request.Path) is { } own)
             await operations.GiveUpPoolFilesAsync(own.Id).WaitAsync(cancellation);
-        return await CreateReplyAsync(request, bytes, result, warnings, cancellation);
+        var reply = await CreateReplyAsync(request, bytes, result, warnings, cancellation);
+        if (erased is not null) reply.Notes.Insert(0, erased);
+        return reply;
     }
 
     /// <summary>
@@ -103,7 +109,8 @@ public sealed class DonatedSpaceHandler(
     private async Task<DonationsReply> CreateReplyAsync(
         DonateRequest request, long bytes, DonateResult result, List<string> warnings, CancellationToken cancellation)
     {
-        var reply = await reporter.GetDonationsAsync(cancellation);
+        var reply = await reporter.ReportAsync(
+            bytes == 0 && request.DeadlineS == 0 ? new() { FormerCopiesIn = request.Path } : new(), cancellation);
         if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
         reply.Warnings.AddRange(warnings);
         if (request.TakeOver && result.Outcome == DonateOutcome.Created)

@@ -17,11 +17,11 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>donations</c>: the donated folders, the pending handovers and the trash.</summary>
 public sealed class DonationReporter(
     SwarmHandle swarm, Clock clock, DonationLedger ledger, IReadOnlyReplicaTable table, NodeStore store,
-    IReplicaOperations operations, NetworkMembershipService network, PortForwardingAdvice ports)
-    : IControlHandler, IStatusSource
+    IReplicaOperations operations, NetworkMembershipService network, PortForwardingAdvice ports,
+    FormerCopyService formerCopies) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
-    public IEnumerable<Rpc> Rpcs => [new("Donations", GetDonationsAsync)];
+    public IEnumerable<Rpc> Rpcs => [new("Donations", ReportAsync)];
 
     /// <inheritdoc/>
     public Task AddStatusAsync(StatusReply reply, CancellationToken cancellation)
@@ -33,7 +33,15 @@ public sealed class DonationReporter(
     /// <summary>Describes the donated folders, using a recent state if a disk is slow.</summary>
     public IEnumerable<DonationInfo> ListDonations() => ledger.GetRecentStatus().Select(Map);
 
-    internal async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
+    internal async Task<DonationsReply> ReportAsync(DonationsRequest request, CancellationToken cancellation)
+    {
+        var reply = await GetDonationsAsync(cancellation);
+        if (request.HasFormerCopiesIn)
+            reply.FormerCopies.Add(await formerCopies.ListAsync(request.FormerCopiesIn, cancellation));
+        return reply;
+    }
+
+    private async Task<DonationsReply> GetDonationsAsync(CancellationToken cancellation)
     {
         var reply = new DonationsReply { DefaultPath = ledger.Find(path: null)?.Path ?? ledger.DefaultPath };
         reply.Donations.AddRange(ListDonations());

@@ -75,12 +75,16 @@ internal static class DonateCommand
         };
         if (request.Path.Length == 0 && session.CanAsk && !options.Yes)
             request.Path = await DonationFolderPrompt.AskAsync(session, mayAdd: size.Bytes > 0);
+        // --yes only opens a folder to the service. Scripts pass it, so it is no consent to erasing.
+        if (request is { Bytes: 0, Share: 0, DeadlineS: 0, TakeOver: false } && session.CanAsk && !options.Yes)
+            request.Erase.Add(await FormerCopyPrompt.AskAsync(session, request.Path));
         var reply = await DonateAsync(request, options.Yes, session, machine);
         if (request.Path.Length == 0 && DonationFolderPrompt.GetWarning(reply) is { } warning)
         {
             if (session.Json) reply.Warnings.Add(warning);
             else session.PrintMessage($"Warning: {warning}");
         }
+        if (!session.Json) FormerCopyPrompt.Summarise(reply, request.Path);
         return session.Print(reply, text => DonationSummary.Write(text, reply));
     }
 
@@ -93,8 +97,8 @@ internal static class DonateCommand
         {
             using var daemon = await session.ConnectAsync();
             session.BeginChange("weightswarm donate");
-            // Importing the metadata of a large disk can take longer than the usual timeout.
-            var call = request.TakeOver ? daemon.Streaming() : daemon.Unary();
+            // Importing the metadata of a large disk, or erasing it, can take longer than the usual timeout.
+            var call = request.TakeOver || request.Erase.Count > 0 ? daemon.Streaming() : daemon.Unary();
             var reply = daemon.Client.DonateAsync(new DonateRequest(request) { Path = folder }, call).ResponseAsync;
             return await (request.TakeOver ? ExistingPathCheck.RunAsync(folder, machine, reply) : reply);
         }, folder => CheckSizeAsync(request, machine.ResolvePath(folder), session));

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Control.Networks;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
@@ -46,7 +47,11 @@ internal static class NetworkLeaveCommand
         var left = await ConfirmAsync(daemon, session, yes, _ => []);
         session.BeginChange("weightswarm network");
         var reply = await daemon.Client.LeaveNetworkAsync(new LeaveNetworkRequest(), daemon.Streaming());
-        return NetworkCommand.Print(session, reply, left);
+        NetworkCommand.Print(session, reply, left);
+        foreach (var folder in left.Donations)
+            session.PrintHint(
+                $"To erase its copies and stop donating: weightswarm donate 0 {ShellQuoting.Quote(folder)}");
+        return ExitCode.Ok;
     }
 
     private static IEnumerable<string> Describe(LeavePreview preview, int maxListed)

@@ -16,19 +16,23 @@ internal static class CommandLineUnderTest
     /// <param name="arguments">The command-line arguments.</param>
     /// <param name="environment">Reads an environment variable; null for an empty environment.</param>
     /// <param name="isTerminal">Whether standard output is a terminal.</param>
+    /// <param name="answers">What the user types at the prompts; null if the command cannot ask.</param>
     /// <param name="interrupt">Simulates Ctrl-C.</param>
     public static async Task<RunResult> RunAsync(
         string[] arguments, Func<string, string?>? environment = null, bool isTerminal = false,
-        CancellationToken interrupt = default)
+        string? answers = null, CancellationToken interrupt = default)
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
+        using var input = new StringReader(answers ?? "");
         var terminal = new Terminal
         {
             Out = TextWriter.Synchronized(output),
             Error = TextWriter.Synchronized(error),
             OutIsTerminal = isTerminal,
-            ErrorIsTerminal = false,
+            In = input,
+            InIsTerminal = answers is not null,
+            ErrorIsTerminal = answers is not null,
             Environment = environment ?? (_ => null),
             Clock = TimeProvider.System,
         };

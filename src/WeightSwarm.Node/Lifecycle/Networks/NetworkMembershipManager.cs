@@ -1,7 +1,9 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Swarm.Migration;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -112,8 +114,11 @@ public sealed class NetworkMembershipManager(
         var offered = offer is null
             ? [] : (await OfferSelector.SelectNamedAsync(models, offer, contents, cancellation))
                 .Union(OfferSelector.SelectAll(models, offer));
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
         change = change with
         {
+            KeptByOthers = snapshot is null ? null
+                : [.. stored.Where(model => IsKeptByOthers(snapshot.View, model.Entry)).Select(m => m.Entry.ModelId)],
             Offers = [.. offered.Select(entry => new PendingOffer(entry, clock.Now.UnixMs))],
             Restrictions = models.Where(model => model.Restriction != OfferRestriction.None)
                 .ToDictionary(model => model.Entry.ModelId, model => model.Restriction),
@@ -128,6 +133,12 @@ public sealed class NetworkMembershipManager(
             swarm.Post(new CoreInput.StartupLoadCompleted());
         }
     }
+
+    /// <summary>Whether online nodes that are not handing it over have every slice and commit of a model.</summary>
+    private static bool IsKeptByOthers(SwarmView? view, CatalogueEntry local) =>
+        view?.Find(local.ModelId) is { IsWatched: true } model
+        && view.GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying).IsEmpty
+        && !view.ListLastCommits(model).Any() && local.ListUncatalogued(model.Entry).IsEmpty;
 
     private static List<HostAndPort> ParseHosts(IReadOnlyList<string> texts)
     {

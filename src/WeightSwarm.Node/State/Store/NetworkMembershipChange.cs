@@ -20,4 +20,6 @@ internal sealed record NetworkMembershipChange(NetworkId? Network)
     /// </summary>
     public IReadOnlyDictionary<Hash256, OfferRestriction> Restrictions { get; init; } =
         ImmutableDictionary<Hash256, OfferRestriction>.Empty;
+    /// <summary>The local models that other nodes keep in the network being left; null if none is left.</summary>
+    public IReadOnlyList<Hash256>? KeptByOthers { get; init; }
 }

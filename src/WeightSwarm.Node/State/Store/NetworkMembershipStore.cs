@@ -89,6 +89,7 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         session.Execute(
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
         OfferStore.Restrict(session, change.Restrictions);
+        if (change.KeptByOthers is { } kept) session.SetMeta(MetaKey.KeptByOthers, string.Join(' ', kept));
         session.SetMeta(MetaKey.MembershipRestored, null);
         session.SetMeta(MetaKey.MembershipAsOf, null);
         if (change.Network is { } network) Enter(session, network, change);
@@ -102,6 +103,15 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         "SELECT subject FROM membership, former_record WHERE joined_ms > $since AND kind = $entry",
         row => row.ReadHash(0), ("$entry", (int)RecordKind.Entry),
         ("$since", time.GetUtcNow().ToUnixTimeMilliseconds() - TimingProfile.Real.LostMs))).ToHashSet();
+
+    /// <summary>Lists the local models that were in the catalogue of a network that this node has left.</summary>
+    public IReadOnlySet<Hash256> ListFormerModels() => database.Read(session => session.Query(
+        "SELECT subject FROM former_record WHERE kind = $entry AND subject IN (SELECT model FROM local_entry)",
+        row => row.ReadHash(0), ("$entry", (int)RecordKind.Entry))).ToHashSet();
+
+    /// <summary>Lists the ids, in hex, of the models that other nodes kept when this one last left a network.</summary>
+    public IReadOnlySet<string> ListKeptByOthers() =>
+        (database.Read(session => session.GetMetaText(MetaKey.KeptByOthers)) ?? "").Split(' ').ToHashSet();
 
     /// <summary>Lists the entries that the networks which this node has left had for its local models.</summary>
     internal IEnumerable<CatalogueEntry> ListFormerEntries() => database.Read(session => session.Query(

@@ -122,6 +122,41 @@ public sealed class NetworkChangeTests
         await swarm.WaitForCopiesAsync(leaver, "org/m0", 1);
     }
 
+    [Fact]
+    public async Task DonateZero_AfterLeaving_ErasesOnlyConfirmedCopies_AndNamesTheLastOnes()
+    {
+        await using var swarm = new Swarm();
+        await swarm.AddNodesAsync(2);
+        var (founder, leaver) = (swarm[0], swarm[1]);
+        await founder.AskAsync("network", "create", "first", "--copies", "2", "--pace", "drill", "--domains", "node");
+        await swarm.JoinAsync([leaver]);
+        await swarm.DonateAsync(1, "100MB");
+        await founder.AskAsync("network", "curator", "add", leaver.Id);
+        await leaver.WaitUntilCuratorAsync();
+        string[] folders = [await AddAsync(swarm, 0, 0), await AddAsync(swarm, 0, 1), await AddAsync(swarm, 1, 2)];
+        await swarm.WaitForCopiesAsync(leaver, "org/m0", 2);
+        await swarm.WaitForCopiesAsync(leaver, "org/m1", 2);
+        await founder.AskAsync("unshare", "org/m1");
+        await swarm.UntilAsync(
+            async () => (await Swarm.GetHealthAsync(leaver, "org/m1")).GetProperty("copies").GetProperty("counted")
+                .GetInt32() == 1, "the founder's copy to go");
+        await leaver.AskAsync("network", "leave", "--yes");
+        var donation = swarm.GetDonation(1);
+        await leaver.AskAsync("donate", "0", donation, "--yes");
+        Assert.Equal(2, Directory.GetFiles(donation, "*.bin", SearchOption.AllDirectories).Length);
+
+        var result = await CommandLineUnderTest.RunAsync(
+            ["--state", leaver.State, "donate", "0", donation], answers: "y\n");
+
+        result.Succeeded();
+        Assert.Matches(@"last copy of 1 model: org/m1@\w+\.", result.Error);
+        Assert.Contains("Erased 2 models", result.Output, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(donation, "*.bin", SearchOption.AllDirectories));
+        Assert.Equal(["org/m2 local"], await ListAsync(leaver, "state"));
+        await leaver.AskAsync("restore", "org/m2", swarm.At("restored"));
+        ModelFolder.AssertSame(folders[2], swarm.At("restored"));
+    }
+
     private static async Task<string> AddAsync(Swarm swarm, int node, int model)
     {
         var folder = ModelFolder.Create(swarm.At($"m{model}"), seed: model, shards: 1, 5000 + model);
