@@ -13,6 +13,9 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// </summary>
 internal static class SmallNetworkCheck
 {
+    // A brief has at most 40 characters.
+    private const int MaxNameInBrief = 14;
+
     /// <summary>Creates the note about a network in which no node could take another copy.</summary>
     public static Diagnostic CreateNote(PeerReachability reach, AdviceContext context)
     {
@@ -61,7 +64,10 @@ internal static class SmallNetworkCheck
         var isUnsure = !reach.Connectivity.HasPeers && !reach.Others.All(alerts.IsOverdue);
         var text = "Copies are missing that no other node can replace, " +
             $"because {ObstacleFormatter.Describe(reach.View, losses)}";
-        return new Diagnostic(DiagnosticKinds.NoSpareNode, "", text, SuggestRemedy(reach, context, losses))
+        var kind = DiagnosticKinds.NoSpareNode;
+        if (losses is [{ Node.Name: { Length: > 0 and <= MaxNameInBrief } name }])
+            kind = kind with { Brief = $"the copies on {name} are missing" };
+        return new Diagnostic(kind, "", text, SuggestRemedy(reach, context, losses))
             .WithState(isUnsure ? AlertState.Deferred : alerts.Lasting);
     }
 

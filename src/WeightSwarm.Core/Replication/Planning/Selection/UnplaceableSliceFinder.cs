@@ -78,8 +78,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     }
 
     /// <summary>
-    /// Lists why the existing copies of a slice do not count. With <paramref name="includesCounted"/>, also lists the
-    /// model's holders that count, but are away or leaving.
+    /// Lists why the existing copies of a slice do not count, and those on a missing disk. With
+    /// <paramref name="includesCounted"/>, also lists the model's holders that count, but are away or leaving.
     /// </summary>
     public IReadOnlyList<MemberObstacle> ListHolderObstacles(ModelView model, int slice, bool includesCounted)
     {
@@ -91,7 +91,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
         {
             if (holder.Verified.IsEmpty || Nodes.View.FindMember(holder.Node) is not { } node) continue;
             var isUncounted = holder.Verified.Contains(slice) && !counted.Exists(other => other.Id == node.Id);
-            if (!isUncounted && !includesCounted) continue;
+            // Unlike an absence, a missing disk does not end by itself.
+            if (!isUncounted && !includesCounted && !holder.Unavailable.Contains(slice)) continue;
             var obstacle = MemberObstacle.FromMember(Nodes.View, node, Nodes.Now);
             if (!holder.Unavailable.IsEmpty) obstacle ??= new MemberObstacle(node, ObstacleKind.DiskMissing);
             if (isUncounted) obstacle ??= MemberObstacle.FromLocation(Nodes.View, node, counted);

@@ -47,8 +47,24 @@ public sealed class SmallNetworkCheckTests
             _ => CreateNetwork(1, 3),
         }));
 
+        Assert.Equal("the copies on garage are missing", problem.Kind.Brief);
         Assert.Matches($@"because garage \(\w+\) {cause}$", problem.Text);
         Assert.Contains(remedy, problem.Remedy, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void MissingDisk_IsNamedInTheModelsVerdict_ThoughItsCopyStillCounts(int target)
+    {
+        var swarm = CreateNetwork(1, 3).WithCopies(target).Node(2).HoldsAway(2, awayMs: 1_000, 0);
+        var reach = PeerReachability.FromView(swarm.SeenBy(1), SwarmFixture.Now);
+
+        var verdict = new ModelVerdictEvaluator(reach, new AdviceContext())
+            .Decide(reach.View.Models[0], ModelHealthReport.Compute(reach).Models[0]);
+
+        Assert.EndsWith("has a missing disk", verdict.Obstacle, StringComparison.Ordinal);
+        Assert.EndsWith("reconnect the disk", verdict.Remedies.Text, StringComparison.Ordinal);
     }
 
     [Fact]
