@@ -70,7 +70,7 @@ internal static class RemoteAccessReport
         else if (reply is { Listen.Length: > 0, Url.Length: 0 })
             session.PrintHint(
                 $"The dashboard listens on {reply.Listen}, but no URL for it is known to work from where you are. If " +
-                $"you use a reverse proxy, run `weightswarm config set {SettingTable.DashboardUrl.Name} URL`.");
+                "you use a reverse proxy, run `weightswarm config set dashboard.url URL`.");
     }
 
     /// <summary>Prints how programs outside the machine or container reach the model endpoint.</summary>

@@ -25,7 +25,7 @@ public sealed class ShellQuotingTests
 
     [Fact]
     public void SuggestedCommands_QuoteNamesAndPaths() => RepositoryFiles.AssertNone(
-        "pass a name or a path in a suggested command through ShellText.Quote",
+        "pass a name or a path in a suggested command through ShellQuoting.Quote",
         RepositoryFiles.Matches(
             RepositoryFiles.Below("src", ".cs"),
             new Regex(@"[`'""]weightswarm [a-z][^`'""]*\{[\w.]+\.(Model|Name|Revision|Title|Path|Folder)\}")));
