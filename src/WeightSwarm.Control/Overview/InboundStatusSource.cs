@@ -20,7 +20,13 @@ internal sealed class InboundStatusSource(SwarmHandle swarm, PortDiagnostics por
     internal static InboundInfo Map(InboundVerdict verdict, IEnumerable<TroubleInfo> problems)
     {
         var (name, answer) = verdict.Answer;
-        var info = new InboundInfo { Reachability = name, Answer = answer, Summary = verdict.Summary };
+        var info = new InboundInfo
+        {
+            Reachability = name,
+            Answer = answer,
+            Summary = verdict.Summary,
+            PortsToForward = verdict.PortsToForward,
+        };
         var problem = problems.FirstOrDefault(each => each.Name == verdict.Problem.Name);
         var advice = problem is null ? verdict.RouterAdvice
             : verdict.Problem == DiagnosticKinds.NobodyOnline ? $"{problem.Remedy}."

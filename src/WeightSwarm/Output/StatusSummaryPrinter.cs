@@ -69,6 +69,10 @@ internal static class StatusSummaryPrinter
     {
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 }).ToList();
         notes.RemoveAll(note => note.Name == DiagnosticKinds.Checking.Name);
+        // A founder who waits for the first member looks here to learn why nobody arrives.
+        if (reply.Inbound?.PortsToForward is { Length: > 0 } ports
+            && notes.Exists(note => note.Name == DiagnosticKinds.NoSpareNode.Name))
+            text.Field("Note", $"for a friend to join, forward the ports {ports} on your router");
         // The next step is printed above, and stands for the shortage of nodes.
         if (DiagnosticGrouper.FindNextStep(reply.Troubles) is not null)
             notes.RemoveAll(note => note.NextStep || note.Name == DiagnosticKinds.NoSpareNode.Name);

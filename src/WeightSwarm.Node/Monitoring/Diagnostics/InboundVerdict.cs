@@ -79,6 +79,9 @@ public sealed record InboundVerdict
 
     internal string PortList => $"{Ports.Gossip} (TCP) and {Ports.Torrent} (TCP and UDP)";
 
+    /// <summary>The ports that probably keep a first friend from joining; otherwise empty.</summary>
+    public string PortsToForward => State == InboundState.ProbablyClosed ? PortList : "";
+
     /// <summary>The stable JSON value, and the short answer to "Reachable:" in <c>setup</c>.</summary>
     public (string Name, string Text) Answer => State switch
     {

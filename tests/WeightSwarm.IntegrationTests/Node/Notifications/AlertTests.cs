@@ -26,8 +26,9 @@ public sealed class AlertTests
     [Fact]
     public async Task Daemon_WithProblemsThenKilled_FiresAlerts()
     {
-        // The second node donates nothing. On a node that has never had a peer, one copy is only a next step.
+        // The second node's donation is too small. Without one, the first copy would be only a next step.
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.DonateAsync(1, "100KB");
         await swarm.AddAsync(
             0, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), "org/model");
         await swarm.DonateAsync(0, "50MB");
