@@ -100,8 +100,15 @@ internal sealed partial class DiskCatalogueLoop(
     }
 
     private bool IsDue(Donation disk) => _failed.Contains(disk.Id) || !_missing.TryGetValue(disk.Id, out var missing)
-        || missing.Exists(record => record.Model is not { } model
-            || table.Find(model)?.Folders.Any(folder => folder.Donation == disk.Id) == true);
+        || missing.Exists(record => record.Model is not { } model || IsOnDisk(model, disk));
+
+    private bool IsOnDisk(Hash256 model, Donation disk)
+    {
+        if (table.Find(model) is { } replica) return replica.Folders.Any(folder => folder.Donation == disk.Id);
+        // A new model is unloaded for a moment when it enters the catalogue, which is just when its record is written.
+        return store.Entries.Snapshot.ContainsKey(model)
+            && store.Models.ListFolders(model).Any(folder => folder.Donation == disk.Id);
+    }
 
     private bool LacksOwnRecord(Donation disk) => _failed.Contains(disk.Id)
         || _missing.GetValueOrDefault(disk.Id)?.Exists(record => record.IsOwn) != false;
