@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Sites;
 
@@ -16,6 +17,12 @@ public sealed record SiteCatalogue(string Name, long UpdatedMs, IReadOnlyList<Si
 
     /// <summary>The gateways that serve the models over HTTP.</summary>
     public IReadOnlyList<GatewayUrl> Gateways { get; init; } = [];
+
+    /// <summary>The invite to the site's network; null unless the publisher chose to list one.</summary>
+    public NetworkInvite? Invite { get; init; }
+
+    /// <summary>The publisher's host name, to try besides the invite's IP addresses; usually null.</summary>
+    public HostAndPort? InviteAt { get; init; }
 }
 
 /// <summary>A model on a published site. Its health is the publisher's claim, which a reader cannot verify.</summary>

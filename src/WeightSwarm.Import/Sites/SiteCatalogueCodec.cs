@@ -32,7 +32,7 @@ public static class SiteCatalogueCodec
 
     private static readonly EcdsaVerifier _verifier = new();
     private static readonly string[] _fields =
-        ["schema", "public_key", "name", "updated", "seeders", "gateways", "models"];
+        ["schema", "public_key", "name", "updated", "seeders", "gateways", "invite", "invite_at", "models"];
 
     private static ReadOnlySpan<byte> Prefix => "{\"signature\":\""u8;
 
@@ -64,6 +64,8 @@ public static class SiteCatalogueCodec
             json.WriteStartArray("gateways");
             foreach (var gateway in catalogue.Gateways) json.WriteStringValue($"{gateway}");
             json.WriteEndArray();
+            if (catalogue.Invite is { } invite) json.WriteString("invite", $"{invite}");
+            if (catalogue.InviteAt is { } at) json.WriteString("invite_at", $"{at}");
             json.WriteStartArray("models");
             foreach (var model in catalogue.Models) WriteModel(json, model);
             json.WriteEndArray();
@@ -182,7 +184,12 @@ public static class SiteCatalogueCodec
         {
             Seeders = [.. seeders.Take(MaxSeeders)],
             Gateways = [.. gateways.Select(url => GatewayUrl.Parse(url, out _)).OfType<GatewayUrl>().Take(MaxGateways)],
+            Invite = NetworkInvite.Parse(ReadOptional("invite"), out _),
+            InviteAt = HostAndPort.Parse(ReadOptional("invite_at")),
         };
+
+        string ReadOptional(string name) =>
+            fields.TryGetValue(name, out var value) ? Parse(value).GetString() ?? "" : "";
 
         IEnumerable<string> ReadTexts(string name) =>
             Parse(fields[name]).EnumerateArray().Select(item => item.GetString() ?? "");

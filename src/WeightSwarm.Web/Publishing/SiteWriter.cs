@@ -66,10 +66,15 @@ internal sealed class SiteWriter(
                 published.GetValueOrDefault(listed[i].Entry.ModelId), cancellation);
         }
 
+        var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
+        // The node may have moved to a private network during the update.
+        if (invite?.Invite.Network != snapshot.Network) invite = null;
         var catalogue = new SiteCatalogue(snapshot.Charter.Name, now.UnixMs, [.. listed.Select(model => model.Site)])
         {
             Seeders = [.. request.Seeders],
             Gateways = gateways,
+            Invite = invite?.Invite,
+            InviteAt = invite?.At,
         };
         if (old is null || SitePages.FormatDate(old.UpdatedMs) != pages.Date || !SiteCatalogueCodec.IsSame(
             oldBytes!, SiteCatalogueCodec.Write(catalogue with { UpdatedMs = old.UpdatedMs }, key)))
@@ -77,9 +82,6 @@ internal sealed class SiteWriter(
         var items = SiteFeedItems.Select(listed, folder.Record, published.ContainsKey, store.Content, now.UnixMs);
         foreach (var feed in SiteFeed.All)
             folder.Write(feed.File, Encoding.UTF8.GetBytes(feed.Render(catalogue.Name, url, items)));
-        var invite = request.Invite ? await invites.CreateAsync(cancellation) : null;
-        // The node may have moved to a private network during the update.
-        if (invite?.Invite.Network != snapshot.Network) invite = null;
         var index = pages.RenderIndex(ListedModel.Sort(listed), invite, folder.ListPackages());
         folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(index.ToString()));
 
