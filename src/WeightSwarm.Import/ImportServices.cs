@@ -8,6 +8,7 @@ using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.History;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.OriginChecks;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Import.Upgrades;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.State.Diagnostics;
@@ -92,12 +93,15 @@ public static class ImportServices
             .AddSingleton<IDiagnosticSource, OmittedFileDiagnostics>()
             .AddSingleton<IDiagnosticSource, FollowDiagnostics>()
             .AddSingleton<IDiagnosticSource, MissingDependencyDiagnostics>()
+            .AddSingleton<SiteInviteReader>()
+            .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ConfiguredLinkLoop>())
             .AddSingleton<OriginProbe>()
             .AddSingleton<HubOriginProbe>()
             .AddSingleton<DownloadUrlChecker>()
             .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)
             .AddHosted<DownloadCleaner>(StartupOrder.Jobs)
             .AddHosted<DownloadJobManager>(StartupOrder.Jobs)
+            .AddHosted<ConfiguredLinkLoop>(StartupOrder.Commands)
             .AddHosted<HistoryLoop>(StartupOrder.Commands)
             .AddHosted<ProofRetryLoop>(StartupOrder.Commands)
             .AddHosted<FollowLoop>(StartupOrder.Commands);

@@ -1,6 +1,7 @@
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Import.Follow;
+using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Runtime;
@@ -11,7 +12,7 @@ namespace WeightSwarm.Control.Networks;
 /// <summary>Handles <c>network create</c> and <c>network join</c>.</summary>
 public sealed class JoinNetworkHandler(
     NetworkMembershipManager membership, NetworkCommandHandler network, OfferHandler offers,
-    JoinConnectivityProbe probe, NodeStore store, FollowStore follows) : IControlHandler
+    JoinConnectivityProbe probe, NodeStore store, FollowStore follows, SiteInviteReader sites) : IControlHandler
 {
     /// <inheritdoc/>
     public IEnumerable<Rpc> Rpcs => [new("CreateNetwork", CreateNetworkAsync), new("JoinNetwork", JoinNetworkAsync)];
@@ -28,11 +29,17 @@ public sealed class JoinNetworkHandler(
         return await ShowNewNetworkAsync(cancellation);
     }
 
-    /// <summary>Joins the network of an invite.</summary>
+    /// <summary>Joins the network of an invite, or of a site's link.</summary>
     public async Task<NetworkReply> JoinNetworkAsync(JoinNetworkRequest request, CancellationToken cancellation)
     {
+        var (invite, at) = (request.Invite, request.At.ToList());
+        if (NetworkInvite.FindSiteLink(invite) is { } link)
+        {
+            var listed = await sites.ReadAsync(link, cancellation);
+            (invite, at) = ($"{listed.Invite}", [.. at.Union(listed.At)]);
+        }
         var (changed, targets) = await membership.JoinAsync(
-            request.Invite, request.At, request.LeaveCurrent, request.Offer, cancellation);
+            invite, at, request.LeaveCurrent, request.Offer, cancellation);
         var outcome = await probe.RunAsync(targets, cancellation);
         if (!changed && request.Offer is { } selection) await offers.OfferAsync(selection, cancellation);
         var reply = await ShowNewNetworkAsync(cancellation);

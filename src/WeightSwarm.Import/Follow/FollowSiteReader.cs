@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
-using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
@@ -215,17 +214,10 @@ public sealed class FollowSiteReader(
         }
     }
 
-    /// <summary>Whether a URL is evidently local. Any other site must not lead the daemon into its LAN.</summary>
-    internal static bool IsLocal(Uri url) => IPAddress.TryParse(url.IdnHost, out var address)
-        ? !new OutboundAddressPolicy(Public: true, Private: false, Loopback: false).Allows(address)
-        : url.IdnHost.Split('.') is [_] or [.., "local" or "lan" or "internal"] or [.., "home", "arpa"];
-
     private RestrictedHttpClient CreateClient(Follower follower) => new(CreateRouter(follower));
 
-    private OutboundHttpConnector CreateRouter(Follower follower) => HubClient.CreateRouter(
-        options.LocalOrigins || IsLocal(follower.Access.Server.Root)
-            ? follower.Access.Server : HubServerUrl.Public,
-        options.WithCallerProxy(follower.Access.Proxy));
+    private OutboundHttpConnector CreateRouter(Follower follower) =>
+        SiteConnector.Create(follower.Access.Server.Root, options.WithCallerProxy(follower.Access.Proxy));
 
     private SiteReader CreateReader(RestrictedHttpClient client, Follower follower) =>
         new(client, new SiteAddress(follower.Access.Server.Root, Key: null), clock.Time);

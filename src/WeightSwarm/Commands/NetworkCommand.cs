@@ -167,7 +167,8 @@ internal static class NetworkCommand
     {
         // The shell splits a pasted invite that contains spaces or is preceded by a command.
         var invite = Syntax.Arguments(
-            "INVITE", "Output of 'weightswarm invite' on another node; quote it if it spans several lines");
+            "INVITE", "Output of 'weightswarm invite' on another node, or the link to the network's site; quote it " +
+            "if it spans several lines");
         var yes = NetworkLeaveCommand.CreateYesOption();
         var offer = Syntax.Value<string[]>(
             "--offer", "MODEL", "Submit this local model to the new network's catalogue; may be repeated");

@@ -1,4 +1,6 @@
+using Grpc.Core;
 using WeightSwarm.Cli.Commands;
+using WeightSwarm.Cli.Connection;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -37,7 +39,9 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     private async Task<JoinOutcome?> AskToJoinAsync(IReadOnlyList<string> at)
     {
         JoinOutcome? outcome = null;
-        prompt.Introduce("A network is a group of machines that keep copies of the same models.");
+        prompt.Introduce(
+            "A network is a group of machines that keep copies of the same models. If you have none to join, start " +
+            "your own, and fill it with a lab's models or with models that you choose.");
         await prompt.RetryAsync(async () =>
         {
             if (await ReadInviteAsync() is { Length: > 0 } text)
@@ -49,13 +53,14 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
     // Mail programs wrap long lines. An empty line in pasted text must not be taken as the wish to start a network.
     private async Task<string> ReadInviteAsync()
     {
-        var text = await prompt.AskAsync("Paste an invite, or press Enter to start a network");
+        var text = await prompt.AskAsync("Paste an invite or a site's link, or press Enter to start a network");
         while (text.Length > 0 && !text.EndsWith("\n\n", StringComparison.Ordinal) && !IsComplete(text))
             text += "\n" + await prompt.AskAsync("Rest of the invite, or Enter twice to start again");
         return text;
 
         static bool IsComplete(string text) =>
-            NetworkInvite.Parse(text, out _) is not null && !text.TrimEnd().EndsWith("--at", StringComparison.Ordinal);
+            (NetworkInvite.Parse(text, out _) is not null || NetworkInvite.FindSiteLink(text) is not null)
+            && !text.TrimEnd().EndsWith("--at", StringComparison.Ordinal);
     }
 
     private Task<bool> AskIfPublicAsync()
@@ -68,13 +73,20 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
 
     private async Task<JoinOutcome?> JoinAsync(string text, IReadOnlyList<string> at, NetworkInfo? current)
     {
-        var invite = NetworkInvite.Parse(text, out var problem)
+        var invite = NetworkInvite.FindSiteLink(text) ?? NetworkInvite.Parse(text, out var problem)?.ToString()
             ?? throw new CommandException(ErrorCode.BadInvite, problem);
-        if (current is not null && current.NetworkId != invite.Network.ToString())
-            throw CreateHasNetworkError(current, $"to switch, run `weightswarm network join {invite}`");
         using var daemon = await session.ConnectAsync();
         var request = new JoinNetworkRequest { Invite = text, At = { at, NetworkInvite.FindAtOptions(text) } };
-        var reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
+        NetworkReply reply;
+        try
+        {
+            reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
+        }
+        catch (RpcException e) when (current is not null && DaemonErrorMapper.From(e).Code == ErrorCode.HasNetwork)
+        {
+            throw CreateHasNetworkError(
+                current, $"to switch, run `weightswarm network join {ShellQuoting.Quote(invite)}`");
+        }
         if (reply.HasLocalModels && current is null)
             await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: false);
         return reply.Join;

@@ -18,7 +18,8 @@ public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint>
     {
         problem = text.Contains(InviteTextScanner.Prefix, StringComparison.OrdinalIgnoreCase)
             ? "the invite is incomplete or mistyped; copy all of it again, and put it in quotes if it has several lines"
-            : $"no invite was found: an invite starts with \"{InviteTextScanner.Prefix}\"; copy all of it";
+            : $"no invite was found: an invite starts with \"{InviteTextScanner.Prefix}\", and a site's link with " +
+                "\"https://\"; copy all of it";
         foreach (var body in InviteTextScanner.EnumerateCandidates(text))
         {
             if (!Base32.TryDecode(body, out var bytes)) continue;
@@ -28,6 +29,22 @@ public sealed record NetworkInvite(NetworkId Network, ImmutableArray<IPEndPoint>
             return invite;
         }
         return null;
+    }
+
+    /// <summary>
+    /// Finds the link to a published site that stands in for an invite: one with a key, or a URL that is all of the
+    /// text. Returns null if there is none, or if the text contains an invite. The link is not validated.
+    /// </summary>
+    public static string? FindSiteLink(string text)
+    {
+        if (Parse(text, out _) is not null) return null;
+        var words = text.Split([' ', '\t', '\r', '\n', '\'', '"', '<', '>'], StringSplitOptions.RemoveEmptyEntries)
+            .Select(word => word.TrimStart('(').TrimEnd(')', '.', ',')).ToList();
+        return words.Find(word => IsUrl(word) && (words.Count == 1 || HasKey(word)));
+
+        static bool IsUrl(string word) => word.StartsWith("https://", StringComparison.OrdinalIgnoreCase)
+            || word.StartsWith("http://", StringComparison.OrdinalIgnoreCase);
+        static bool HasKey(string url) => url.Contains("#key=", StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Extracts the <c>--at</c> addresses from a <c>network join</c> command that the user pasted.</summary>

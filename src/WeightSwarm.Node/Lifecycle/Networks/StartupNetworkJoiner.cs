@@ -8,11 +8,14 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
+/// <summary>A site's link, and the name of the environment variable that supplies it.</summary>
+public sealed record ConfiguredLink(string Variable, string Url);
+
 /// <summary>
 /// At startup, joins the network whose invite is set in an environment variable. Never leaves a network, and does not
 /// rejoin one that the user has left. No member needs to be online, because the node keeps trying to connect.
 /// </summary>
-internal sealed partial class StartupNetworkJoiner(
+public sealed partial class StartupNetworkJoiner(
     NodeSettings settings, NetworkMembershipManager membership, NodeStore store, SwarmHandle swarm,
     ILogger<StartupNetworkJoiner> log)
     : IHostedService, IDiagnosticSource
@@ -25,30 +28,46 @@ internal sealed partial class StartupNetworkJoiner(
     /// </summary>
     private sealed record UnusedInvite(Diagnostic Problem, NetworkId? Network);
 
+    /// <summary>The link that is set instead of an invite; usually null. Valid once this service has started.</summary>
+    public ConfiguredLink? Link { get; private set; }
+
     private NetworkId? Current => store.Membership.Get()?.Network;
 
+    /// <summary>Uses the configured invite, or sets <see cref="Link"/>.</summary>
     /// <exception cref="DaemonSetupException">The variables are invalid, and the node has no network.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         if (_variables.Source is not { } source) return;
-        if (_variables.Read(out var problem) is not { } invite) Reject(source, problem);
-        else if (Current != invite.Network && store.Membership.IsConfigured(invite.Network)) LogLeft(source);
-        else if (Current is { } current && current != invite.Network) ReportOtherNetwork(source, invite);
-        else await JoinAsync(source, invite, cancellationToken);
+        if (_variables.Read(out var problem) is not { } text) Reject(source, problem);
+        else if (NetworkInvite.FindSiteLink(text) is { } url) Link = new ConfiguredLink(source, url);
+        else if (NetworkInvite.Parse(text, out problem) is not { } invite) Reject(source, problem);
+        else await ApplyAsync(source, invite, at: [], cancellationToken);
     }
 
+    /// <summary>Uses the invite that the variable <paramref name="source"/> contains or links to.</summary>
+    /// <exception cref="DaemonSetupException">An address is invalid, and the node has no network.</exception>
+    public async Task ApplyAsync(
+        string source, NetworkInvite invite, IReadOnlyList<string> at, CancellationToken cancellation)
+    {
+        if (Current != invite.Network && store.Membership.IsConfigured(invite.Network)) LogLeft(source);
+        else if (Current is { } current && current != invite.Network) ReportOtherNetwork(source, invite);
+        else await JoinAsync(source, invite, [.. _variables.Addresses.Union(at)], cancellation);
+    }
+
+    /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot) =>
         _unused is { } unused && (unused.Network is null || unused.Network != Current) ? [unused.Problem] : [];
 
-    private async Task JoinAsync(string source, NetworkInvite invite, CancellationToken cancellation)
+    private async Task JoinAsync(string source, NetworkInvite invite, string[] at, CancellationToken cancellation)
     {
         try
         {
             var restoredAsOfMs = store.Membership.RestoredAsOfMs;
             var (changed, targets) = await membership.JoinAsync(
-                invite.ToString(), _variables.Addresses, leaveCurrent: false, offer: null, cancellation);
+                invite.ToString(), at, leaveCurrent: false, offer: null, cancellation);
             // The variable may be older than the network that a surviving disk names.
             if (changed && restoredAsOfMs is not null) store.Membership.MarkRestored(restoredAsOfMs);
             store.Membership.SetConfigured(invite.Network);

@@ -21,15 +21,18 @@ internal sealed class InviteEnvironmentVariables(Func<string, string?> environme
     /// <summary>Extra peer addresses to dial when joining, as with <c>network join --at</c>.</summary>
     public string[] Addresses => (environment(JoinAt) ?? "").Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Reads the invite from <see cref="Source"/>. Returns null and the problem on failure.</summary>
-    public NetworkInvite? Read(out string problem)
+    /// <summary>
+    /// Reads the text of <see cref="Source"/>, an invite or a site's link. Returns null and the problem on failure.
+    /// </summary>
+    public string? Read(out string problem)
     {
-        if (!IsSet(InviteFile)) return NetworkInvite.Parse(environment(Invite) ?? "", out problem);
+        problem = "";
+        if (!IsSet(InviteFile)) return environment(Invite) ?? "";
         var path = environment(InviteFile)!;
         if (IsSet(Invite)) problem = $"{Invite} is set as well; set only one of them";
-        else if (BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes)
-            return NetworkInvite.Parse(Encoding.UTF8.GetString(bytes), out problem);
-        else if (path.Contains("wsw1", StringComparison.OrdinalIgnoreCase))
+        else if (BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes) return Encoding.UTF8.GetString(bytes);
+        else if (path.Contains("wsw1", StringComparison.OrdinalIgnoreCase)
+            || NetworkInvite.FindSiteLink(path) is not null)
             problem = $"the value is an invite, not the path of a file; set {Invite} to it instead";
         else if (FileAccessCheck.IsReadDenied(path))
             problem = FormattableString.Invariant(

@@ -34,7 +34,7 @@ internal sealed class NetworkPage(NetworkCommandHandler network, NodeLabelHandle
     private static Html RenderWithoutNetwork(
         FormValues typed, DashboardActionControls controls, string nodeName) => Html.Of($"""
         {Html.Card("join", "Join a network", "", $"""
-            <p>Ask someone in the network for an invite.</p>
+            <p>Paste an invite from someone in the network, or the link to its site.</p>
             {NetworkForms.RenderJoin(typed, controls, nodeName)}
             """)}
         {Html.Card("create", "Or create your own", "", $"{NetworkForms.RenderCreate(typed, controls, nodeName)}")}

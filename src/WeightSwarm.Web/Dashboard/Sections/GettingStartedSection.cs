@@ -32,9 +32,9 @@ internal static class GettingStartedSection
     private static Html RenderNetwork(StatusReply node, DashboardActionControls controls) => node.Network switch
     {
         null => Html.Of($"""
-            <p>Ask someone in the network for an invite.</p>
+            <p>Paste an invite from someone in the network, or the link to its site.</p>
             {NetworkForms.RenderJoin(FormValues.None, controls, node.NodeName)}
-            <details id="create"><summary>Or create your own</summary>
+            <details id="create"><summary>Or create your own, and fill it with a lab's models</summary>
             {NetworkForms.RenderCreate(FormValues.None, controls, node.NodeName)}
             </details>
             <p class="small">In a public network, anyone can find a new node by the name of a public model that it

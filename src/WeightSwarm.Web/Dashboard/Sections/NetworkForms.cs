@@ -17,7 +17,7 @@ internal static class NetworkForms
     /// </summary>
     public static Html RenderJoin(FormValues typed, DashboardActionControls controls, string? nodeName) =>
         controls.Form("join", "Join", "weightswarm network join INVITE", Html.Of($"""
-            {DashboardActionControls.Field("invite", "Invite", typed["invite"])}
+            {DashboardActionControls.Field("invite", "Invite or link", typed["invite"])}
             {DashboardActionControls.OptionalField("at", "Address, if you were given one", typed["at"], "HOST:PORT")}
             {(nodeName is null ? Html.None : RenderNodeName(typed, nodeName))}
             {DashboardActionControls.Hidden(ReviewField, "1")}

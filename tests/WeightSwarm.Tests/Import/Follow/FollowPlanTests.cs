@@ -243,7 +243,7 @@ public sealed class FollowPlanTests
     [InlineData("http://192.168.1.2", true)]
     [InlineData("http://[::1]", true)]
     public void OnlyALocalSite_MayUseLocalAddresses(string url, bool isLocal) =>
-        Assert.Equal(isLocal, FollowSiteReader.IsLocal(new Uri(url)));
+        Assert.Equal(isLocal, SiteConnector.IsLocal(new Uri(url)));
 
     [Theory]
     [InlineData(false)]

@@ -19,6 +19,17 @@ public sealed class NetworkInviteTests
         Assert.Equal(Sample.Addresses.ToArray(), invite.Addresses.ToArray());
     }
 
+    [Theory]
+    [InlineData(" https://a.org/ ", "https://a.org/")]
+    [InlineData("Link to share: https://a.org/#key=abc", "https://a.org/#key=abc")]
+    [InlineData("sudo weightswarm setup --invite 'https://a.org/#key=abc'", "https://a.org/#key=abc")]
+    [InlineData("Get it at https://b.org/, and join us (HTTP://a.org/#key=abc).", "HTTP://a.org/#key=abc")]
+    [InlineData("Get it at https://b.org/, and join with wsw1typo", null)]
+    [InlineData("https://a.org/#key=abc or {0}", null)]
+    [InlineData("", null)]
+    public void FindSiteLink_TakesAUrlWithAKeyOrAlone_UnlessThereIsAnInvite(string text, string? link) =>
+        Assert.Equal(link, NetworkInvite.FindSiteLink(text.Replace("{0}", $"{Sample}", StringComparison.Ordinal)));
+
     [Fact]
     public void Parse_UpperCase_GivesSameInvite() =>
         Assert.Equal(Sample.Network, NetworkInvite.Parse(Sample.ToString().ToUpperInvariant(), out _)!.Network);
