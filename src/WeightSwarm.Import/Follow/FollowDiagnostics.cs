@@ -108,9 +108,12 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
 
     private static Diagnostic? CheckLimits(FollowRule rule, FollowPlan plan, string self)
     {
-        var skipped = new[] { FollowCode.Budget, FollowCode.CuratorBudget, FollowCode.NoRoom }
+        var byLimit = new[] { FollowCode.Budget, FollowCode.CuratorBudget, FollowCode.NoRoom }
             .Select(code => plan[code].Where(one => !IsPublication(one, rule)).ToList())
+            .Where(models => models.Count > 0).ToList();
+        var unexpected = byLimit.Select(models => models.FindAll(one => !IsBeyondChosenBudget(one, rule, plan)))
             .FirstOrDefault(models => models.Count > 0);
+        var skipped = unexpected ?? byLimit.FirstOrDefault();
         if (skipped is not [{ Code: { } code }, ..]) return null;
         var share = rule.AwaitsPublications ? "the older models' share of " : "";
         var cause = code switch
@@ -119,8 +122,9 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
             FollowCode.CuratorBudget => $"has used {share}this curator's budget",
             _ => "has too little donated space on this node",
         };
+        var kind = DiagnosticKinds.FollowLimited;
         return new Diagnostic(
-            DiagnosticKinds.FollowLimited, rule.Source,
+            unexpected is null ? kind with { Severity = Severity.Note } : kind, rule.Source,
             $"Following {rule.Source} {cause}, and skips {FormatNames(skipped)} " +
             $"({ByteSize.Format(skipped.Sum(one => one.Bytes))})",
             SuggestLimit(code, [.. skipped.Select(one => one.Repository)], rule, plan, self).Or(
@@ -129,6 +133,17 @@ internal sealed class FollowDiagnostics(FollowStore store, FollowLoop loop, Swar
         {
             Items = [.. skipped.Select(one => one.Repository.Name)],
         };
+    }
+
+    /// <summary>
+    /// Whether an older model is left out by the budget that the owner chose. That is no failure: most volunteers have
+    /// room for only part of a lab. A mirror's new model, or one that another model needs, is still a problem.
+    /// </summary>
+    private static bool IsBeyondChosenBudget(FollowDecision skipped, FollowRule rule, FollowPlan plan)
+    {
+        if (!rule.AwaitsPublications || rule.BudgetBytes == 0 || skipped.Repository.Need is not null) return false;
+        var leftBytes = rule.BudgetBytes - plan.ReservedBudgetBytes - plan.UsedBytes;
+        return skipped.Code == FollowCode.Budget || skipped.Repository.NewBytes > leftBytes;
     }
 
     // A new publication is a problem of its own.
