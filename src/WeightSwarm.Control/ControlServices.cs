@@ -32,6 +32,7 @@ public static class ControlServices
         .Add<CommitProofMapper>()
         .Add<ConfigCommandHandler>()
         .Add<SettingsReloader>()
+        .Add<CatalogueSummaryHandler>()
         .Add<DeclineDonationHandler>()
         .Add<CuratorCommandHandler>()
         .Add<DaemonRuntimeInfo>()

@@ -95,8 +95,10 @@ internal sealed class OverviewPage(
             <section class="models" aria-labelledby="models">
             <h2 id="models">Models <span class="small">{rows.Count} in the network,
                 {ByteSize.Format(rows.Aggregate(0UL, (sum, row) => sum + row.Model.Bytes))}</span></h2>
-            {(rows.Count == 0 ? Html.Of($"""<p class="empty"><a href="/add">Add the first model</a></p>""")
-                : Html.Of($"""
+            {(rows.Count == 0 ? Html.Of($"""
+                {FollowPage.RenderOffer(data.Node, controls)}
+                <p class="empty"><a href="/add">Add the first model</a></p>
+                """) : Html.Of($"""
                 {ModelList.RenderActions("/", controls)}
                 {ModelList.Render([.. rows.Take(MaxShown)], controls, data.Now)}
                 {ModelReplicaCountDiagram.RenderLegend()}

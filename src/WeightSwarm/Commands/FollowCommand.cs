@@ -95,6 +95,20 @@ internal static class FollowCommand
         return RunAsync(session, request, add.Models[0], add.Hub, add.Yes);
     }
 
+    /// <summary>Saves a rule with a budget once the user has confirmed its preview, and prints no result.</summary>
+    /// <exception cref="CommandException">The source cannot be followed, or the user declined.</exception>
+    public static async Task PreviewAndFollowAsync(CliSession session, string source, ulong budgetBytes)
+    {
+        var request = new FollowRequest
+        {
+            Source = HubAddRunner.CreateSource(source, hub: "", session),
+            Options = new FollowOptions { BudgetBytes = budgetBytes },
+        };
+        using var daemon = await session.ConnectAsync();
+        await ConfirmAsync(daemon, session, request);
+        await SendAsync(daemon, session, request);
+    }
+
     private static async Task<ExitCode> ListAsync(CliSession session, bool now)
     {
         var reply = await session.CallAsync(
@@ -109,14 +123,7 @@ internal static class FollowCommand
         request.Source = HubAddRunner.CreateSource(source, hub, session);
         using var daemon = await session.ConnectAsync();
         var asks = !request.DryRun && !yes && session.CanAsk;
-        if (asks)
-        {
-            var preview = await SendAsync(daemon, session, new FollowRequest(request) { DryRun = true });
-            FollowReport.Write(session.Terminal.CreateErrorOutput(), preview);
-            session.PrintMessage(PrePublishNotices.DescribeAudience(preview.Preview.PrivateNetwork));
-            if (!session.Confirm(request.Once ? "Publish them?" : "Follow and publish?"))
-                throw new CommandException(ErrorCode.NotConfirmed, "nothing was published");
-        }
+        if (asks) await ConfirmAsync(daemon, session, request);
         if (!request.DryRun)
             session.AfterInterrupt = "the daemon may still be adding models: `weightswarm follow` shows them, and " +
                 $"`weightswarm unfollow {ShellQuoting.Quote(source)}` stops it";
@@ -128,6 +135,16 @@ internal static class FollowCommand
             model => model.GetState() == FollowStatus.Queued || model.GetCode() is FollowCode.Failed
                 or FollowCode.Cancelled or FollowCode.NoRoom or FollowCode.CuratorBudget)
             ? ExitCode.Incomplete : ExitCode.Ok;
+    }
+
+    /// <summary>Shows the preview, and throws <see cref="CommandException"/> unless the user confirms it.</summary>
+    private static async Task ConfirmAsync(DaemonConnection daemon, CliSession session, FollowRequest request)
+    {
+        var preview = await SendAsync(daemon, session, new FollowRequest(request) { DryRun = true });
+        FollowReport.Write(session.Terminal.CreateErrorOutput(), preview);
+        session.PrintMessage(PrePublishNotices.DescribeAudience(preview.Preview.PrivateNetwork));
+        if (!session.Confirm(request.Once ? "Publish them?" : "Follow and publish?"))
+            throw new CommandException(ErrorCode.NotConfirmed, "nothing was published");
     }
 
     private static Task<FollowReply> SendAsync(DaemonConnection daemon, CliSession session, FollowRequest request) =>

@@ -18,7 +18,7 @@ internal static class SetupCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var invite = CreateOption("--invite", "INVITE", "Join a network using this invite");
+        var invite = CreateOption("--invite", "INVITE", "Join a network using this invite, or its site's link");
         var at = Syntax.Value<string[]>(
             "--at", "HOST:PORT", "Address or DNS name of a node to try besides those in the invite; may be repeated");
         var create = CreateOption("--create", "NAME", "Create a network with this name (default: my-network)");
@@ -85,12 +85,16 @@ internal static class SetupCommand
         if (!prompt.HasAnswers) RequireAnswers(options, status);
 
         var join = await new NetworkStep(session, prompt).RunAsync(options, status.Network);
+        var asksForFirstDonation = prompt.IsInteractive && options.Donate is null && status.Donations.Count == 0;
+        var isVolunteer = status.Network is { } network ? !network.Founder : join is not null;
+        if (asksForFirstDonation && isVolunteer) await CataloguePreviewStep.RunAsync(session);
         await SetNameAsync(options.Name, status, session, prompt);
         var warnings = await new DiskSpaceDonationStep(session, machine, prompt).RunAsync(options, status);
         var user = await membership.RunAsync(options.User);
         // Opening a folder to the service restarts it.
         var current = await GetStatusAsync(session);
         await DeclinedDonationStep.RunAsync(current, session);
+        if (asksForFirstDonation) await new FollowLabStep(session, prompt).RunAsync(current);
         if (options.SingleCopy is { } isAccepted) await AcknowledgeSingleCopyAsync(isAccepted, current, session);
         var reachability = await ReachabilityCheck.RunAsync(session, join);
         if (prompt.IsInteractive) session.PrintMessage("");

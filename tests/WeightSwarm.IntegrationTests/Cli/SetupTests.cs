@@ -1,9 +1,10 @@
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli;
 
-/// <summary><c>setup</c> with options, against real daemons. tests/packaging/readme answers its questions.</summary>
+/// <summary><c>setup</c> against real daemons. tests/packaging/readme answers its questions under systemd.</summary>
 public sealed class SetupTests
 {
     [Fact]
@@ -31,6 +32,27 @@ public sealed class SetupTests
             var donation = Assert.Single(again.GetProperty("donations").EnumerateArray());
             Assert.Equal(bytes, donation.GetProperty("quota_bytes").GetDouble());
         }
+    }
+
+    [Fact]
+    public async Task Setup_WithoutAnInvite_FillsTheDonationWithALabsModels_AfterAPreview()
+    {
+        await using var swarm = new Swarm();
+        await swarm.AddNodesAsync(1);
+        await using var hub = await HubUnderTest.StartAsync(
+            new HubRepository("lab/small", ModelFolder.Create(swarm.At("small"), seed: 1, shards: 1, 200_000)),
+            new HubRepository("lab/large", ModelFolder.Create(swarm.At("large"), seed: 2, shards: 1, 12_000_000)));
+        string[] setup = ["--state", swarm[0].State, "setup", "--name", "attic", "--folder", swarm.At("donation")];
+
+        // The first preview is declined.
+        var result = (await CommandLineUnderTest.RunAsync(
+            setup, name => name == "HF_ENDPOINT" ? hub.Url : null, answers: "\n\n10MB\nlab\nn\nlab\ny\n")).Succeeded();
+
+        Assert.Matches(@"(?s)1 model to add.*nothing was published.*1 model to add", result.Error);
+        Assert.Contains("This node now downloads models of lab", result.Output, StringComparison.Ordinal);
+        await swarm.UntilAsync(
+            async () => await swarm[0].ListAsync("state") is ["lab/small active"], "the model that fits");
+        await swarm.WaitForProblemAsync(swarm[0], "follow-limited", "note");
     }
 
     [Fact]

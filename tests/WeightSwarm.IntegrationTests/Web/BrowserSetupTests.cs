@@ -1,6 +1,9 @@
 using Microsoft.Playwright;
 using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.IntegrationTests.Import.Hubs;
+using WeightSwarm.IntegrationTests.Node.Membership;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
@@ -40,6 +43,32 @@ public sealed class BrowserSetupTests(BrowserFixture fixture) : IClassFixture<Br
 
         Assert.Equal(403, (await stranger.PostAsync(link.PathAndQuery, form)).Status);
         Assert.Equal(200, (await stranger.SignInAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Founder_FillsTheDonationWithALab_AndAVolunteerJoinsWithTheSitesLink()
+    {
+        await using var hub = await HubUnderTest.StartAsync();
+        await using var swarm = await HeadlessNodeTests.StartAsync(hub);
+        hub.Add(new HubRepository("lab/model", ModelFolder.Create(swarm.At("hub"), seed: 1, shards: 1, 200_000)));
+        await using var founder = await fixture.Browser.SignInAsync(
+            await swarm[0].AskAsync("open"), DisplayProfile.Desktop);
+        await founder.Page.GetByLabel("Lab", new() { Exact = true }).FillAsync("lab");
+        await founder.CheckLayoutAsync("lab-offer");
+        await founder.PressAsync("Show its models");
+        await founder.ExpectAsync("1 model to add");
+        await founder.PressAsync("Follow and publish");
+        await founder.ExpectAsync("of 95.0 MB used");
+        await founder.ExpectAsync("1 preserved");
+
+        await using var site = await MirroredSite.StartAsync();
+        var link = await SiteLinkTests.PublishAsync(swarm, site, "--invite");
+        await swarm.AddNodesAsync(1);
+        await using var volunteer = await fixture.Browser.SignInAsync(
+            await swarm[1].AskAsync("open"), DisplayProfile.Desktop);
+        await volunteer.Page.GetByLabel("Invite or link").FillAsync(link);
+        await volunteer.PressAsync("Join");
+        await volunteer.ExpectAsync("lab/model");
     }
 
     [Fact]

@@ -56,6 +56,21 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         <p><a href="{Path}">{(node.Following.Count == 0 ? "Follow a lab" : "All followed labs")}</a></p>
         """);
 
+    /// <summary>Renders the short form that previews a rule for the donated space, for an empty catalogue.</summary>
+    public static Html RenderOffer(StatusReply node, DashboardActionControls controls)
+    {
+        if (!LabOffer.AppliesTo(node)) return Html.None;
+        var budget = ByteSize.FormatAtMost(long.CreateSaturating(LabOffer.GetBudget(node)));
+        var command = $"weightswarm follow ORG --budget {budget.Replace(" ", "", StringComparison.Ordinal)}";
+        return Html.Of($"""
+            <div class="card"><p>{LabOffer.Explanation}</p>
+            {controls.Form("follow", "Show its models", command, Html.Of($"""
+                {DashboardActionControls.Field("source", "Lab", example: LabOffer.Example)}
+                {DashboardActionControls.Hidden("budget", budget)}
+                """))}</div>
+            """);
+    }
+
     private async Task<DashboardPage> ReadAsync(
         DashboardActionControls controls, FormValues form, string selected, CancellationToken cancellation)
     {
