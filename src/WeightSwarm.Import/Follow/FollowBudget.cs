@@ -5,7 +5,7 @@ namespace WeightSwarm.Import.Follow;
 
 /// <summary>
 /// Accounts for a rule's budget. A download costs the bytes that no earlier revision of its repository has, for as long
-/// as it runs or its entry is catalogued.
+/// as it runs or its entry is catalogued. A model that another curator adds in the rule's place costs the same.
 /// </summary>
 internal sealed class FollowBudget(FollowState state, FollowContext context)
 {
@@ -54,7 +54,44 @@ internal sealed class FollowBudget(FollowState state, FollowContext context)
         return repository;
     }
 
-    /// <summary>Skips the queued downloads that do not fit. The decisions must be in download order.</summary>
+    /// <summary>
+    /// Charges the models that the rule accepts, and that other curators have catalogued while it was in force.
+    /// Curators who share a lab would otherwise add one budget each.
+    /// </summary>
+    public static FollowState ChargeShared(FollowState state, FollowPlan plan, FollowContext context)
+    {
+        return plan.IsSuspended ? state : state.Change(ChargeRevisions);
+
+        FollowedRepository ChargeRevisions(FollowedRepository repository)
+        {
+            // The listing's record of the repository is charged for all its revisions.
+            if (repository.IsDependency && state.Repositories.ContainsKey(repository.Listed.Name)) return repository;
+            var revisions = context.GetRevisions(repository);
+            foreach (var model in revisions.Where(one => state.IsShared(one) && context.GetSigner(one) != context.Self))
+            {
+                var commit = GetCommit(repository, model);
+                if (repository.Charges?.ContainsKey(commit) == true || !plan.Accepts(repository, model.Entry)) continue;
+                repository = repository with
+                {
+                    ChargedBytes = model.Entry.Bytes,
+                    Charges = ListCharges(repository, context).ToImmutableDictionary()
+                        .SetItem(commit, CountNewBytes(model, revisions)),
+                };
+            }
+            return repository;
+        }
+    }
+
+    /// <summary>Returns a revision's size without the files that it shares with the most similar other one.</summary>
+    private static long CountNewBytes(ModelView model, IReadOnlyList<ModelView> revisions)
+    {
+        var ranges = model.Entry.SharedFiles?.Ranges ?? [];
+        var sharedBytes = revisions.Max(
+            other => ranges.Where(range => range.Other == other.Entry.ModelId).Sum(range => (double)range.Bytes));
+        return (long)Math.Max(0, model.Entry.Bytes - sharedBytes);
+    }
+
+    /// <summary>Skips the queued downloads that do not fit. The decisions must be in rank order.</summary>
     public IEnumerable<FollowDecision> Apply(IEnumerable<FollowDecision> decisions)
     {
         var (left, curatorLeft) = (_rule.BudgetBytes - UsedBytes, context.CuratorBytes);

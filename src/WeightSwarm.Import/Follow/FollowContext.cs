@@ -45,6 +45,14 @@ public sealed class FollowContext(
     /// <summary>The network's id; empty until its rules are known.</summary>
     internal string Network { get; init; } = "";
 
+    internal NodeId Self { get; init; }
+
+    /// <summary>The node that signs with the founder's key; null if unknown.</summary>
+    internal NodeId? FounderNode { get; init; }
+
+    /// <summary>The online nodes that may catalogue models, including this one.</summary>
+    internal IReadOnlyList<FollowCurator> Curators { get; init; } = [];
+
     /// <summary>The prefix of the names that this node may catalogue; null unless it is a founder or curator.</summary>
     internal string? Scope { get; init; }
 
@@ -100,6 +108,14 @@ public sealed class FollowContext(
 
     /// <summary>Returns when a revision or model id was catalogued, in Unix milliseconds; null if it is not.</summary>
     internal long? GetAddedMs(string commit) => _addedMs.Contains(commit) ? _addedMs[commit].Min() : null;
+
+    /// <summary>Returns the node that catalogued a model, or the founder's key if its node is unknown.</summary>
+    internal NodeId GetSigner(ModelView model) => model.IsFounderEntry ? FounderNode ?? model.Author : model.Author;
+
+    /// <summary>Whether another curator has catalogued all of a job's commit, and some node can supply it.</summary>
+    internal bool IsAddedByOther(HubDownloadJob job) => Models[job.Model].Any(model =>
+        model.Entry.Revision == job.Revision && model.Entry.Completeness == ModelFileSetCompleteness.Commit
+        && GetSigner(model) != Self && HasSources(model.Entry.ModelId));
 
     /// <summary>Whether a job's revision is catalogued and, if it comes from a site, can be restored.</summary>
     internal bool IsPreserved(StoredDownloadJob job) => Models[job.FollowKey]

@@ -15,7 +15,9 @@ public sealed class FollowDownloads(
     DownloadSpace space, DownloadCleaner cleaner, WorkPauseGate gate, Clock clock)
 {
     // The queue stays in the plans, where it can still be reordered. Two backfills transfer while two get ready.
-    private const int MaxBackfills = 4, MaxNewPublications = 8, MaxListedSuccesses = 20;
+    internal const int MaxBackfills = 4;
+
+    private const int MaxNewPublications = 8, MaxListedSuccesses = 20;
 
     // For a superseded job, the monotonic time before which it is not checked again whether its files may go.
     private readonly ConditionalWeakTable<DownloadJob, StrongBox<long>> _discardAtMs = [];
@@ -99,6 +101,16 @@ public sealed class FollowDownloads(
                 or { IsFollowed: true, Outcome: JobOutcome.Running }
             && !context.IsPreserved(job.Stored)
             && !store.All.Any(follower => follower.Plan?.Wants(job.Stored.FollowKey) ?? true)),
+    ];
+
+    /// <summary>
+    /// Lists the rules' downloads that another curator has catalogued meanwhile. One whose files have all arrived
+    /// continues, and becomes a copy.
+    /// </summary>
+    internal List<DownloadJob> ListDuplicates(FollowContext context) =>
+    [
+        .. jobs.List().Where(job => job is { IsFinished: false, Progress.Current.Phase: <= AddPhase.Downloading }
+            && job.Stored is HubDownloadJob { IsFollowed: true } commit && context.IsAddedByOther(commit)),
     ];
 
     /// <summary>Lists the downloads that a catalogued model or the download of a later commit has replaced.</summary>

@@ -15,7 +15,8 @@ namespace WeightSwarm.Import.Follow;
 /// repository of the lab as far as it can go:
 /// <list type="number">
 /// <item>Plan. <see cref="FollowPlanner"/> compares what each rule knows with the catalogue and the jobs. The result is
-/// a <see cref="FollowPlan"/>, which says for each repository whether it is preserved, skipped or next.</item>
+/// a <see cref="FollowPlan"/>, which says for each repository whether it is preserved, skipped or next.
+/// <see cref="FollowOrder"/> ranks the repositories, and <see cref="FollowShares"/> divides them among curators.</item>
 /// <item>Tidy. <see cref="FollowDownloads"/> saves the progress, and stops the jobs that no rule wants.</item>
 /// <item>Check. When that is due, <see cref="FollowReader"/> lists the lab's repositories and their heads.</item>
 /// <item>Inspect. For a new head, it has <see cref="CommitInspector"/> find the size, licence and missing files.</item>
@@ -106,6 +107,9 @@ internal sealed class FollowLoop(
         }
         foreach (var job in downloads.ListUnwanted(context).Where(job => !job.IsFinished))
             StartWorker(("", "stop", $"{job.Number}"), () => downloads.StopAsync(job, deleteFiles: false));
+        foreach (var job in downloads.ListDuplicates(context))
+            StartWorker(
+                ("", "stop", $"{job.Number}"), () => SaveAsync(() => downloads.StopAsync(job, deleteFiles: true)));
     }
 
     private void StartDueChecks(IGrouping<string, Follower> rules, CancellationToken stopping)
@@ -143,7 +147,7 @@ internal sealed class FollowLoop(
         return _catchUpUntilMs > 0;
     }
 
-    /// <summary>Prefers a download to an inspection, and compares the rules' downloads by likes per byte.</summary>
+    /// <summary>Prefers a download to an inspection, and compares the rules' downloads by their rank.</summary>
     private void StartNext(
         IGrouping<string, Follower> rules, AddTrigger trigger, FollowContext context, CancellationToken stopping)
     {
@@ -159,7 +163,7 @@ internal sealed class FollowLoop(
                 follower => follower.Plan!.ListNext(isNew, mayDownload)
                     .Where(next => !busy.Contains(next.Repository.Key)).Take(max),
                 (follower, next) => (Follower: follower, next.Repository, next.Code))
-            .OrderBy(one => one.Code != FollowCode.Ready).ThenBy(one => one.Repository.GetRank(context.NowMs));
+            .OrderBy(one => one.Code != FollowCode.Ready).ThenBy(one => FollowOrder.GetRank(one.Repository, context));
         foreach (var (follower, repository, code) in candidates.Take(max - busy.Count))
             StartWorker((rules.Key, job, repository.Key), () => code == FollowCode.Unchecked
                 ? reader.InspectAsync(follower, repository, context, stopping)

@@ -34,6 +34,7 @@ public sealed class FollowPlan
     private readonly ImmutableDictionary<string, FollowedRepository> _repositories;
     private readonly bool _hasToken;
     private readonly FollowedSite? _site;
+    private readonly List<FollowDecision> _backfill;
 
     /// <summary>Decides about every repository of a rule, without any I/O.</summary>
     public FollowPlan(FollowState state, FollowContext context, bool hasToken = false, FollowedSite? site = null)
@@ -43,9 +44,13 @@ public sealed class FollowPlan
         Suspension = state.Network != context.Network ? "this node is not in the network that the rule was made for"
             : context.Scope is null ? "this node is no longer a curator" : "";
         Budget = new FollowBudget(state, context);
-        var ordered = state.Repositories.Values.OrderBy(one => one.GetRank(context.NowMs))
+        var ordered = state.Repositories.Values.OrderBy(one => FollowOrder.GetRank(one, context))
             .ThenBy(one => one.Name, StringComparer.Ordinal);
         Decisions = [.. Budget.Apply(ordered.Select(Decide)).Select(Explain)];
+        (_backfill, var reserved) = new FollowShares(state, context).Divide(ListReady(isNew: false));
+        // A command does not wait for other curators.
+        if (_rule.IsOnce) _backfill.AddRange(reserved);
+        else if (reserved.Count > 0) Decisions = MarkReserved(Decisions, reserved);
     }
 
     /// <summary>Why the rule may add nothing now; empty if it may.</summary>
@@ -68,7 +73,7 @@ public sealed class FollowPlan
 
     internal FollowBudget Budget { get; }
 
-    /// <summary>One for each repository, ordered by <see cref="FollowedRepository.GetRank"/>.</summary>
+    /// <summary>One for each repository, ordered by <see cref="FollowOrder.GetRank"/>.</summary>
     public IReadOnlyList<FollowDecision> Decisions { get; }
 
     /// <summary>The decisions with a status.</summary>
@@ -114,13 +119,28 @@ public sealed class FollowPlan
     {
         var awaitsSite = _rule.IsMirror && _site is null;
         if (IsSuspended || awaitsSite) return [];
-        // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
-        IEnumerable<FollowDecision> List(FollowCode code) => this[code].Where(one => one.Repository.IsNew == isNew)
+        var uninspected = List(FollowCode.Unchecked, isNew);
+        if (!mayDownload) return uninspected;
+        // The backfill cannot be ordered until every size is known.
+        return isNew ? ListReady(isNew).Concat(uninspected) : uninspected.Concat(_backfill);
+    }
+
+    // Each attempt without a seeder takes minutes, so the retries could otherwise use all the time.
+    private IEnumerable<FollowDecision> List(FollowCode code, bool isNew) =>
+        this[code].Where(one => one.Repository.IsNew == isNew)
             .OrderBy(one => _site is null ? 0 : one.Repository.Failures);
 
-        var ready = mayDownload ? List(FollowCode.Ready).Where(one => MayStart(one.Repository)) : [];
-        // The backfill cannot be ordered until every size is known.
-        return isNew ? ready.Concat(List(FollowCode.Unchecked)) : List(FollowCode.Unchecked).Concat(ready);
+    private IEnumerable<FollowDecision> ListReady(bool isNew) =>
+        List(FollowCode.Ready, isNew).Where(one => MayStart(one.Repository));
+
+    private static List<FollowDecision> MarkReserved(IEnumerable<FollowDecision> all, List<FollowDecision> reserved)
+    {
+        const string Reason = "left to another curator that is adding this lab's models";
+        var keys = reserved.Select(one => one.Repository.Key).ToHashSet();
+        return [.. all.Select(one => keys.Contains(one.Repository.Key) ? Mark(one) : one)];
+
+        static FollowDecision Mark(FollowDecision decision) =>
+            decision with { Reason = decision.Reason.Length == 0 ? Reason : $"{decision.Reason}; {Reason}" };
     }
 
     // A pinned commit goes after the head, which would otherwise count as a change and have to wait.
@@ -178,6 +198,11 @@ public sealed class FollowPlan
         var hasOwnLicence = repository.Licence.Length > 0 && repository.Head?.InheritsLicence != true;
         return ownerChoseLicences && hasOwnLicence && !_rule.Accepts(repository.Licence);
     }
+
+    /// <summary>Whether the rule would have added a repository's entry itself, given the budget and space.</summary>
+    internal bool Accepts(FollowedRepository repository, CatalogueEntry entry) =>
+        !repository.Listed.IsGated && _rule.Accepts(entry.Licence)
+        && FindObstacle(repository with { Bytes = entry.Bytes }) is null;
 
     private FollowDecision Decide(FollowedRepository repository)
     {

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
@@ -51,6 +53,9 @@ public sealed class FollowPlanner(
         return new FollowContext(nowMs, view.Models, await swarm.ListWithdrawnAsync(cancellation), all)
         {
             Network = $"{snapshot.Network}",
+            Self = snapshot.Self,
+            FounderNode = network.IsFounder ? snapshot.Self : charter.FounderNode,
+            Curators = ListOnlineCurators(charter, view, nowMs),
             Scope = network.IsFounder ? "" : curator?.IsExpiredAt(nowMs) == false ? curator.Scope : null,
             CuratorBytes = curator is not { BudgetBytes: > 0 } ? long.MaxValue
                 : curator.BudgetBytes - (snapshot.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0)
@@ -63,5 +68,16 @@ public sealed class FollowPlanner(
             HasSources = model => ModelSourceFinder.GetSlicesWithoutSource(snapshot, model).IsEmpty,
             Lost = lost.Update(snapshot, view),
         };
+    }
+
+    private static List<FollowCurator> ListOnlineCurators(Charter charter, SwarmView view, long nowMs)
+    {
+        var curators = charter.Curators.Where(curator => !curator.IsExpiredAt(nowMs))
+            .Select(curator => new FollowCurator(curator.Key, curator.Scope));
+        if (charter.FounderNode is { } founder) curators = curators.Prepend(new(founder, Scope: ""));
+        return [.. curators.DistinctBy(curator => curator.Node).Where(IsOnline)];
+
+        bool IsOnline(FollowCurator curator) =>
+            curator.Node == view.Self || view.FindMember(curator.Node) is { AbsentSinceMs: null };
     }
 }

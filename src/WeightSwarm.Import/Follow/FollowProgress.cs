@@ -23,14 +23,22 @@ internal static class FollowProgress
         bool SharesLineage(FollowState state) => state.Lineage is not null && state.Lineage == context.Lineage;
         follower.Update(state =>
             state.Network == context.Network || SharesLineage(state)
-                ? (state with { Network = context.Network, Lineage = context.Lineage })
+                ? (state.MoveTo(context.Network) with { Lineage = context.Lineage })
                     .Change(one => Reconcile(FollowBudget.Recharge(one, state.Unrecorded, context), context))
                 : state);
         FollowPlan Create(FollowState state) => new(state, context, follower.Access.Token.Length > 0, follower.Site);
         var planned = follower.State;
         var plan = Create(planned);
-        follower.Update(state => FollowDependencies.Update(state, plan, context));
-        if (follower.State != planned) plan = Create(follower.State);
+        void Revise(Func<FollowState, FollowState> change)
+        {
+            follower.Update(change);
+            if (follower.State == planned) return;
+            planned = follower.State;
+            plan = Create(planned);
+        }
+
+        Revise(state => FollowBudget.ChargeShared(state, plan, context));
+        Revise(state => FollowDependencies.Update(state, plan, context));
         follower.Update(state => MissedPublications.Record(state, plan, context));
         follower.Plan = plan;
     }
@@ -85,7 +93,7 @@ internal static class FollowProgress
             JobRevision = job is { Outcome: JobOutcome.Running } ? job.Revision : null,
             Verdict = isStale ? null : repository.Verdict,
         };
-        // A download that the head has superseded was not cancelled by the owner.
+        // A download that the head or another curator has superseded was not cancelled by the owner.
         if (job is null && repository.JobRevision is not null && !IsCatalogued(repository, revisions))
             return updated with { Verdict = _cancelled };
         var isSite = repository.Listed.IsOnSite;
@@ -118,7 +126,10 @@ internal static class FollowProgress
     private static bool IsCatalogued(FollowedRepository repository, IReadOnlyList<ModelView> revisions)
     {
         if (repository.Listed.IsOnSite) return false;
-        return repository.Verdict?.Code == FollowCode.Unchanged || FollowPlan.HasHead(repository, revisions);
+        var hasJobsCommit = revisions.Select(model => model.Entry).Any(
+            entry => entry.Revision == repository.JobRevision && entry.Completeness == ModelFileSetCompleteness.Commit);
+        return hasJobsCommit || repository.Verdict?.Code == FollowCode.Unchanged
+            || FollowPlan.HasHead(repository, revisions);
     }
 
     /// <summary>Notices a new owner, and its acceptance. The rule decides only if the catalogue has no id.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -36,12 +37,28 @@ public sealed record FollowState(
     /// </summary>
     public UnrecordedPeriod? Unrecorded { get; init; }
 
+    /// <summary>
+    /// Since when the rule shares its budget and work with the other curators, in Unix milliseconds. This is its first
+    /// check in this network; 0 until then.
+    /// </summary>
+    public long SharedSinceMs { get; init; }
+
     /// <summary>The rule, with the name that its organisation has now.</summary>
     [JsonIgnore]
     internal FollowRule ListedRule => MovedTo is null ? Rule : Rule.WithOrganisation(MovedTo);
 
     /// <summary>The repositories that the rule's source has listed.</summary>
     internal IEnumerable<FollowedRepository> ListOwn() => Repositories.Values.Where(one => !one.IsDependency);
+
+    /// <summary>Whether a model was catalogued after <see cref="SharedSinceMs"/>.</summary>
+    internal bool IsShared(ModelView model) => SharedSinceMs > 0 && model.AddedMs >= SharedSinceMs;
+
+    /// <summary>
+    /// Continues the rule in a network. The founder of a successor has signed all earlier entries, so they no longer
+    /// show who follows the lab.
+    /// </summary>
+    internal FollowState MoveTo(string network) =>
+        network == Network ? this : this with { Network = network, SharedSinceMs = 0 };
 
     internal FollowState Change(Func<FollowedRepository, FollowedRepository> change) => this with
     {
@@ -71,6 +88,7 @@ public sealed record FollowState(
         return this with
         {
             CheckedMs = nowMs,
+            SharedSinceMs = SharedSinceMs > 0 ? SharedSinceMs : nowMs,
             EmptySinceMs = !isEmpty ? 0 : IsSourceEmpty ? EmptySinceMs : nowMs,
             Repositories = new ListingMerger(this, listing, nowMs).Merge(),
         };

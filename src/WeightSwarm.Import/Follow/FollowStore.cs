@@ -90,7 +90,7 @@ public sealed class FollowStore
     public void MoveTo(NetworkId? successor, NetworkId? predecessor)
     {
         foreach (var follower in All.Where(follower => follower.State.Network == $"{predecessor}"))
-            follower.Update(state => state with { Network = $"{successor}" });
+            follower.Update(state => state.MoveTo($"{successor}"));
         Flush();
     }
 

@@ -99,15 +99,6 @@ public sealed record FollowedRepository(ListedRepository Listed, long SeenMs, bo
 
     /// <summary>The SPDX expression from the card and, once inspected, the licence files; empty if unknown.</summary>
     internal string Licence => Head?.Licence ?? Listed.Licence;
-
-    /// <summary>
-    /// Returns the download order, lowest first. A model from the last few days has no likes yet, but is the most
-    /// likely to be taken down. Making a catalogued model load comes before adding further old ones.
-    /// </summary>
-    internal (int Age, long BytesPerLike) GetRank(long nowMs) => Listed.Site is { } site ? (site.Rank, Bytes)
-        : Need is { IsDue: true } ? (IsNew ? 0 : 1, 0L)
-        : IsDependency ? (3, Bytes)
-        : (IsNew ? 0 : Listed.IsRecent(nowMs) ? 1 : 2, Bytes / (Listed.Likes + 1L));
 }
 
 /// <summary>The reason why a rule wants a dependency.</summary>

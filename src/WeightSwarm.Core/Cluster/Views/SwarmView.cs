@@ -209,6 +209,8 @@ public sealed record ModelView(
     public long AddedMs { get; init; }
     /// <summary>Whether the founder, rather than a curator, signed the model's catalogue entry.</summary>
     public bool IsFounderEntry { get; init; } = true;
+    /// <summary>The key that signed the entry. A curator's key is its node's id, but the founder's is not.</summary>
+    public NodeId Author { get; init; }
     /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
     public bool IsWatched { get; init; } = true;
     /// <summary>Whether the model is still at its download origin, according to the nodes that store it.</summary>

@@ -403,6 +403,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
             IsFounderEntry = choice.Author == _founder,
+            Author = choice.Author,
             Origin = CreateOriginView(entry.ModelId, records, holders),
         };
         return UpdateWatched(records.View, records);

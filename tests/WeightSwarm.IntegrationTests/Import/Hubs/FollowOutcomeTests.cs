@@ -118,14 +118,42 @@ public sealed class FollowOutcomeTests
 
         both.SetResult();
 
-        foreach (var node in swarm.Nodes)
-            await swarm.UntilAsync(
-                () => Task.FromResult(node.Log.Contains("Downloaded lab/a", Ordinal)), "both jobs to end");
+        foreach (var node in swarm.Nodes) await WaitForJobsAsync(swarm, node);
         await WaitForModelsAsync(swarm, 1, 1);
         // Only an author can withdraw an entry, and it then leaves the catalogue unless another one has signed it too.
         var withdrawal = await swarm[1].RunAsync("withdraw", "lab/a");
         if (withdrawal.ExitCode != 0) withdrawal.Failed(5, "not-yours");
         else Assert.DoesNotContain("\"active\"", $"{await swarm[1].AskAsync("ls")}", Ordinal);
+    }
+
+    [Fact]
+    public async Task Download_Stops_WhenAnotherCuratorHasCataloguedIt_WhichUsesTheBudgetOfBoth()
+    {
+        await using var swarm = await StartAsync(nodes: 2);
+        await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id);
+        await swarm[1].WaitUntilCuratorAsync();
+        HubRepository[] models = [Create(swarm, "a", 1), Create(swarm, "b", 2), Create(swarm, "c", 3)];
+        await using HubUnderTest fast = await HubUnderTest.StartAsync(models),
+            stalled = await HubUnderTest.StartAsync(models);
+        stalled.Misbehave =
+            HubFaults.Hold(request => request.Path.EndsWith(".bin", Ordinal), new TaskCompletionSource().Task);
+        // The older models' share of the budget has room for one of them.
+        await swarm[1].AskAsync("follow", "lab", "--hub", stalled.Url, "--budget", "800kB");
+        await swarm.UntilAsync(() => Task.FromResult(stalled.CountFileRequests(upTo: 1) >= 2), "the download");
+
+        await swarm[0].AskAsync("follow", "lab", "--hub", fast.Url, "--budget", "800kB");
+
+        await WaitForModelsAsync(swarm, 1, 1);
+        foreach (var node in swarm.Nodes)
+        {
+            await WaitForJobsAsync(swarm, node);
+            var rule = (await node.AskAsync("follow")).GetProperty("rules")[0];
+            var codes = rule.GetProperty("models").EnumerateArray().Select(one => $"{one.GetProperty("code")}");
+            Assert.Equal(["", "budget", "budget"], codes.Order(StringComparer.Ordinal));
+        }
+        await swarm.UntilAsync(
+            async () => (await swarm[1].AskAsync("jobs")).GetProperty("jobs").GetArrayLength() == 0,
+            "the stopped download to be deleted");
     }
 
     [Fact]
@@ -198,6 +226,11 @@ public sealed class FollowOutcomeTests
     private static Task WaitForModelsAsync(Swarm swarm, int node, int count) => swarm.UntilAsync(
         async () => (await swarm[node].AskAsync("ls")).GetProperty("models").GetArrayLength() == count,
         $"{count} models");
+
+    private static Task WaitForJobsAsync(Swarm swarm, DaemonProcess node) => swarm.UntilAsync(
+        async () => (await node.AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
+            .All(job => job.GetProperty("state").ValueEquals("done")),
+        $"the jobs of {node.Id} to end");
 
     private static async Task<string> ReadProblemsAsync(Swarm swarm) => string.Join(
         '\n', (await swarm[0].AskAsync("status")).GetProperty("troubles").EnumerateArray()

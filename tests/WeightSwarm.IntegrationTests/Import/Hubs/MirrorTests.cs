@@ -194,8 +194,10 @@ public sealed class MirrorTests
         site.Publish(first);
         await first[0].KillAsync();
         var entry = site.Models[0].Entry;
-        site.Models.AddRange(Enumerable.Range(1, 1_999).Select(n =>
-            new SiteModel(entry with { Model = $"more/m{n}", ModelId = Hash256.Compute(BitConverter.GetBytes(n)) })));
+        // The others have enough copies, so the budget goes to the real model first.
+        site.Models.AddRange(Enumerable.Range(1, 1_999)
+            .Select(n => entry with { Model = $"more/m{n}", ModelId = Hash256.Compute(BitConverter.GetBytes(n)) })
+            .Select(other => new SiteModel(other) { Copies = 3, Target = 3 }));
         site.Publish();
 
         await second[0].AskAsync("follow", site.Url, "--budget", "2MB");

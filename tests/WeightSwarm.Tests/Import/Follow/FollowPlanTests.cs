@@ -21,17 +21,17 @@ public sealed class FollowPlanTests
     private static readonly FollowRule _rule = FollowRule.Create("lab", "https://hub.example", isOnce: false);
 
     [Fact]
-    public void NewRelease_ComesFirst_ThenLikesPerByte()
+    public void NewRelease_ComesFirst_ThenRecentModels_ThenTheRest()
     {
-        ListedRepository[] old = [Listed("big", likes: 900), Listed("small", likes: 20), Listed("unloved")];
+        ListedRepository[] old = [Listed("liked", likes: 90_000), Listed("recent") with { CreatedMs = Now - 1 }];
         // It was created as long ago as the others, while it was private.
-        var state = Inspect(Start(old).WithListing([.. old, Listed("new")], Now), ("big", 10_000), ("new", 10_000));
+        var state = Inspect(Start(old).WithListing([.. old, Listed("new")], Now), ("recent", 10_000), ("new", 10_000));
 
         var plan = new FollowPlan(state, Context());
 
-        Assert.Equal(["lab/new", "lab/small", "lab/big", "lab/unloved"], plan.Decisions.Select(d => d.Repository.Name));
+        Assert.Equal(["lab/new", "lab/recent", "lab/liked"], plan.Decisions.Select(d => d.Repository.Name));
         Assert.Equal("lab/new", plan.ListNext(isNew: true, mayDownload: true).First().Repository.Name);
-        Assert.Equal("lab/small", plan.ListNext(isNew: false, mayDownload: true).First().Repository.Name);
+        Assert.Equal("lab/recent", plan.ListNext(isNew: false, mayDownload: true).First().Repository.Name);
     }
 
     [Fact]
@@ -72,7 +72,8 @@ public sealed class FollowPlanTests
     [Fact]
     public void Backfill_LeavesAQuarterOfTheBudgetAndTheDisk_ToNewReleases()
     {
-        ListedRepository[] old = [Listed("a", 9), Listed("b", 5), Listed("large")];
+        // The likes are far enough apart to decide the order.
+        ListedRepository[] old = [Listed("a", 1_000_000_000), Listed("b", 1_000_000), Listed("large")];
         var state = Inspect(Start(old).WithListing([.. old, Listed("new")], Now), ("large", 160), ("new", 160));
         string Describe(long budget, long disk) => string.Join(' ', new FollowPlan(
                 state with { Rule = _rule with { BudgetBytes = budget } },
@@ -98,7 +99,8 @@ public sealed class FollowPlanTests
 
         Assert.Equal(
             [FollowCode.Missing, FollowCode.Withdrawn, FollowCode.Withdrawn],
-            new FollowPlan(state, Context(withdrawn: [Entry("M")]))[FollowStatus.Skipped].Select(one => one.Code));
+            new FollowPlan(state, Context(withdrawn: [Entry("M")]))[FollowStatus.Skipped]
+                .OrderBy(one => one.Repository.Name, StringComparer.Ordinal).Select(one => one.Code));
     }
 
     [Theory]
