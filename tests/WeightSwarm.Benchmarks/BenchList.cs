@@ -41,6 +41,18 @@ internal static class BenchList
             {Folder}
             {Json}
             """, CopiesBench.Run),
+        ["curators"] = new("several curators that follow one lab on equal lines, compared with one", $"""
+              --curators N      curators of the shared network (4)
+              --models N        repositories of the lab, in three sizes (100)
+              --bytes SIZE      their total size; the folder needs four times as much (400000000)
+              --large 1         gives half of the bytes to one repository in twenty
+              --mbit N          speed of each curator's line, in Mbit/s (2)
+              --pace NAME       timers of the networks: real or drill (real)
+              --rounds N        shared networks, one after another, while the single curator runs (3)
+              --cut SECONDS     fails if a network takes longer (3600)
+            {Folder}
+            {Json}
+            """, CuratorsBench.Run),
         ["dht"] = new("the cost of announcing in a DHT of realistic size, compared with libtorrent; needs root", $"""
               --only LIST       holders to run (all). WeightSwarm: small, large, dual (large, with IPv6) and unlimited
                                 (large, without `limits.dht`); libtorrent: stock-small and stock-large
@@ -103,6 +115,14 @@ internal static class BenchList
             {Folder}
             {Json}
             """, FollowBench.Run),
+        ["followers"] = new("the different models that simulated lone followers keep, compared with one order", $"""
+              --followers N     followers, each in its own network (100)
+              --budget SIZE     budget of each (1000000000000)
+              --models N        repositories of the generated lab (2200)
+              --list FILE       uses these repositories instead: one line each, with its bytes and its likes
+              --rounds N        rounds, each with other networks and another generated lab (5)
+            {Json}
+            """, FollowersBench.Run),
         ["gateway"] = new("the public gateway's speed and memory, and a repair beside outsiders; needs root", $"""
               --bytes SIZE      size of each of four models (256M)
               --mbit N          speed of every link in each direction, in Mbit/s (50)

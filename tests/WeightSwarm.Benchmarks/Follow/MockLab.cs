@@ -12,12 +12,13 @@ internal static class MockLab
     private const int LargeEvery = 20, LargeShards = 3, LargeShare = 40;
 
     /// <summary>
-    /// Writes models whose weights total about <paramref name="bytes"/>. Every twentieth is sharded, and those have
-    /// half of the bytes.
+    /// Writes models whose weights total about <paramref name="bytes"/>. With <paramref name="hasLargeModels"/>, every
+    /// twentieth is sharded, and those have half of the bytes. The others have one of three sizes.
     /// </summary>
-    public static List<HubRepository> Create(string parent, int models, long bytes)
+    public static List<HubRepository> Create(string parent, int models, long bytes, bool hasLargeModels = true)
     {
-        var shares = Enumerable.Range(1, models).Select(n => n % LargeEvery == 0 ? LargeShare : 1 + n % 3).ToList();
+        var shares = Enumerable.Range(1, models)
+            .Select(n => hasLargeModels && n % LargeEvery == 0 ? LargeShare : 1 + n % 3).ToList();
         var unit = bytes / shares.Sum();
         return [.. shares.Select((share, n) => Write(parent, n, share == LargeShare ? LargeShards : 1, share * unit))];
     }

@@ -17,6 +17,10 @@ internal sealed class ThrottledHub(IReadOnlyList<HubRepository> models, double b
     private readonly Lock _lock = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private TimeSpan _busyUntil;
+    private long _sentBytes;
+
+    /// <summary>The bytes of files that have passed the link.</summary>
+    public long SentBytes => Interlocked.Read(ref _sentBytes);
 
     /// <summary>The handler for <see cref="HubUnderTest.Misbehave"/>.</summary>
     public async Task<bool> HandleAsync(HubRequest request)
@@ -41,6 +45,7 @@ internal sealed class ThrottledHub(IReadOnlyList<HubRepository> models, double b
         {
             var chunk = request.Content.AsMemory(at, Math.Min(ChunkBytes, end - at));
             await Pause.WhileMeasuringAsync(Reserve(chunk.Length));
+            Interlocked.Add(ref _sentBytes, chunk.Length);
             await request.Response.Body.WriteAsync(chunk, request.Context.RequestAborted);
         }
         return true;
