@@ -105,6 +105,7 @@ public static class NodeServices
         .AddSingleton<IDiagnosticSource, ProposedModelDiagnostics>()
         .AddSingleton<IDiagnosticSource, WithdrawalDiagnostics>()
         .AddSingleton<IDiagnosticSource, FounderDiagnostics>()
+        .AddSingleton<PublicRouteDetector>()
         .AddSharedSource<OutsiderReachDiagnostics>()
         .AddSharedSource<PortDiagnostics>()
         .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()

@@ -28,6 +28,7 @@ public static class WebServices
         .Add<ModelCardStore>()
         .Add<SiteModelWriter>()
         .Add<GatewayChecker>()
+        .Add<VisitorReachCheck>()
         .Add<SiteWriter>()
         .Add<SitePublisher>()
         .AddSingleton<IDiagnosticSource>(provider => provider.GetRequiredService<SitePublisher>())

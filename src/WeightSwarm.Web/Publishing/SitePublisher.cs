@@ -15,7 +15,8 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>Handles <c>publish</c>, and keeps one site current.</summary>
 internal sealed class SitePublisher(
     SiteRequestValidator validator, SiteWriter writer, SiteModelWriter models, ModelCardStore cards, SwarmHandle swarm,
-    GatewayChecker gateways, NodeStore store, Clock clock) : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
+    GatewayChecker gateways, VisitorReachCheck visitors, NodeStore store, Clock clock)
+    : PeriodicLoop(clock), IControlHandler, IDiagnosticSource
 {
     private const long PollMs = 5_000;
 
@@ -38,7 +39,7 @@ internal sealed class SitePublisher(
         if (Kept is not { Request: var site } kept) yield break;
         var listed = GatewayUrl.ParseAll(site.Gateways);
         if ($"{swarm.Network}" == kept.Network && snapshot?.Reach is { } reach
-            && VisitorReachCheck.Diagnose(site, listed, gateways, snapshot, reach) is { } unreachable)
+            && visitors.Diagnose(site, listed, snapshot, reach) is { } unreachable)
             yield return unreachable;
         if (_last is not { Problem.Length: > 0 } last) yield break;
         yield return new(

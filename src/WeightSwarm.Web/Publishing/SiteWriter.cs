@@ -19,7 +19,7 @@ namespace WeightSwarm.Web.Publishing;
 /// </summary>
 internal sealed class SiteWriter(
     SiteModelWriter models, ModelCardStore cards, SigningKeySelector keys, InviteBuilder invites, NodeStore store,
-    GatewayChecker checker, DaemonOptions options, SwarmHandle swarm, Clock clock)
+    GatewayChecker checker, VisitorReachCheck visitors, DaemonOptions options, SwarmHandle swarm, Clock clock)
 {
     private const string UrlSetting = ":url";
     private const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
@@ -89,7 +89,7 @@ internal sealed class SiteWriter(
             folder.Remove(path);
         folder.SaveRecord();
         cards.KeepRendered(listed.Select(model => model.Entry));
-        var unreachable = VisitorReachCheck.Diagnose(request, gateways, checker, snapshot, reach);
+        var unreachable = visitors.Diagnose(request, gateways, snapshot, reach);
         return new PublishReply
         {
             Unreachable = { unreachable?.Items ?? [] },

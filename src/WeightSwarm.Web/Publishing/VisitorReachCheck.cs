@@ -10,14 +10,15 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Web.Publishing;
 
 /// <summary>Reports the models of a site that its visitors cannot download.</summary>
-internal static class VisitorReachCheck
+internal sealed class VisitorReachCheck(GatewayChecker checker, PublicRouteDetector routes)
 {
     /// <summary>Describes the problem for the models that no listed gateway serves; null if there is none.</summary>
-    public static Diagnostic? Diagnose(
-        PublishRequest site, IReadOnlyList<GatewayUrl> gateways, GatewayChecker checker, SwarmStatus status,
-        PeerReachability reach)
+    public Diagnostic? Diagnose(
+        PublishRequest site, IReadOnlyList<GatewayUrl> gateways, SwarmStatus status, PeerReachability reach)
     {
-        var models = new OutsiderReach(reach).ListShutOut(HasOpenPorts)
+        var isSelfOpen = routes.IsPresumedOpen(status);
+        var models = new OutsiderReach(reach)
+            .ListShutOut(node => (isSelfOpen && node == status.Self) || HasOpenPorts(node))
             .Where(entry => checker.SelectServing(gateways, entry).Count == 0)
             .Select(one => one.ShortName).Distinct().Order(StringComparer.Ordinal).ToList();
         var remedy = gateways.Count > 0

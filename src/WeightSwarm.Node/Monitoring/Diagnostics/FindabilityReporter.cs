@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Explains the decision of <see cref="FindableModels"/> to the owner, with a remedy.</summary>
 public sealed class FindabilityReporter(
     FindableModels models, SwarmHandle swarm, NodeStore store, PortDiagnostics ports, LiveSettings settings,
-    DaemonOptions options, ReachabilityTracker reachability)
+    DaemonOptions options, ReachabilityTracker reachability, PublicRouteDetector routes)
 {
     /// <summary>
     /// Describes a commit; null on a loopback-only node, which has no strangers. <paramref name="isSeeded"/> means that
@@ -61,7 +61,7 @@ public sealed class FindabilityReporter(
         : $"{text}. If anyone could download it without a login, run `{command}` on the node that catalogued it";
 
     /// <summary>Returns null unless other members change the answer for this node, which is the given state.</summary>
-    private static V1.FindableInfo? DescribeMembers(
+    private V1.FindableInfo? DescribeMembers(
         SwarmSnapshot snapshot, ModelCommit commit, Findability state, bool isSeeded)
     {
         var isHidden = state == Findability.PrivateNetwork || commit.GetFindability() != Findability.Findable;
@@ -72,7 +72,8 @@ public sealed class FindabilityReporter(
         // This node may be unable to send its copy to a gateway.
         var isWithheld = state is Findability.Paused or Findability.Declined or Findability.NotHeld;
         if (isWithheld) model = model with { Holders = model.Holders.RemoveAll(one => one.Node == snapshot.Self) };
-        var outsiders = new OutsiderReach(reach.WithView(reach.View with { Models = [model] }));
+        var outsiders = new OutsiderReach(
+            reach.WithView(reach.View with { Models = [model] }), routes.IsPresumedOpen(snapshot));
         if (state == Findability.Findable)
             return !outsiders.ListUnanswered(snapshot.Nodes).Any() ? null : new V1.FindableInfo
             {

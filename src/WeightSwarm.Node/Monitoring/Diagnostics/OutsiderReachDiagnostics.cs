@@ -15,7 +15,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// left to <see cref="PortDiagnostics"/>.
 /// </summary>
 public sealed class OutsiderReachDiagnostics(
-    FindableSetting findable, FinderGateway gateway, LiveSettings settings, DaemonOptions options) : IDiagnosticSource
+    FindableSetting findable, FinderGateway gateway, PublicRouteDetector routes, LiveSettings settings,
+    DaemonOptions options) : IDiagnosticSource
 {
     private const string UsualPort = "6895";
 
@@ -23,14 +24,14 @@ public sealed class OutsiderReachDiagnostics(
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (!findable.IsOn || snapshot?.Reach is not { } reach || !reach.Others.Any()) return [];
-        var outsiders = new OutsiderReach(reach);
+        var outsiders = new OutsiderReach(reach, routes.IsPresumedOpen(snapshot));
         var note = Diagnose(snapshot, reach, outsiders) ?? CheckGateway(snapshot, outsiders);
         return note is null ? [] : [note];
     }
 
     /// <summary>Whether no reachable holder or gateway answers for some findable model.</summary>
-    internal bool HasUnanswered(DiagnosticSnapshot? snapshot) =>
-        findable.IsOn && snapshot?.Reach is { } reach && new OutsiderReach(reach).ListUnanswered(snapshot.Nodes).Any();
+    internal bool HasUnanswered(DiagnosticSnapshot? snapshot) => findable.IsOn && snapshot?.Reach is { } reach
+        && new OutsiderReach(reach, routes.IsPresumedOpen(snapshot)).ListUnanswered(snapshot.Nodes).Any();
 
     internal static List<string> ListNames(IEnumerable<CatalogueEntry> entries) =>
         [.. entries.Select(entry => entry.ShortName).Distinct().Order(StringComparer.Ordinal)];

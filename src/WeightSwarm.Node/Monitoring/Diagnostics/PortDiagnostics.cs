@@ -1,8 +1,7 @@
-using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -11,7 +10,7 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>Reports when other nodes cannot connect to this one, or only through a proxy.</summary>
 public sealed class PortDiagnostics(
-    AdvertisedEndpoints endpoints, ReachabilityTracker reachability, BandwidthLimiter bandwidth, DaemonOptions options,
+    AdvertisedEndpoints endpoints, ReachabilityTracker reachability, PublicRouteDetector routes, DaemonOptions options,
     OutsiderReachDiagnostics outsiders) : IDiagnosticSource
 {
     /// <inheritdoc/>
@@ -30,7 +29,7 @@ public sealed class PortDiagnostics(
         HasOtherMembers = status is not null && status.Nodes.Keys.Any(node => node != status.Self),
         HasBeenDialled = status is { HasBeenDialled: true },
         IsBehindNat = status is { IsBehindNat: true },
-        HasPublicRoute = HasPublicRoute(status),
+        HasPublicRoute = routes.HasPublicRoute(status),
         ServesOutsiders = status is { Charter.Policy.IsPrivate: false, Held.IsEmpty: false },
         MappedPort = reachability.Current.ExternalPort,
         Ports = endpoints.OutsidePorts,
@@ -41,19 +40,6 @@ public sealed class PortDiagnostics(
     public Diagnostic? FindOutsiderNote(SwarmStatus? status) =>
         GetVerdict(status, members: null) is { ExcludesOutsiders: true } verdict
             ? CheckPorts(verdict, isHarmless: false) : null;
-
-    private bool HasPublicRoute(SwarmStatus? status)
-    {
-        if (options.IsLoopbackOnly || status is { IsBehindNat: true }) return false;
-        if (status is { HasBeenDialled: true, PublicIPv4: { } seen } && IpAddressPrefix.IsPublic(seen)) return true;
-        var state = reachability.Current;
-        // A router with a private address is itself behind another NAT.
-        var isMapped = state.ExternalTorrentPort is not null
-            && (state.RouterAddress is null || IpAddressPrefix.IsPublic(state.RouterAddress));
-        var addresses = endpoints.GetInterfaceGossipAddresses().Concat(endpoints.GetAnnouncedGossipAddresses());
-        return isMapped || bandwidth.Engines.HasCallerFromInternet
-            || addresses.Any(endpoint => IpAddressPrefix.IsPublic(endpoint.Address));
-    }
 
     private IEnumerable<Diagnostic> CheckProxy()
     {

@@ -9,7 +9,9 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Node.Networking.Finding;
 
 /// <summary>Finds the models that members can restore through relays, but outsiders cannot without a gateway.</summary>
-public sealed class OutsiderReach(PeerReachability reach)
+/// <param name="reach">The network.</param>
+/// <param name="isSelfOpen">Whether this node counts as having open ports, whatever its record says.</param>
+public sealed class OutsiderReach(PeerReachability reach, bool isSelfOpen = false)
 {
     private readonly HashSet<NodeId> _expected = ListExpected(reach);
 
@@ -46,11 +48,13 @@ public sealed class OutsiderReach(PeerReachability reach)
 
     /// <summary>Lists the members that accept connections at a public address.</summary>
     internal IEnumerable<NodeId> ListOpenNodes(IReadOnlyDictionary<NodeId, V1.Node> records) =>
-        _expected.Where(node => records.TryGetValue(node, out var record)
-            && NodeRecordAddresses.GetGossip(record).Any(at => IpAddressPrefix.IsPublic(at.Address)));
+        _expected.Where(node => records.TryGetValue(node, out var record) && IsOpen(node, record));
 
     /// <summary>Whether every slice is on a member that is online or expected back.</summary>
     internal bool IsComplete(ModelView model) => IsOn(model, _expected);
+
+    private bool IsOpen(NodeId node, V1.Node record) => (isSelfOpen && node == reach.View.Self)
+        || NodeRecordAddresses.GetGossip(record).Any(at => IpAddressPrefix.IsPublic(at.Address));
 
     private (HashSet<NodeId> Nodes, List<NodeId> Gateways) FindAnswering(IReadOnlyDictionary<NodeId, V1.Node> records)
     {

@@ -30,6 +30,33 @@ public sealed class PublishRemedyTests
     }
 
     [RemedyFact("visitors-shut-out")]
+    public async Task LoneServer_IsNotReported_UntilAMemberFindsItsPortsClosed()
+    {
+        await using var sites = new NatSites();
+        var server = await sites.StartAsync(await sites.Internet.AddServerAsync(0));
+        await NatSites.CreateNetworkAsync(server, copies: 1);
+        await sites.AddModelAsync(server);
+        await sites.WaitForCopiesAsync(server, 1);
+
+        var published = await server.AskAsync("publish", sites.Work.At("site"), "--keep");
+
+        Assert.Empty(NatSites.GetStrings(published, "unreachable"));
+        Assert.False(await IsReportedAsync());
+
+        await sites.Internet.RunAsync(
+            NatInternet.GetHost(0),
+            "nft 'add table ip wall; add chain ip wall in { type filter hook input priority 0; }; " +
+            "add rule ip wall in iifname wan ct state new drop'");
+        var member = await sites.StartAsync(await sites.Internet.AddServerAsync(1));
+        await NatSites.JoinAsync(member, await server.AskAsync("invite"));
+        await NatSites.JoinAsync(server, await member.AskAsync("invite"));
+        await sites.UntilAsync(IsReportedAsync, "visitors-shut-out");
+
+        async Task<bool> IsReportedAsync() => ReportedProblem.ReadAll((await server.RunAsync("doctor")).Json)
+            .Any(problem => problem.Name == "visitors-shut-out");
+    }
+
+    [RemedyFact("visitors-shut-out")]
     public async Task HolderBehindNat_IsReported_UntilAGatewayIsListed()
     {
         await using var sites = new NatSites();

@@ -25,6 +25,18 @@ public sealed class OutsiderReachTests
     public void ReachableHolder_HelpsOnlyIfFindable(bool isUnfindable) =>
         Assert.Equal(isUnfindable, IsReported(Create().Holds(2, 0, 1), new() { Unfindable = isUnfindable }));
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void UntestedPorts_CountAsOpen_OnlyOnThisNode(int holder, bool isReported)
+    {
+        var reach = PeerReachability.FromView(Create().Holds(holder, 0, 1).SeenBy(1), Now);
+
+        var unanswered = new OutsiderReach(reach, isSelfOpen: true).ListUnanswered(CreateRecords(new(), port: 0));
+
+        Assert.Equal(isReported, unanswered.Any());
+    }
+
     [Fact]
     public void GatewayThatDeclinesTheModel_DoesNotHelp() => Assert.True(IsReported(
         Create().Holds(1, 0, 1).Declining(2, new ModelDeclineRule { Name = "org/*" }),
