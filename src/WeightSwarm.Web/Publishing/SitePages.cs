@@ -57,8 +57,9 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
 
     /// <summary>Renders a command that contains <see cref="Link"/>.</summary>
     public Html RenderCommand(string command) => Html.Of($"""
-        {ShellCommandMarkup.Line(command)}{(url.Length > 0 ? Html.None
-            : Html.Of($"""<p class="small url-hint">Replace SITE_URL with the address of this page.</p>"""))}
+        {ShellCommandMarkup.Line(command)}{(url.Length > 0 ? Html.None : Html.Of($"""
+            <p class="small url-hint">Replace SITE_URL with the address of this page, up to any # in it.</p>
+            """))}
         """);
 
     /// <summary>
@@ -93,23 +94,26 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
         </html>
         """);
 
-    public Html RenderIndex(IReadOnlyList<ListedModel> models, InviteWithNotes? invite, string[] packages)
+    public Html RenderIndex(
+        IReadOnlyList<ListedModel> models, SiteCapacity capacity, InviteWithNotes? invite, string[] packages)
     {
         // A name has one row, even if only some of its revisions have vanished.
         var vanished = models.Where(model => model.Site.IsVanished).Select(model => model.Entry.Model)
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
         var byVanished = models.ToLookup(model => vanished.Contains(model.Entry.Model));
         var size = ByteSize.Format(models.Sum(model => model.Entry.Bytes));
+        var help = new SiteHelp(this, invite);
         return Render("Preserved models", "", $"""
             <section class="answer site-answer">
             <h1>{(models.Count == 0 ? "No models yet" : $"{Plural.Format(models.Count, "model")}, {size}")}</h1>
             <p class="lead">Volunteers keep verified copies of openly released model weights. Anyone can fetch them,
             without an account.</p>
-            <p class="small">Copies as of {Date} (UTC).</p></section>
+            <p class="small">Figures as of {Date} (UTC).</p></section>
+            {help.RenderAppeal(capacity, models.Select(model => model.Site))}
             {(models.Count == 0 ? Html.None : SiteModelList.Finder)}
             {SiteModelList.Render("vanished", "Vanished from their origin", byVanished[true])}
             {SiteModelList.Render("listed", byVanished.Contains(true) ? "Other models" : "Models", byVanished[false])}
-            <div class="stack">{RenderFetching(packages)}{RenderHelp(invite)}</div>
+            <div class="stack">{RenderFetching(packages)}{help.RenderWays()}</div>
             """);
     }
 
@@ -123,31 +127,15 @@ internal sealed class SitePages(string network, string url, string key, LinkSour
         <p>The WeightSwarm program also checks this site's signature and each model's commit. It needs no service, root
         access or invite for that. A key that you copy from this page protects you only against later changes; if you
         have the publisher's link from elsewhere, use that.</p>
+        <h3 id="install">Install WeightSwarm</h3>
         {(packages.Length > 0 ? Html.Of($"""
             <p class="chips">{Html.Each(
                 packages, name => Html.Of($"""<a href="{Uri.EscapeDataString(name)}">{name}</a>"""))}</p>
             """) : Html.Of($"""
-            <p>To get it, ask this site's publisher for a package, or run <code>./deploy/build</code> in its source
-            code.</p>
+            <p>Ask this site's publisher for a package, or run <code>./deploy/build</code> in its source code.
+            <code>./deploy/build deb</code> makes a Debian package, which includes the service.</p>
             """))}
         <p>It can then list these models:</p>
         {RenderCommand($"weightswarm ls --from {ShellQuoting.Quote(Link)}")}
-        """);
-
-    private Html RenderHelp(InviteWithNotes? invite) => Html.Card("help", "How to help", "", $"""
-        <h3>Seed with your torrent client</h3>
-        <p>Subscribe to an RSS feed, and keep seeding what it downloads. Your client may limit the number of articles
-        that it keeps for a feed; raise that limit to see every model.</p>
-        <p class="chips">{Html.Each(SiteFeed.All, feed => Html.Of($"""<a href="{feed.File}">{feed.Title}</a>"""))}</p>
-        <h3>Mirror this archive</h3>
-        <p>If you run a WeightSwarm network, it can keep its own copies, up to a size that you choose:</p>
-        {RenderCommand($"weightswarm follow {ShellQuoting.Quote(Link)} --budget 1TB")}
-        <h3>Donate disk space</h3>
-        {(invite is null ? Html.Of($"<p>Ask this site's publisher for an invite to the network.</p>") : Html.Of($"""
-            <p>Install the WeightSwarm package, join this network, and choose how much space to donate:</p>
-            {ShellCommandMarkup.Line(
-                $"sudo weightswarm network join {invite.Invite}{(invite.At is null ? "" : $" --at {invite.At}")}")}
-            {ShellCommandMarkup.Line("sudo weightswarm setup")}
-            """))}
         """);
 }

@@ -24,6 +24,9 @@ internal sealed class SiteWriter(
     private const string UrlSetting = ":url";
     private const string Override = $"delete its {SiteLayout.Catalogue} to replace the site anyway";
 
+    // The totals in each folder's index. Callers run one update at a time.
+    private readonly Dictionary<string, SiteCapacity> _shown = [];
+
     /// <summary>Updates the existing folder of a validated request, from the snapshot of a public network.</summary>
     /// <exception cref="CommandException">The folder holds another site, or files with the same names.</exception>
     /// <exception cref="IOException">The folder is locked or cannot be written.</exception>
@@ -76,13 +79,20 @@ internal sealed class SiteWriter(
             Invite = invite?.Invite,
             InviteAt = invite?.At,
         };
-        if (old is null || SitePages.FormatDate(old.UpdatedMs) != pages.Date || !SiteCatalogueCodec.IsSame(
-            oldBytes!, SiteCatalogueCodec.Write(catalogue with { UpdatedMs = old.UpdatedMs }, key)))
+        var isUnchanged = old is not null && SitePages.FormatDate(old.UpdatedMs) == pages.Date
+            && SiteCatalogueCodec.IsSame(
+                oldBytes!, SiteCatalogueCodec.Write(catalogue with { UpdatedMs = old.UpdatedMs }, key));
+        if (!isUnchanged)
+        {
             folder.Write(SiteLayout.Catalogue, SiteCatalogueCodec.Write(catalogue, key));
+            _shown.Remove(request.Folder);
+        }
         var items = SiteFeedItems.Select(listed, folder.Record, published.ContainsKey, store.Content, now.UnixMs);
         foreach (var feed in SiteFeed.All)
             folder.Write(feed.File, Encoding.UTF8.GetBytes(feed.Render(catalogue.Name, url, items)));
-        var index = pages.RenderIndex(ListedModel.Sort(listed), invite, folder.ListPackages());
+        var capacity = SiteCapacity.Compute(reach.View, now).KeepLowerNeed(_shown.GetValueOrDefault(request.Folder));
+        _shown[request.Folder] = capacity;
+        var index = pages.RenderIndex(ListedModel.Sort(listed), capacity, invite, folder.ListPackages());
         folder.Write(SitePages.Index, Encoding.UTF8.GetBytes(index.ToString()));
 
         foreach (var path in folder.Record.Keys.Where(path => !paths.Contains(path) && IsModelFile(path)).ToList())

@@ -59,6 +59,40 @@ public sealed class PublishedSiteTests(BrowserFixture fixture, ITestOutputHelper
     }
 
     [Fact]
+    public async Task FirstScreen_SaysWhatTheArchiveHasAndNeeds_AndHowToJoin()
+    {
+        await using var node = await InProcessDaemon.StartAsync(_folder.At("state"));
+        await node.AskAsync("network", "create", "Open Weights", "--copies", "3", "--pace", "drill");
+        await node.AskAsync("donate", "100MB", _folder.At("donation"));
+        await SyntheticCatalogue.HoldModelsAsync(node, 0, 300);
+        var key = (await node.AskAsync("publish", Site, "--invite", "--keep")).GetProperty("key").GetString();
+        // 300 models of 3 MiB lack two copies each.
+        await Eventually.True(
+            () => File.ReadAllText($"{Site}/index.html") is var index
+                && index.Contains("1 node and 100 MB of donated space", StringComparison.Ordinal)
+                && index.Contains("at least 1.9 GB more", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(90), () => node.Log);
+        await using var server = await ServeAsync();
+        await using var tab = await OpenAsync(server, DisplayProfile.Desktop);
+        await using var plain = await OpenAsync(server, DisplayProfile.Phone with { RunsScripts = false });
+
+        await Assertions.Expect(tab.Page.Locator(".appeal code"))
+            .ToHaveTextAsync($"sudo weightswarm setup --invite '{server.Urls.Single()}/archive/#key={key}'");
+        await Assertions.Expect(plain.Page.Locator(".appeal").GetByText("Replace SITE_URL")).ToBeVisibleAsync();
+        // The phone's height leaves out the browser's toolbars.
+        foreach (var (width, height) in new[] { (1280, 720), (390, 664) })
+        {
+            await tab.Page.SetViewportSizeAsync(width, height);
+            var box = (await tab.Page.Locator(".appeal").BoundingBoxAsync())!;
+            Assert.InRange(box.Y + box.Height, 0, height);
+        }
+
+        await tab.PressAsync("install WeightSwarm");
+        await Assertions.Expect(tab.Page.Locator("#install")).ToBeInViewportAsync();
+        await tab.CheckLayoutAsync("site-appeal");
+    }
+
+    [Fact]
     public async Task VanishedModel_ComesFirst_WithItsProofAndCommand_AndTextStaysText()
     {
         const string Markup = "<img src=x onerror=alert(1)>&'";
