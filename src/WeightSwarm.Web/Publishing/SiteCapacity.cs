@@ -6,7 +6,7 @@ namespace WeightSwarm.Web.Publishing;
 /// <summary>The network's totals that a site shows. They identify no node.</summary>
 /// <param name="Nodes">The members whose copies count, with or without a donation.</param>
 /// <param name="DonatedBytes">The sum of their donations. Each declares its own, so it may exceed a long.</param>
-/// <param name="NeededBytes">A lower bound of the further space that the missing copies need; 0 if none is known.</param>
+/// <param name="NeededBytes">A lower bound of the further space that the missing copies need; may be 0.</param>
 internal sealed record SiteCapacity(int Nodes, decimal DonatedBytes, long NeededBytes)
 {
     public static SiteCapacity Compute(SwarmView view, Instant now)

@@ -108,6 +108,7 @@ internal sealed class SiteWriter(
             Link = url.Length > 0 ? pages.Link : "",
             Key = fingerprint,
             Invite = request.Invite,
+            InviteWarning = invite?.Warning ?? "",
             Seeders = { request.Seeders },
             Gateways = { gateways.Select(gateway => $"{gateway}") },
             LoopbackSeeder = options.IsLoopbackOnly

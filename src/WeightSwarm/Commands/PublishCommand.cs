@@ -21,7 +21,8 @@ internal static class PublishCommand
             "List this BitTorrent address, so that visitors do not need the DHT; may be repeated");
         var gateways = Syntax.Value<string[]>(
             "--gateway", "URL", "Link to the files at this public gateway; may be repeated, and is remembered");
-        var invite = Syntax.Flag("--invite", "Show an invite, which lets anyone join and contains nodes' addresses");
+        var invite = Syntax.Flag(
+            "--invite", "Let anyone join with the site's link; the site then shows nodes' addresses");
         var keep = Syntax.Flag("--keep", "Have the daemon keep the site current");
         var stop = Syntax.Flag("--stop", "Stop keeping the site current; its files stay");
         var yes = Syntax.Flag("--yes", "Give the service access to DIR without asking", alias: "-y");
@@ -90,15 +91,25 @@ internal static class PublishCommand
         else
             text.Line("Serve this folder with any web server. With --url URL, the feeds link to .torrent files " +
                 "instead of magnets, and the pages' commands are complete without JavaScript.");
+        text.Line(DescribeJoining(site));
         text.Line($"The site shows {(site.Invite ? "an invite, with members' addresses," : "no invite")} and " +
             (site.Seeders.Count > 0 ? $"these seeders: {string.Join(", ", site.Seeders)}."
                 : site.LoopbackSeeder.Length > 0
                     ? $"no seeder. A daemon on loopback is not in the DHT, so add --seeder {site.LoopbackSeeder}"
                 : "no seeder's address; visitors find seeders through the DHT."));
         if (site.Gateways.Count > 0) text.Line($"It links to the files at {string.Join(" and ", site.Gateways)}.");
+        if (site.InviteWarning.Length > 0) text.Line($"Warning: {site.InviteWarning}");
         foreach (var problem in site.GatewayProblems) text.Line($"Warning: {problem}");
         if (site.Unreachable.Count > 0) text.Line($"Warning: {site.UnreachableAdvice}");
         text.Line(site.KeptCurrent ? "The daemon keeps it current until you run `weightswarm publish --stop`."
             : "Add --keep to have the daemon keep it current.");
+    }
+
+    private static string DescribeJoining(PublishReply site)
+    {
+        if (!site.Invite) return "Add --invite to let volunteers join with the site's link.";
+        return site.Link.Length > 0
+            ? "The link also lets volunteers join: they paste it, with its key, into `weightswarm setup`."
+            : "Volunteers can join with the command at the top of the site. --url URL also gives you a link for them.";
     }
 }

@@ -95,7 +95,7 @@ public sealed class SiteHelpTests
     private static SwarmFixture CreateFounder() => new SwarmFixture().WithCopies(3, timings: TimingProfile.Real)
         .With(Model(0, slices: 2, sliceBytes: Gigabyte)).Node(1).Holds(1, 0, 1);
 
-    /// <summary>Returns the index's text. Each model has a target of 3 copies; -1 stands for an unknown count.</summary>
+    /// <summary>Returns the index's text. Each model has a target of 3 copies; -1 is an unknown count.</summary>
     private static string Render(
         SiteCapacity capacity, InviteWithNotes? invite, int[] copies, string url = "https://example.org/")
     {
