@@ -35,7 +35,8 @@ public sealed class PublishTests : IDisposable
 
         await PublishAsync(node, "--url", "https://example.org/a/b", "--invite");
         Assert.Contains(invite, File.ReadAllText($"{Site}/index.html"), StringComparison.Ordinal);
-        Assert.Equal(1, await PublishAsync(node));
+        // The invite leaves the index and the catalogue.
+        Assert.Equal(2, await PublishAsync(node));
         Assert.Equal([$"https://example.org/a/b/models/{id}/model-v1.torrent"], ReadEnclosures("feed-v1.xml"));
         File.WriteAllText($"{Site}/weightswarm_1_amd64.deb", "");
         Assert.Equal(1, await PublishAsync(node));

@@ -20,7 +20,7 @@ public sealed class SiteHelpTests
 
     [Fact]
     public void LoneFounder_NeedsTwoMoreCopies_HoweverMuchSpaceItHas() => Assert.Equal(
-        new SiteCapacity(1, 200 * Gigabyte, 4 * Gigabyte), SiteCapacity.Compute(CreateFounder().SeenBy(1), Now));
+        new SiteCapacity(1, 200 * Gigabyte, 4L << 30), SiteCapacity.Compute(CreateFounder().SeenBy(1), Now));
 
     [Fact]
     public void Totals_IncludeNodesThatAreOffForTheNight_ButNotThoseThatAreGoneOrDoNotCount()
@@ -89,11 +89,11 @@ public sealed class SiteHelpTests
         var text = Render(new(3, Gigabyte, 0), _invite, copies);
 
         Assert.Contains(expected, text);
-        Assert.DoesNotContain("It needs", text);
+        Assert.DoesNotContain("at least", text);
     }
 
     private static SwarmFixture CreateFounder() => new SwarmFixture().WithCopies(3, timings: TimingProfile.Real)
-        .With(Model(0, slices: 2, sliceBytes: Gigabyte)).Node(1).Holds(1, 0, 1);
+        .With(Model(0, slices: 2, sliceBytes: 1 << 30)).Node(1).Holds(1, 0, 1);
 
     /// <summary>Returns the index's text. Each model has a target of 3 copies; -1 is an unknown count.</summary>
     private static string Render(
