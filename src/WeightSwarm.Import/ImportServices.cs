@@ -96,6 +96,7 @@ public static class ImportServices
             .AddSingleton<SiteInviteReader>()
             .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ConfiguredLinkLoop>())
             .AddSingleton<OriginProbe>()
+            .AddSingleton<OriginSuspects>()
             .AddSingleton<HubOriginProbe>()
             .AddSingleton<DownloadUrlChecker>()
             .AddHosted<CatalogueEntryRebuilder>(StartupOrder.Replicas)

@@ -82,6 +82,9 @@ public sealed class FollowPlan
     /// <summary>The decisions with a code.</summary>
     public IEnumerable<FollowDecision> this[FollowCode code] => Decisions.Where(one => one.Code == code);
 
+    /// <inheritdoc cref="FollowContext.GetRevisions"/>
+    internal IReadOnlyList<ModelView> GetRevisions(FollowedRepository repository) => _context.GetRevisions(repository);
+
     /// <summary>
     /// Whether a running download may continue. A catalogue that is still arriving is no reason to stop.
     /// </summary>

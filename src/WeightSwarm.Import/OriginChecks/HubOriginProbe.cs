@@ -92,7 +92,7 @@ internal sealed class HubOriginProbe(OriginRegistry origins, Clock clock)
         : new(OriginStatus.Gated, model.Entry.Origin.Length > 0 ? "" : OriginCheckResult.WasPublic);
 
     // A download records its URL only if the model is not gated. Otherwise only earlier checks can tell.
-    private static bool WasPublic(ModelView model) =>
+    internal static bool WasPublic(ModelView model) =>
         (model.Entry.Origin.Length > 0
         && model.Entry.Completeness is ModelFileSetCompleteness.Commit or ModelFileSetCompleteness.Selection)
         || model.Origin.Watchers.Any(watcher => watcher.Finding switch

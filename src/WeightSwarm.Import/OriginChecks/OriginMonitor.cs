@@ -12,8 +12,8 @@ namespace WeightSwarm.Import.OriginChecks;
 /// Checks whether this node's models can still be downloaded from their origins, and gossips the results.
 /// </summary>
 internal sealed partial class OriginMonitor(
-    SwarmHandle swarm, OriginProbe probe, LiveSettings settings, WorkPauseGate gate, Clock clock,
-    ILogger<OriginMonitor> log) : PeriodicLoop(clock)
+    SwarmHandle swarm, OriginProbe probe, OriginSuspects suspects, LiveSettings settings, WorkPauseGate gate,
+    Clock clock, ILogger<OriginMonitor> log) : PeriodicLoop(clock)
 {
     private readonly OriginCheckScheduler _schedule = new();
     private bool _isRestored;
@@ -32,7 +32,7 @@ internal sealed partial class OriginMonitor(
             _schedule.Restore(await swarm.QueryAsync(core => core?.ListRecords(core.Self) ?? [], stopping), Clock.Now);
         _isRestored = true;
         var timings = view.Policy.Timings;
-        var tasks = _schedule.TakeTasks(view, Clock.Now);
+        var tasks = _schedule.TakeTasks(view, Clock.Now, suspects.List());
         // A slow server must not delay the renewals. The checks that it displaces are due again in an hour.
         var endMs = Clock.Now.MonotonicMs + timings.PlanMs;
         foreach (var task in tasks.OrderBy(task => task.IsCheck))

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
@@ -16,10 +17,10 @@ internal readonly record struct OriginProbeResult(OriginStatus State, string Det
     public bool IsCertain { get; init; }
 }
 
-/// <summary>Compares a local model with what its origin serves now.</summary>
+/// <summary>Compares a catalogued model with what its origin serves now.</summary>
 internal sealed partial class OriginProbe(
-    IReadOnlyReplicaTable replicas, HubOriginProbe hubs, DownloadUrlChecker web, Clock clock,
-    ILogger<OriginProbe> log)
+    IReadOnlyReplicaTable replicas, ModelContentProvider contents, HubOriginProbe hubs, DownloadUrlChecker web,
+    Clock clock, ILogger<OriginProbe> log)
 {
     // A very slow server must not prevent the other reports from being renewed.
     private const int MaxPeriodsPerProbe = 15;
@@ -28,8 +29,10 @@ internal sealed partial class OriginProbe(
     public async Task<OriginProbeResult?> ProbeAsync(
         OriginCheckTask task, TimingProfile timings, CancellationToken stopping)
     {
-        if (replicas.GetContent(task.Model.Entry.ModelId) is not { } content) return null;
-        var place = task.Place;
+        var (entry, place) = (task.Model.Entry, task.Place);
+        // A curator need not store the models that it follows.
+        var content = replicas.GetContent(entry.ModelId) ?? (await contents.GetAsync(entry, stopping)).Content;
+        if (content is null) return null;
         using var deadline = new CancellationTokenSource(
             TimeSpan.FromMilliseconds(MaxPeriodsPerProbe * timings.PlanMs), clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, stopping);

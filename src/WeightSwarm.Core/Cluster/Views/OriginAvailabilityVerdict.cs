@@ -18,12 +18,16 @@ public sealed class OriginAvailabilityVerdict
     /// <summary>Number of a model's holders that check its download origin.</summary>
     public const int MaxWatchers = 3;
 
+    // The changes that nodes without a vote have reported.
+    private readonly ImmutableArray<OriginCheckResult> _otherChanges;
+
     private OriginAvailabilityVerdict(
-        ImmutableArray<OriginAvailabilityReport> watchers, OriginCheckResult? verdict) =>
-        (Watchers, Verdict) = (watchers, verdict);
+        ImmutableArray<OriginAvailabilityReport> watchers, OriginCheckResult? verdict,
+        ImmutableArray<OriginCheckResult> otherChanges) =>
+        (Watchers, Verdict, _otherChanges) = (watchers, verdict, otherChanges);
 
     /// <summary>The verdict for a model whose download URL no node has checked.</summary>
-    public static OriginAvailabilityVerdict Unwatched { get; } = new([], null);
+    public static OriginAvailabilityVerdict Unwatched { get; } = new([], null, []);
 
     /// <summary>The reports from which the verdict was computed, ordered by <see cref="ComputeScore"/>.</summary>
     public ImmutableArray<OriginAvailabilityReport> Watchers { get; }
@@ -46,21 +50,33 @@ public sealed class OriginAvailabilityVerdict
     public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
         Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
 
-    /// <summary>Computes the majority verdict from the holders' reports.</summary>
+    /// <summary>
+    /// Computes the majority verdict. Only holders can vote; without <paramref name="isHolder"/>, every author is one.
+    /// </summary>
     public static OriginAvailabilityVerdict FromReports(
-        Hash256 model, IEnumerable<OriginAvailabilityReport> reports, TimingProfile timings)
+        Hash256 model, IReadOnlyList<OriginAvailabilityReport> reports, TimingProfile timings,
+        Func<NodeId, bool>? isHolder = null)
     {
+        var candidates = reports.Where(report => isHolder?.Invoke(report.Node) ?? true);
         ImmutableArray<OriginAvailabilityReport> watchers =
-            [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
+            [.. candidates.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
+        var otherChanges = reports.Except(watchers).Select(report => report.Finding)
+            .Where(finding => finding.State > OriginStatus.Unreachable);
         var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
             .ToList();
         var changed = votes.FindAll(finding => finding.State != OriginStatus.There);
         // A tie counts as a change: a false alarm costs one replica, but a missed change may cost the model.
         var agreed = (2 * changed.Count >= votes.Count ? changed : votes).GroupBy(finding => finding.State)
             .MaxBy(same => (same.Count(), same.Key));
-        return new OriginAvailabilityVerdict(watchers, agreed is null ? null
-            : agreed.MaxBy(finding => finding.CheckedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) });
+        var verdict = agreed is null ? null
+            : agreed.MaxBy(finding => finding.CheckedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) };
+        return new OriginAvailabilityVerdict(watchers, verdict, [.. otherChanges]);
     }
+
+    /// <summary>Whether any node, with or without a vote, has found another state since a check.</summary>
+    internal bool Contradicts(OriginCheckResult check) =>
+        Watchers.Select(watcher => watcher.Finding).Concat(_otherChanges)
+            .Any(other => other.State != check.State && other.SinceMs > check.CheckedMs);
 
     // Servers have outages, so "unreachable" counts only once it has lasted from one weekly check to the next.
     private static bool IsConclusive(OriginCheckResult finding, TimingProfile timings) =>

@@ -422,10 +422,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         Hash256 model, GossipedModelRecords records, ImmutableArray<ModelSlicesOnNode> holders)
     {
         if (records.OriginReports.Count == 0) return OriginAvailabilityVerdict.Unwatched;
-        var reports = holders.Where(h => !h.Verified.IsEmpty && records.OriginReports.ContainsKey(h.Node))
-            .Where(h => !Members.Roster.IsBlocked(h.Node))
-            .Select(h => new OriginAvailabilityReport(h.Node, records.OriginReports[h.Node]));
-        return OriginAvailabilityVerdict.FromReports(model, reports, Timings);
+        var reports = records.OriginReports.Where(report => !Members.Roster.IsBlocked(report.Key))
+            .Select(report => new OriginAvailabilityReport(report.Key, report.Value));
+        return OriginAvailabilityVerdict.FromReports(
+            model, [.. reports], Timings, node => holders.BinarySearch(node) is { Verified.IsEmpty: false });
     }
 
     private ModelView UpdateWatched(ModelView view, GossipedModelRecords records)

@@ -18,6 +18,10 @@ public sealed record OriginCheckTask(
 /// and the first three that publish results are its checkers. If one of them stops publishing, the next holder takes
 /// over. The time of the last check is in the published result, so it survives a restart.
 /// </summary>
+/// <remarks>
+/// A node that suspects a change checks in its next round, even if it is no checker. If it reports one, the checkers
+/// look again, and their majority decides as usual.
+/// </remarks>
 public sealed class OriginCheckScheduler
 {
     // Each is about four times the rate needed, so that a machine that is on for six hours a day keeps up.
@@ -26,7 +30,13 @@ public sealed class OriginCheckScheduler
     // The longest that one slow check delays the next round.
     private const int MaxPeriodsPerRound = 16;
 
+    // A deleted lab of 100 models takes 20 minutes, within the limits of the hub and of gossip.
+    private const int MaxUrgentChecks = 5;
+
     private readonly SortedDictionary<Hash256, ModelCheckSchedule> _watches = [];
+
+    // The monotonic time of each suspected model's next check; long.MaxValue once the origin has responded.
+    private readonly SortedDictionary<Hash256, long> _suspectDueMs = [];
     private long? _lastRoundMs;
 
     /// <summary>The schedule for checking the URL that one stored model came from.</summary>
@@ -59,9 +69,15 @@ public sealed class OriginCheckScheduler
     /// Returns the most overdue tasks (checking a download URL or republishing a result), as many as may be done in
     /// one round. Call it every <see cref="TimingProfile.PlanMs"/>. Advances the schedule as if they had been done.
     /// </summary>
-    public IReadOnlyList<OriginCheckTask> TakeTasks(SwarmView view, Instant now)
+    /// <param name="view">The network.</param>
+    /// <param name="now">The time of the round.</param>
+    /// <param name="suspects">
+    /// The models that other work has found missing at their origins. Each is checked once while it stays in this set.
+    /// </param>
+    public IReadOnlyList<OriginCheckTask> TakeTasks(SwarmView view, Instant now, IReadOnlySet<Hash256>? suspects = null)
     {
         var (due, watched) = FindDue(view, now);
+        var urgent = TakeUrgentChecks(view, now, suspects ?? ImmutableHashSet<Hash256>.Empty);
         var timings = view.Policy.Timings;
         var periods = Math.Clamp((now.MonotonicMs - _lastRoundMs ?? 0) / timings.PlanMs, 1, MaxPeriodsPerRound);
         _lastRoundMs = now.MonotonicMs;
@@ -79,7 +95,35 @@ public sealed class OriginCheckScheduler
             if (isCheck) (watch.NotBeforeMs, checks) = (now.MonotonicMs + timings.OriginStepMs, checks - 1);
             tasks.Add(new(model, OriginLocation.FromEntry(model.Entry, view.Policy)!, own, isCheck));
         }
+        return [.. urgent, .. tasks];
+    }
+
+    /// <summary>Takes the checks of suspected models, and then those that another node's report has made due.</summary>
+    private List<OriginCheckTask> TakeUrgentChecks(SwarmView view, Instant now, IReadOnlySet<Hash256> suspects)
+    {
+        foreach (var id in _suspectDueMs.Keys.Except(suspects).ToList()) _suspectDueMs.Remove(id);
+        var candidates = view.Models.Where(IsSuspectDue).Concat(view.Watched.Where(IsConfirmationDue));
+        var retryMs = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
+        List<OriginCheckTask> tasks = [];
+        foreach (var model in candidates.DistinctBy(model => model.Entry.ModelId))
+        {
+            var id = model.Entry.ModelId;
+            if (OriginLocation.FromEntry(model.Entry, view.Policy) is not { } place) continue;
+            if (suspects.Contains(id)) _suspectDueMs[id] = retryMs;
+            if (_watches.TryGetValue(id, out var watch))
+                (watch.NotBeforeMs, watch.ReportedMs) = (retryMs, now.MonotonicMs);
+            tasks.Add(new(model, place, FindOwnResult(view, model), IsCheck: true));
+            if (tasks.Count == MaxUrgentChecks) break;
+        }
         return tasks;
+
+        bool IsSuspectDue(ModelView model) => suspects.Contains(model.Entry.ModelId) && !model.Origin.HasVanished
+            && _suspectDueMs.GetValueOrDefault(model.Entry.ModelId, long.MinValue) <= now.MonotonicMs;
+
+        bool IsConfirmationDue(ModelView model) =>
+            FindOwnResult(view, model) is { } own && model.Origin.Contradicts(own)
+            && _watches.TryGetValue(model.Entry.ModelId, out var watch)
+            && GetCheckDueMs(view, model, watch, own, now) <= now.MonotonicMs;
     }
 
     private (PriorityQueue<ModelView, long> Due, int Watched) FindDue(SwarmView view, Instant now)
@@ -109,6 +153,9 @@ public sealed class OriginCheckScheduler
     public OriginCheckResult? OnChecked(
         OriginCheckTask task, OriginStatus state, string detail, TimingProfile timings, Instant now)
     {
+        var hasResponded = state is not (OriginStatus.Unknown or OriginStatus.Unreachable);
+        if (hasResponded && _suspectDueMs.ContainsKey(task.Model.Entry.ModelId))
+            _suspectDueMs[task.Model.Entry.ModelId] = long.MaxValue;
         // An unreachable origin does not override an earlier finding such as a deletion.
         var keepsEarlierFinding = state == OriginStatus.Unreachable && task.Own?.State > state;
         if (state == OriginStatus.Unknown || keepsEarlierFinding)
@@ -180,9 +227,7 @@ public sealed class OriginCheckScheduler
             watch.NotBeforeMs = now.MonotonicMs + place * timings.OriginStepMs + random.NextBelow(timings.OriginStepMs);
             return watch.NotBeforeMs.Value;
         }
-        var isContradicted = model.Origin.Watchers.Any(
-            other => other.Finding.State != own.State && other.Finding.SinceMs > own.CheckedMs);
-        var periodMs = isContradicted ? timings.OriginStepMs
+        var periodMs = model.Origin.Contradicts(own) ? timings.OriginStepMs
             : own.State == OriginStatus.Unreachable ? GetRetryDelayMs(timings) : timings.OriginCheckMs;
         // Jitter by a seventh either way, so that models added together are not always checked together.
         var dueUnixMs = own.CheckedMs + periodMs * 6 / 7 + random.NextBelow(periodMs * 2 / 7);

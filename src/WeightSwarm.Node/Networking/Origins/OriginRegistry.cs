@@ -91,6 +91,11 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
             && (model is null || model.Health.GetRemainingBackoffMs(now) == 0);
     }
 
+    /// <summary>Lists the models whose origins last reported a file as missing or forbidden.</summary>
+    public IEnumerable<Hash256> ListRefusedModels() => _models.Values
+        .Where(model => model.Health.LastError?.Kind is OriginErrorKind.Gone or OriginErrorKind.Refused)
+        .Select(model => model.ModelId);
+
     /// <summary>Returns the origin's status, worded to follow "the origin is"; empty if there is none.</summary>
     public string Describe(CatalogueEntry entry)
     {

@@ -43,6 +43,26 @@ public sealed class OriginMonitorTests
         Assert.Equal(1, (await Swarm.GetHealthAsync(swarm[1], doomed.Name)).GetProperty("target_copies").GetInt32());
     }
 
+    /// <summary>With real timers, a regular check takes one model a minute. Idles until the next round.</summary>
+    [Fact]
+    public async Task DeletionThatAFollowRuleSees_CountsInTheNextRound()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: _withLocalOrigins, timings: "real");
+        HubRepository[] models = [.. Enumerable.Range(0, 4).Select(n => CreateRepository(swarm, $"org/M{n}", n))];
+        await using var hub = await HubUnderTest.StartAsync(models);
+        await AddAsync(swarm, hub, models);
+        await swarm[0].AskAsync("follow", "org", "--hub", hub.Url);
+
+        hub.Remove("org/M0");
+        hub.Remove("org/M1");
+        hub.Add(models[2] with { IsGated = true });
+        await swarm[0].AskAsync("follow", "--now");
+
+        await WaitForOriginStateAsync(swarm, 0, "org/M0", "gone");
+        await WaitForOriginStateAsync(swarm, 0, "org/M1", "gone");
+        await WaitForOriginStateAsync(swarm, 0, "org/M2", "gated");
+    }
+
     [Fact]
     [Trait("takes", "long")]
     public async Task ModelDeletedFromHub_TakesTheSpaceOfAHostedOne()

@@ -74,5 +74,6 @@ public sealed class ShimTests
         await Assert.ThrowsAsync<HttpRequestException>(() => client.GetAsync(url));
         Assert.Single(rig.Origin.Log);
         Assert.Contains("404", Assert.Single(rig.Tracker.Warnings).Text, StringComparison.Ordinal);
+        Assert.Equal([rig.Content.Entry.ModelId], rig.Tracker.ListRefusedModels());
     }
 }

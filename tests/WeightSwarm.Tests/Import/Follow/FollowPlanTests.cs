@@ -6,6 +6,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
+using WeightSwarm.Import.OriginChecks;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
@@ -32,6 +33,21 @@ public sealed class FollowPlanTests
         Assert.Equal(["lab/new", "lab/recent", "lab/liked"], plan.Decisions.Select(d => d.Repository.Name));
         Assert.Equal("lab/new", plan.ListNext(isNew: true, mayDownload: true).First().Repository.Name);
         Assert.Equal("lab/recent", plan.ListNext(isNew: false, mayDownload: true).First().Repository.Name);
+    }
+
+    [Fact]
+    public void Models_ThatAreUnlistedOrNewlyGated_AreDueForAnOriginCheck()
+    {
+        var state = Start(Listed("kept"), Listed("deleted"), Listed("closed"), Listed("gated")).WithListing(
+            [Listed("kept"), Listed("closed") with { IsGated = true }, Listed("gated") with { IsGated = true }], Now);
+        // Only the download of a public model records its URL.
+        static CatalogueEntry Create(string name, string origin = "https://hub.example/") =>
+            Entry(name) with { Origin = origin, Completeness = ModelFileSetCompleteness.Commit };
+        var context = Context([Create("kept"), Create("deleted"), Create("closed"), Create("gated", origin: "")]);
+
+        var suspects = OriginSuspects.ListSuspects(new FollowPlan(state, context));
+
+        Assert.Equal(["lab/closed", "lab/deleted"], suspects.Select(model => model.Entry.Model).Order());
     }
 
     [Fact]

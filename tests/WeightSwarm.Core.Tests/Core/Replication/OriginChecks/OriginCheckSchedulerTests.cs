@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Simulation.World;
@@ -112,6 +113,57 @@ public sealed class OriginCheckSchedulerTests
         Assert.Equal(3, model.Checks.Count);
         Assert.InRange(model.Checks[^1].AtMs - model.Checks[0].AtMs, 0, Hour);
         Assert.Equal(model.Checks[0].AtMs, model.View.Models[0].Origin.Verdict!.SinceMs);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public void DeletionThatOneHolderSuspects_CountsWithinTwoRounds_EvenIfItHasNoVote(int holder)
+    {
+        var model = new WatchedModel(holders: 5);
+        model.Advance(Day);
+        (model.ObservedState, model.IsSuspected) = (_ => OriginStatus.Gone, at => at == holder);
+        Assert.Equal([OriginStatus.There, OriginStatus.Gone], model.Advance(20 * TestRecords.Minute));
+    }
+
+    [Theory]
+    [InlineData(OriginStatus.There, 1)]
+    [InlineData(OriginStatus.Gone, 4)]
+    [InlineData(OriginStatus.Unreachable, 24)]
+    public void WrongSuspicion_ChangesNothing_AndIsRetriedOnlyWithoutAResponse(OriginStatus observed, int checks)
+    {
+        var model = new WatchedModel(holders: 5);
+        model.Advance(Day);
+        model.Checks.Clear();
+        (model.ObservedState, model.IsSuspected) = (at => at == 4 ? observed : OriginStatus.There, at => at == 4);
+        Assert.Equal([OriginStatus.There], model.Advance(Day));
+        Assert.Equal(checks, model.Checks.Count);
+    }
+
+    [Fact]
+    public void DeletedLab_IsCheckedFiveModelsARound_AlsoByANodeWithoutCopies()
+    {
+        var (model, scheduler) = (new WatchedModel(holders: 1), new OriginCheckScheduler());
+        var one = model.View.Models[0];
+        var ids = Enumerable.Range(0, 12).Select(i => Hash256.Compute(BitConverter.GetBytes(i))).Order().ToList();
+        var models = ids.Select(id => one with { Entry = one.Entry with { ModelId = id } });
+        var view = model.View with { Models = [.. models] };
+
+        var rounds = Enumerable.Range(0, 4).Select(
+            round => scheduler.TakeTasks(view, model.Now.Plus(round * TestRecords.Minute), ids.ToHashSet()).Count);
+
+        Assert.Equal([5, 5, 2, 0], rounds.ToList());
+    }
+
+    [Fact]
+    public void ChangeReportedByANonHolder_MakesTheWatchersCheck()
+    {
+        var model = new WatchedModel(holders: 3);
+        model.Advance(Day);
+        model.ObservedState = _ => OriginStatus.Gone;
+        var gone = new OriginCheckResult(OriginStatus.Gone, "", model.Now.UnixMs, model.Now.UnixMs);
+        model.Report(TestRecords.Founder, WatchedModel.Id, OriginAvailabilityCodec.Write(gone));
+        Assert.Equal([OriginStatus.There, OriginStatus.Gone], model.Advance(10 * TestRecords.Minute));
     }
 
     [Fact]

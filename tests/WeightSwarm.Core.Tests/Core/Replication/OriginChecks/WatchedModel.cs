@@ -53,6 +53,9 @@ internal sealed class WatchedModel
     /// <summary>The checks made so far, with their times in Unix milliseconds.</summary>
     public List<(int Holder, long AtMs)> Checks { get; } = [];
 
+    /// <summary>Whether a holder, by its index, suspects that the model has left its origin.</summary>
+    public Func<int, bool> IsSuspected { get; set; } = _ => false;
+
     public IEnumerable<Record> Records => _records.Records;
 
     public SwarmView View => _views.Build(_ => null, [])!;
@@ -86,8 +89,9 @@ internal sealed class WatchedModel
     private void RunScheduler(int holder)
     {
         var (scheduler, key) = (_schedulers[holder], Holders[holder]);
+        HashSet<Hash256> suspects = IsSuspected(holder) ? [_entry.ModelId] : [];
         if (ObservedState(holder) is not { } state
-            || scheduler.TakeTasks(View with { Self = key.Id }, Now) is not [var task])
+            || scheduler.TakeTasks(View with { Self = key.Id }, Now, suspects) is not [var task])
             return;
         if (task.IsCheck) Checks.Add((holder, Now.UnixMs));
         if ((task.IsCheck ? scheduler.OnChecked(task, state, "", TimingProfile.Real, Now) : task.Own) is { } finding)
