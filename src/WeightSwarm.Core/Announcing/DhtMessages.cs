@@ -77,6 +77,3 @@ public static class DhtMessages
     private static IPEndPoint ReadAddress(ReadOnlySpan<byte> compact) =>
         new(new IPAddress(compact[..^2]), BinaryPrimitives.ReadUInt16BigEndian(compact[^2..]));
 }
-
-/// <summary>A port to announce. If it is implied, DHT nodes store the one from which the query came instead.</summary>
-public readonly record struct DhtPort(int Number, bool IsImplied);

@@ -27,7 +27,7 @@ internal sealed class DhtAnnouncement(
     private const int EnvelopeBytes = 49;
 
     private readonly HashSet<IPEndPoint> _peers = [];
-    private IPEndPoint? _seenAs;
+    private readonly List<IPEndPoint> _seenAs = [];
     private long _bytes;
     private int _asked;
 
@@ -35,13 +35,18 @@ internal sealed class DhtAnnouncement(
 
     private int HeaderBytes => IsIPv6 ? 48 : 28;
 
-    /// <summary>Announces the ports, starting from the nodes that stored the key last time.</summary>
+    /// <summary>
+    /// Announces the key, starting from the nodes that stored it last time. <paramref name="choosePorts"/> gets the
+    /// source ports that the DHT nodes saw during the lookup.
+    /// </summary>
     public async Task<DhtAnnounceResult> RunAsync(
-        IReadOnlyList<DhtPort> ports, IEnumerable<DhtNode> remembered, CancellationToken cancellation)
+        Func<IReadOnlyList<int>, DhtPort[]> choosePorts, IEnumerable<DhtNode> remembered,
+        CancellationToken cancellation)
     {
         var lookup = new ClosestNodeLookup(
             DhtMessages.ReadPrefix(key), remembered, route.Nodes.Shuffle().Take(StartingNodes), policy.Allows);
         await LookUpAsync(lookup, cancellation);
+        var ports = choosePorts(_seenAs.ConvertAll(address => address.Port));
         var closest = lookup.Closest.ToList();
         var confirmed = await Task.WhenAll(closest.Select(one => TellAsync(one.Node, one.Token, ports, cancellation)));
         return new DhtAnnounceResult(
@@ -83,7 +88,7 @@ internal sealed class DhtAnnouncement(
     {
         if (message is null || DhtMessages.ParsePeersReply(message, IsIPv6) is not { } reply) return null;
         _peers.UnionWith(reply.Peers);
-        _seenAs = reply.SeenAs ?? _seenAs;
+        if (reply.SeenAs is { } address) _seenAs.Add(address);
         return reply;
     }
 
@@ -114,8 +119,9 @@ internal sealed class DhtAnnouncement(
     // The DHT also returns this node's own last announcement.
     private bool IsOther(IPEndPoint peer, IReadOnlyList<DhtPort> ports)
     {
-        var isSelf = peer.Address.Equals(_seenAs?.Address)
-            && (peer.Port == _seenAs.Port || ports.Any(port => port.Number == peer.Port));
+        var own = _seenAs.LastOrDefault();
+        var isSelf = peer.Address.Equals(own?.Address)
+            && (peer.Port == own.Port || ports.Any(port => port.Number == peer.Port));
         return !isSelf && peer.Port > 0 && policy.Allows(peer.Address);
     }
 }

@@ -59,7 +59,7 @@ internal sealed class DhtAnnouncer(
         var start = previous is null || Random.Shared.Next(RoundsPerFreshLookup) == 0 ? [] : previous;
         var hash = Convert.FromHexString(key.Hash);
         var result = await new DhtAnnouncement(host.Engine, clock, _policy, route, hash, isSeed)
-            .RunAsync(ListPorts(key, route.Family), start, cancellation);
+            .RunAsync(seen => ChoosePorts(key, route.Family, seen), start, cancellation);
         var isStored = result.Stored.Length > 0;
         if (isStored) _remembered[(key.Hash, route.Family)] = result.Stored;
         if (key.Kind != DhtKeyKind.Name && result.Peers.Length > 0)
@@ -67,14 +67,12 @@ internal sealed class DhtAnnouncer(
         return new DhtKeyOutcome(isStored, IsRenewal: isStored && previous is not null, result.Cost);
     }
 
-    private DhtPort[] ListPorts(DhtKey key, AddressFamily family)
+    private DhtPort[] ChoosePorts(DhtKey key, AddressFamily family, IReadOnlyList<int> seen)
     {
         var (gossip, torrent) = endpoints.Current.Where(own => own.Ip.AddressFamily == family)
             .Select(own => (own.GossipPort, own.TorrentPort)).FirstOrDefault(endpoints.OutsidePorts);
         if (key.Kind == DhtKeyKind.Name) return [new(gossip, IsImplied: false)];
-        // The implied port is the one at which the router lets uTP through, even if it forwards none.
-        var implied = new DhtPort(torrent, IsImplied: true);
-        return torrent == endpoints.LocalPorts.Torrent ? [implied] : [implied, new(torrent, IsImplied: false)];
+        return DhtPort.ChooseForTorrent(torrent, endpoints.LocalPorts.Torrent, seen);
     }
 }
 
