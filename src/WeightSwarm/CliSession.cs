@@ -74,6 +74,14 @@ internal sealed class CliSession(
     public Task<DaemonConnection> ConnectAsync() => DaemonConnection.OpenAsync(
         DaemonFolder, () => ServiceAdvice.Start(Machine), terminal.Clock, cancellation);
 
+    /// <summary>Whether a failure to connect means that this machine has no node, not even a stopped one.</summary>
+    public bool LacksNode(CommandException error) => error.Code switch
+    {
+        ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong => true,
+        ErrorCode.DaemonUnreachable => !File.Exists(Path.Combine(DaemonFolder, "node.key")),
+        _ => false,
+    };
+
     /// <summary>Connects to the daemon for a single call.</summary>
     /// <exception cref="CommandException">The daemon is unreachable.</exception>
     public async Task<TReply> CallAsync<TReply>(Func<DaemonConnection, AsyncUnaryCall<TReply>> call)

@@ -189,8 +189,9 @@ public sealed class ModelLookup(
             return await contents.ResolveAsync(text, scope with { FalseClaims = untrue }, cancellation, globs);
         }
         // A missing network or charter explains more than "no such model".
-        if (snapshot is not null || entries.Count == 0) _ = RequireModels(snapshot);
-        throw CreateNotFoundError(text, entries, SuggestSearch(text));
+        var hint = SuggestSearch(text);
+        if (snapshot is not null || entries.Count == 0) _ = RequireModels(snapshot, hint);
+        throw CreateNotFoundError(text, entries, hint);
     }
 
     /// <summary>Returns a model that was found in the catalogue; throws if it has left it since.</summary>
@@ -212,13 +213,13 @@ public sealed class ModelLookup(
         $"`weightswarm ls` lists the models{hint}");
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no network rules yet.</summary>
-    internal static ImmutableArray<ModelView> RequireModels(SwarmSnapshot? snapshot)
+    internal static ImmutableArray<ModelView> RequireModels(SwarmSnapshot? snapshot, string hint = "")
     {
-        if (snapshot is null) throw SwarmHandle.NoNetwork();
+        if (snapshot is null) throw SwarmHandle.NoNetwork(hint);
         return snapshot.View?.Models ?? throw new CommandException(
             ErrorCode.NoCharter,
             "this node has not received the network rules yet, so it knows no models: see `weightswarm status`, and " +
-            "try again once it has connected to another node");
+            $"try again once it has connected to another node{hint}");
     }
 
     // The core tracks only the slices of catalogued models.

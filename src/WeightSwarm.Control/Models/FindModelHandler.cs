@@ -26,7 +26,8 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
             throw new CommandException(ErrorCode.BadFind, "give either text to search for or the SHA-256 of a file");
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        ImmutableArray<CatalogueEntry> entries = [.. ModelLookup.RequireModels(snapshot).Select(model => model.Entry)];
+        var models = ModelLookup.RequireModels(snapshot, lookup.SuggestSearch(request.Text));
+        ImmutableArray<CatalogueEntry> entries = [.. models.Select(model => model.Entry)];
         var result = await lookup.SearchAsync(request.Text, entries, cancellation);
         if (!result.Best.IsEmpty)
         {

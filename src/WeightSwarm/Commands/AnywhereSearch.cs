@@ -9,7 +9,7 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Lists the commits that <c>--anywhere</c> finds under a name.</summary>
+/// <summary>Lists the commits that <c>--anywhere</c> finds under a name, and offers that search.</summary>
 internal static class AnywhereSearch
 {
     private const string Caution =
@@ -55,6 +55,28 @@ internal static class AnywhereSearch
             Details = [.. commits, Caution],
         };
     }
+
+    /// <summary>
+    /// Runs a command that gets a model from a site or from this machine's node. If the site or its seeders are gone,
+    /// or the machine has no node, the error also names the search for that model.
+    /// </summary>
+    public static async Task<ExitCode> OfferOnFailureAsync(
+        string name, StandaloneSession standalone, CliSession session, Func<Task<ExitCode>> run)
+    {
+        try
+        {
+            return await run();
+        }
+        catch (CommandException e) when (standalone.HasSites ? IsSiteGone(e) : session.LacksNode(e))
+        {
+            if (NameQuery.Suggest(name) is not { Length: > 0 } hint || !await standalone.CanSearchAsync()) throw;
+            throw new CommandException(e, e.Message + hint) { Details = e.Details };
+        }
+    }
+
+    // A parked domain serves an invalid catalogue.
+    private static bool IsSiteGone(CommandException error) =>
+        error.Code is ErrorCode.SiteUnreachable or ErrorCode.NotOnSite or ErrorCode.SiteInvalid or ErrorCode.NoSeeder;
 
     private static async Task<V1.FindAnywhereOutput> SearchAsync(
         string name, IReadOnlyList<string> files, Func<NameQuery, IEnumerable<string>, string> formatCommand,

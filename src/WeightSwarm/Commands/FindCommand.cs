@@ -31,20 +31,22 @@ internal static class FindCommand
         {
             query, from, anywhere,
         };
-        return commandLine.Bind(command, (parsed, session) =>
+        return commandLine.Bind(command, async (parsed, session) =>
         {
             var (what, urls) = (parsed.GetRequiredValue(query), parsed.GetValue(from) ?? []);
-            if (!parsed.GetValue(anywhere))
-                return urls.Length > 0 ? SearchSitesAsync(what, urls, session) : RunAsync(what, session);
-            if (urls.Length > 0) throw CommandException.Usage("--anywhere cannot be used with --from");
-            return AnywhereSearch.FindAsync(what, session);
+            if (parsed.GetValue(anywhere))
+                return urls.Length == 0 ? await AnywhereSearch.FindAsync(what, session)
+                    : throw CommandException.Usage("--anywhere cannot be used with --from");
+            using var standalone = new StandaloneSession(session, urls);
+            return await AnywhereSearch.OfferOnFailureAsync(
+                what, standalone, session,
+                () => urls.Length > 0 ? SearchSitesAsync(what, standalone, session) : RunAsync(what, session));
         });
     }
 
-    private static async Task<ExitCode> SearchSitesAsync(string query, string[] urls, CliSession session)
+    private static async Task<ExitCode> SearchSitesAsync(string query, StandaloneSession standalone, CliSession session)
     {
         if (query.Length == 0) throw CommandException.Usage("give the name, hash or file to search for");
-        using var standalone = new StandaloneSession(session, urls);
         var (sites, request) = (await standalone.OpenSitesAsync(), await CreateRequestAsync(query, session));
         var output = await standalone.RunAsync(_ => sites.FindAsync(request, session.Cancellation));
         output.Warnings.Add(standalone.Warnings);

@@ -48,12 +48,7 @@ internal static class RestoreCommand
             await AnywhereSearch.RequireCommitAsync(request.Model, request.Files, options, session);
             return await RunHereAsync([], job => RestoreFromAnywhereHandler.RunAsync(job, options));
         }
-        if (standalone.HasSites)
-        {
-            options = await standalone.ConfineAsync(options);
-            var sites = await standalone.OpenSitesAsync();
-            return await RunHereAsync(sites.List().Select(one => one.Model), job => sites.RestoreAsync(job, options));
-        }
+        if (standalone.HasSites) return await OfferSearchOnFailureAsync(RunWithSitesAsync);
         if (sources.Length > 0)
         {
             var disks = await standalone.OpenDisksAsync();
@@ -68,7 +63,7 @@ internal static class RestoreCommand
             return await RunHereAsync(models, job => StreamAsync(daemon, job, session));
         }
         if (request.Drill || !MagnetLink.IsMagnetLink(request.Model))
-            return await RunWithDaemonAsync(request, session);
+            return await OfferSearchOnFailureAsync(() => RunWithDaemonAsync(request, session));
         try
         {
             // The owner may have confined BitTorrent to a VPN, and the link may be that of a private model.
@@ -79,7 +74,7 @@ internal static class RestoreCommand
         catch (CommandException e) when (IsDaemonUnavailable(e))
         {
             // A magnet link needs no daemon, but one that cannot be asked may be in a private network.
-            if (MachineHasNode(e, session))
+            if (!session.LacksNode(e))
             {
                 options = options with { IsPrivate = true };
                 session.PrintHint(
@@ -94,6 +89,16 @@ internal static class RestoreCommand
         options = await standalone.ConfineAsync(options);
         return await RunHereAsync([], job => RestoreFromMagnetHandler.RunAsync(job, options));
 
+        Task<ExitCode> OfferSearchOnFailureAsync(Func<Task<ExitCode>> run) =>
+            AnywhereSearch.OfferOnFailureAsync(request.Model, standalone, session, run);
+
+        async Task<ExitCode> RunWithSitesAsync()
+        {
+            options = await standalone.ConfineAsync(options);
+            var sites = await standalone.OpenSitesAsync();
+            return await RunHereAsync(sites.List().Select(one => one.Model), job => sites.RestoreAsync(job, options));
+        }
+
         async Task<ExitCode> RunHereAsync(IEnumerable<ModelInfo> listed, Func<ClientRestore, Task<RestoreResult>> run)
         {
             if (archived is null)
@@ -104,10 +109,6 @@ internal static class RestoreCommand
 
     private static bool IsDaemonUnavailable(CommandException error) => error.ExitCode == ExitCode.DaemonUnreachable
         || error.Code is ErrorCode.NoStateFolder or ErrorCode.StateFolderPathTooLong;
-
-    private static bool MachineHasNode(CommandException error, CliSession session) =>
-        error.Code == ErrorCode.DaemonNotPermitted
-        || (error.Code == ErrorCode.DaemonUnreachable && File.Exists(Path.Combine(session.DaemonFolder, "node.key")));
 
     private static bool NetworkLacksModel(RpcException error) =>
         DaemonErrorMapper.From(error).Code is ErrorCode.NoSuchModel or ErrorCode.NoNetwork or ErrorCode.NoCharter;

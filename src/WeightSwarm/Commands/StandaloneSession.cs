@@ -72,8 +72,15 @@ internal sealed class StandaloneSession(CliSession session, string[] sources) : 
         _sites ??= await RunAsync(_ => PublishedSitesHandler.OpenAsync(
             sources, ProxyEnvironmentVariables.FromEnvironment(session.Terminal.Environment), options.ToNetwork(),
             session.Terminal.Clock, Warnings.Add, session.Cancellation));
-        _sites.CanSearch = !_isNodeOnLoopback && !options.ToNetwork().IsLoopbackOnly;
+        _sites.CanSearch = await CanSearchAsync();
         return _sites;
+    }
+
+    /// <summary>Whether <c>--anywhere</c> can work. It cannot on a machine that is confined to loopback.</summary>
+    public async Task<bool> CanSearchAsync()
+    {
+        var options = await ConfineAsync(new StandaloneOptions([], [], null, session.Terminal.Clock));
+        return !_isNodeOnLoopback && !options.ToNetwork().IsLoopbackOnly;
     }
 
     public async Task<RestoreFromDisksHandler> OpenDisksAsync() => _disks ??=

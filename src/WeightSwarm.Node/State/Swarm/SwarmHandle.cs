@@ -76,10 +76,10 @@ public sealed class SwarmHandle(DaemonOptions? options = null)
     internal ChannelReader<WorkItem> Reader => _work.Reader;
 
     /// <summary>Creates the error for a command that needs a network.</summary>
-    public static CommandException NoNetwork() => new(
+    public static CommandException NoNetwork(string hint = "") => new(
         ErrorCode.NoNetwork,
         "this node belongs to no network yet: run `weightswarm setup`, `weightswarm network create NAME` or " +
-        "`weightswarm network join INVITE`");
+        $"`weightswarm network join INVITE`{hint}");
 
     /// <summary>
     /// Queues an input for the protocol state machine, or drops it while the node has no network. The callback runs
