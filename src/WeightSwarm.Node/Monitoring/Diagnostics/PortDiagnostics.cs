@@ -8,7 +8,7 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Reports when other nodes cannot connect to this one, or only through a proxy.</summary>
+/// <summary>Reports when other nodes cannot connect to this one, only through a proxy, or only to one node.</summary>
 public sealed class PortDiagnostics(
     AdvertisedEndpoints endpoints, ReachabilityTracker reachability, PublicRouteDetector routes, DaemonOptions options,
     OutsiderReachDiagnostics outsiders) : IDiagnosticSource
@@ -17,8 +17,14 @@ public sealed class PortDiagnostics(
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         var verdict = GetVerdict(snapshot, snapshot?.Reach);
-        var isHarmless = verdict.State == InboundState.Relayed && !outsiders.HasUnanswered(snapshot);
-        return CheckPorts(verdict, isHarmless) is { } note ? [.. CheckProxy(), note] : CheckProxy();
+        var onlyOpen = CheckOnlyOpenNode(snapshot);
+        var isHarmless = verdict.State == InboundState.Relayed && onlyOpen is null
+            && !outsiders.HasUnanswered(snapshot);
+        var closed = CheckPorts(verdict, isHarmless);
+        // Opening this node's ports fixes both, so they make one note.
+        var note = closed is null || onlyOpen is null ? closed ?? onlyOpen
+            : closed with { Text = $"{closed.Text}. {onlyOpen.Text}" };
+        return note is null ? CheckProxy() : [.. CheckProxy(), note];
     }
 
     /// <summary>Collects the evidence. Both arguments are null for a node without a network.</summary>
@@ -40,6 +46,21 @@ public sealed class PortDiagnostics(
     public Diagnostic? FindOutsiderNote(SwarmStatus? status) =>
         GetVerdict(status, members: null) is { ExcludesOutsiders: true } verdict
             ? CheckPorts(verdict, isHarmless: false) : null;
+
+    private Diagnostic? CheckOnlyOpenNode(DiagnosticSnapshot? snapshot)
+    {
+        if (snapshot?.Reach is not { } reach) return null;
+        var only = new OutsiderReach(reach, routes.IsPresumedOpen(snapshot)).FindOnlyOpenNode(snapshot.Nodes);
+        // Once that node is offline, other problems describe the effects.
+        if (only is not { } node || !reach.IsOnline(node)) return null;
+        var name = node == snapshot.Self ? "this node" : $"node {snapshot.Describe(node)}";
+        return new Diagnostic(
+            DiagnosticKinds.OneOpenNode, "",
+            $"Only {name} has open ports. If it fails, nodes in different homes lose contact, and nobody new can " +
+            (reach.View.Policy.IsPrivate ? "join" : "join or find a model"),
+            "Add a second server, or ask the owner of a node in another place to forward its ports: 6890 (TCP) and " +
+            "6891 (TCP and UDP) by default. Then share a new invite, which lists both nodes");
+    }
 
     private IEnumerable<Diagnostic> CheckProxy()
     {
@@ -104,8 +125,8 @@ public sealed class PortDiagnostics(
         "ports connect to this one through a third one. " +
         (isHarmless ? "The node works fully; such transfers are only" : "Such transfers are") +
         " slower, and use the third node's bandwidth",
-        (isHarmless ? "No action is needed. For direct transfers" : "For direct transfers and for outsiders") +
-        ", forward these ports on the router and open them in this machine's firewall");
+        (isHarmless ? "No action is needed. For direct transfers, forward" : "Forward") +
+        " these ports on the router and open them in this machine's firewall");
 
     private static Diagnostic CreatePortsClosed(string ports, (int Gossip, int Torrent) local, string effect) => new(
         DiagnosticKinds.PortsClosed, "",

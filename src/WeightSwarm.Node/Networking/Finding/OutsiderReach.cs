@@ -50,6 +50,19 @@ public sealed class OutsiderReach(PeerReachability reach, bool isSelfOpen = fals
     internal IEnumerable<NodeId> ListOpenNodes(IReadOnlyDictionary<NodeId, V1.Node> records) =>
         _expected.Where(node => records.TryGetValue(node, out var record) && IsOpen(node, record));
 
+    /// <summary>
+    /// Finds the one member with open ports on which a network of three or more depends. Null if there are more or
+    /// none, or if every member can be dialled, as on one LAN or VPN.
+    /// </summary>
+    internal NodeId? FindOnlyOpenNode(IReadOnlyDictionary<NodeId, V1.Node> records)
+    {
+        var members = _expected.Where(
+            node => reach.View.Nodes[node].Standing is not (MemberStanding.Blocked or MemberStanding.BlockedHere))
+            .ToList();
+        if (members.Count < 3 || ListOpenNodes(records).Intersect(members).ToList() is not [var only]) return null;
+        return members.Exists(node => node != only && !reach.View.Nodes[node].IsDialable) ? only : null;
+    }
+
     /// <summary>Whether every slice is on a member that is online or expected back.</summary>
     internal bool IsComplete(ModelView model) => IsOn(model, _expected);
 

@@ -66,6 +66,7 @@ public static class DiagnosticKinds
         FounderAbsent = new("founder-absent", Attention, "the founder has been gone for 30 days"),
         KeyWaiting = new("key-waiting", Note, "the imported key is not in use yet"),
         PortsClosed = new("ports-closed", Note, "other nodes cannot connect to this one"),
+        OneOpenNode = new("one-open-node", Note, "only one node has open ports"),
         MachineBusy = new("machine-busy", Note, "this machine is busy") { IsWarning = true },
         ManyNodesGone = new("many-nodes-gone", Note, "many nodes went offline together") { IsWarning = true },
         AuditsFailed = new("audits-failed", Note, "copies on other nodes failed a check") { IsWarning = true },

@@ -30,6 +30,7 @@ public sealed class RemedyCoverageTests
         ["dht-unlimited"] = "needs a DHT to show its effect: DhtLimitTests runs the printed command",
         ["clock-wrong"] = "timedatectl needs a time server and sets the clock of the real machine",
         ["ports-closed"] = "ufw changes the real firewall, and the router must be set by hand",
+        ["one-open-node"] = "no command: OutlivedOrganiserTests forwards a second node's ports",
         ["holders-unreachable"] = "no command: the router must be set by hand",
         ["old-version"] = "apt needs a repository with a newer release",
         ["old-daemon"] = "needs a daemon with a lower version number than the command-line program",

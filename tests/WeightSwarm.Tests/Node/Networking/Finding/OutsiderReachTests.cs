@@ -65,6 +65,32 @@ public sealed class OutsiderReachTests
         Assert.True(IsSource(Create(), new() { FindableGateway = true }, isSeeded: true));
     }
 
+    [Theory]
+    [InlineData("two homes", true)]
+    [InlineData("one home", false)]
+    [InlineData("one VPN", false)]
+    [InlineData("second server", false)]
+    [InlineData("second server, briefly off", false)]
+    [InlineData("second server, long gone", true)]
+    public void OnlyOpenNode_IsNamed_IfAtLeastTwoOthersDependOnIt(string others, bool isNamed)
+    {
+        var (homes, records) = (Create().Node(3).BehindNat(usesRelays: true, 1, 3), CreateRecords(new(), 6890));
+        records[Id(4)] = records[Id(2)];
+        var swarm = others switch
+        {
+            "two homes" => homes,
+            "one home" => Create().BehindNat(usesRelays: true, 1),
+            "one VPN" => Create().Node(3),
+            "second server" => homes.Server(4, relays: true),
+            "second server, briefly off" => homes.Server(4, relays: true, absentMs: 1_000),
+            _ => homes.Server(4, relays: true, absentMs: 48 * 3_600_000),
+        };
+
+        var only = new OutsiderReach(PeerReachability.FromView(swarm.SeenBy(1), Now)).FindOnlyOpenNode(records);
+
+        Assert.Equal(isNamed ? Id(2) : null, only);
+    }
+
     private static bool IsSource(SwarmFixture swarm, V1.Node server, bool isSeeded = false)
     {
         var view = swarm.SeenBy(1);
