@@ -64,7 +64,7 @@ internal static class NetworkCommand
     private static IEnumerable<string> GetSuccessorWarnings(LeavePreview current)
     {
         yield return "The new network gets the catalogue and the rules, but no nodes or curators. The current " +
-            "nodes need a new invite, and keep their copies when they join.";
+            "nodes need a new invite, and keep their copies when they join. Until then, only this node's copies count.";
         if (current.Curators.Count > 0)
             yield return "The current network's curators (nodes allowed to add models) are " +
                 $"{string.Join(", ", current.Curators.Select(DisplayFormatter.Abbreviate))}. To reappoint one after " +

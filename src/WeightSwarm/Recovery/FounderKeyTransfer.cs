@@ -8,6 +8,10 @@ namespace WeightSwarm.Cli.Recovery;
 /// <summary><c>keys backup --founder</c>, and <c>keys restore</c> of its file. Neither stops the daemon.</summary>
 internal static class FounderKeyTransfer
 {
+    private const string LeftBehind =
+        "the key does not carry follow rules or a published site, which stop with the node that runs them. To keep " +
+        "preserving a lab's new releases, run `weightswarm follow ORG` with the same options";
+
     private static readonly TimeSpan _catchUpTimeout = TimeSpan.FromSeconds(8), _poll = TimeSpan.FromMilliseconds(200);
 
     public static ExitCode Export(string fileOrFolder, CliSession session)
@@ -22,6 +26,7 @@ internal static class FounderKeyTransfer
             text.Line($"Saved only the founder's key in {path}.");
             text.Line("The file is not encrypted. Whoever has it controls the network, and you cannot revoke that. " +
                 "They import it on their own node, now or years later, with \"weightswarm keys restore FILE\".");
+            text.Line("The file has no follow rules. Pass on what \"weightswarm follow\" shows, too.");
             foreach (var warning in output.Warnings) text.Field("Warning", warning);
         });
     }
@@ -34,6 +39,7 @@ internal static class FounderKeyTransfer
         if (isNew && !await WaitUntilFounderAsync(session))
             output.Warnings.Add("the daemon uses the key once it has caught up with another node, which takes a few " +
                 "minutes after they connect. Until then, `weightswarm doctor` shows a note");
+        if (isNew) output.Warnings.Add(LeftBehind);
         return session.Print(output, text =>
         {
             text.Line(isNew

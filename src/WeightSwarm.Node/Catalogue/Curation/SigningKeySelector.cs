@@ -29,6 +29,12 @@ public sealed class SigningKeySelector(
     NetworkMembershipService network, NodeKey own, StateFolder state, NodeStore store, SwarmHandle swarm,
     Clock clock)
 {
+    /// <summary>The last resort for a network without its founder's key, and what it costs.</summary>
+    internal const string SuccessorAdvice =
+        "Only if that key is lost, agree with the other nodes' owners to move to a successor network. Its models " +
+        "have only this node's copies until each of them has joined it with a new invite: " +
+        "`weightswarm network create NAME --from-current`";
+
     /// <summary>Returns the key that may sign the named model's catalogue entry; null if this node has none.</summary>
     public CatalogueSigningKey? FindForModel(string model)
     {
@@ -101,9 +107,7 @@ public sealed class SigningKeySelector(
         if (!network.IsFounder) throw CreateRefusal(
             ErrorCode.NoFounder,
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
-            "key: ask the founder, or import it with `weightswarm keys restore FILE`. " +
-            "Only if that key is lost and has no backup, leave this network for a successor, " +
-            "which every node must then join: `weightswarm network create NAME --from-current`");
+            "key: ask the founder, or import it with `weightswarm keys restore FILE`. " + SuccessorAdvice);
         var founder = NodeKey.Load(state.GetFounderKeyPath(id));
         return new(new RecordSigner(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }

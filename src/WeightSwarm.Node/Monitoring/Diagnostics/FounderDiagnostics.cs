@@ -3,6 +3,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
@@ -14,9 +15,6 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal sealed class FounderDiagnostics(NetworkMembershipService network, NodeStore store, StateFolder state)
     : IDiagnosticSource
 {
-    private const string Successor =
-        "create a successor, which every node must then join: `weightswarm network create NAME --from-current`";
-
     // Also the time after which a node's last contact is forgotten.
     private static readonly long _absentMs = TimingProfile.Real.LostMs;
 
@@ -27,10 +25,9 @@ internal sealed class FounderDiagnostics(NetworkMembershipService network, NodeS
                 DiagnosticKinds.KeyWaiting, "",
                 "This node does not use the imported founder's key until it has caught up with another node",
                 RemedyAction.Invite.Suggest(
-                    command => "That takes a few minutes after one connects. If no other node is left, add one " +
-                        $"with {command}",
-                    "Only if no other node is left. Catching up takes a few minutes after one connects")
-                    .Or($"or {Successor}", ", "));
+                    command => "That takes a few minutes after one connects. If none does, open this node's ports, " +
+                        $"and send another node's owner, or a newcomer, an invite from {command}",
+                    "If no node connects, open this node's ports first. Catching up then takes a few minutes"));
         if (snapshot?.Reach is not { } reach || network.IsFounder || !IsFounderAbsent(snapshot, reach)) yield break;
         var waiting = string.Join(" or ", ListWaiting(snapshot, reach));
         var sudo = state.FolderPath == StateFolder.SystemPath ? ContainerEnvironment.Sudo : "";
@@ -38,9 +35,11 @@ internal sealed class FounderDiagnostics(NetworkMembershipService network, NodeS
         yield return new Diagnostic(
             waiting.Length > 0 ? kind : kind with { Severity = Severity.Note }, "",
             $"The founder has not been seen for over {DurationFormatter.Format(_absentMs)}" + (waiting.Length > 0
-                ? $", and no curator can {waiting}" : ". Models are still repaired, but the rules cannot change"),
+                ? $", and no curator can {waiting}"
+                : ". Models are still repaired, but the rules cannot change, and its follow rules do not run"),
             "If the founder gave you its key, import it: " +
-            $"`{sudo}weightswarm keys restore FILE`. If nobody has that key, {Successor}")
+            $"`{sudo}weightswarm keys restore FILE`. " +
+            (waiting.Length > 0 ? SigningKeySelector.SuccessorAdvice : "Otherwise, no action is needed"))
         {
             // It may be this node that was away.
             Deferred = reach.AwakeMs < reach.View.Policy.Timings.OnlineMs ? [""] : [],

@@ -27,12 +27,14 @@ public sealed class FounderSuccessionTests
         Assert.Null(await heir.FindProblemAsync("founder-absent"));
 
         await calendar.RestartOnAsync(1100, heir, member);
-        await swarm.WaitForProblemAsync(heir, "founder-absent", "note");
+        var note = await swarm.WaitForProblemAsync(heir, "founder-absent", "note");
+        Assert.DoesNotContain("successor", $"{note}", StringComparison.Ordinal);
         await swarm.AddNodesAsync(1, calendar.Start);
         var newcomer = swarm[3];
         await heir.InviteAsync(newcomer);
         await swarm.WaitForProblemAsync(newcomer, "founder-absent", "attention");
         var problem = await swarm.WaitForProblemAsync(heir, "founder-absent", "attention");
+        Assert.Contains("copies until each of them has joined", $"{problem}", StringComparison.Ordinal);
 
         var restore = problem.GetProperty("command").GetString()!.Replace("FILE", file).Split(' ')[1..];
         var imported = (await CommandLineUnderTest.RunAsync(["--json", .. restore])).Succeeded().Json;
@@ -70,7 +72,8 @@ public sealed class FounderSuccessionTests
 
         await heir.AskAsync("keys", "restore", file);
         await heir.RestartAsync();
-        await swarm.WaitForProblemAsync(heir, "key-waiting", "note");
+        var waiting = await swarm.WaitForProblemAsync(heir, "key-waiting", "note");
+        Assert.DoesNotContain("successor", $"{waiting}", StringComparison.Ordinal);
         foreach (var command in new[] { "network set --copies 2", $"withdraw {Model}", $"network approve {heir.Id}" })
             await AssertRefusedAsync(heir, "caught up", command.Split(' '));
 
