@@ -77,7 +77,7 @@ public sealed class OriginCheckScheduler
     public IReadOnlyList<OriginCheckTask> TakeTasks(SwarmView view, Instant now, IReadOnlySet<Hash256>? suspects = null)
     {
         var (due, watched) = FindDue(view, now);
-        var urgent = TakeUrgentChecks(view, now, suspects ?? ImmutableHashSet<Hash256>.Empty);
+        var urgent = TakeUrgentChecks(view, now, suspects ?? ImmutableSortedSet<Hash256>.Empty);
         var timings = view.Policy.Timings;
         var periods = Math.Clamp((now.MonotonicMs - _lastRoundMs ?? 0) / timings.PlanMs, 1, MaxPeriodsPerRound);
         _lastRoundMs = now.MonotonicMs;
