@@ -34,6 +34,7 @@ public static class ImportServices
             .AddSingleton<AddModelPlanner>()
             .AddSingleton<ModelSeeder>()
             .AddSingleton<PublishingTurns>()
+            .AddSingleton<KnownProofFinder>()
             .AddSingleton<ModelCopyAdder>()
             .AddSingleton<NewModelPublisher>()
             .AddSingleton<ModelAdder>()
@@ -105,6 +106,7 @@ public static class ImportServices
             .AddHosted<ConfiguredLinkLoop>(StartupOrder.Commands)
             .AddHosted<HistoryLoop>(StartupOrder.Commands)
             .AddHosted<ProofRetryLoop>(StartupOrder.Commands)
+            .AddHosted<KnownProofLoop>(StartupOrder.Commands)
             .AddHosted<FollowLoop>(StartupOrder.Commands);
     }
 }

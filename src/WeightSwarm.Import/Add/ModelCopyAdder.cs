@@ -1,15 +1,19 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
 
 namespace WeightSwarm.Import.Add;
 
 /// <summary>
 /// Seeds files that match a catalogued model as a replica of it, and records the names under which they were added.
 /// </summary>
-public sealed class ModelCopyAdder(ModelSeeder seeder, ModelAliasRecorder aliases)
+public sealed class ModelCopyAdder(
+    ModelSeeder seeder, ModelAliasRecorder aliases, GitCommitProofBuilder proofs, CatalogueService catalogue)
 {
     /// <summary>Adds a folder that has been inspected and hashed.</summary>
     internal async Task<AddModelResult> AddAsync(
@@ -17,6 +21,9 @@ public sealed class ModelCopyAdder(ModelSeeder seeder, ModelAliasRecorder aliase
         CancellationToken cancellation)
     {
         var notes = add.ListNotes(RecordedChecksums.Check(inspection, model, force: true), model);
+        // Seeding moves a download's files.
+        (entry, var proofNote) = await AddProofAsync(add, entry, model, cancellation);
+        if (proofNote.Length > 0) notes.Add(proofNote);
         (entry, var note) = await SeedAsync(add, entry, model, cancellation);
         if (note.Length > 0) notes.Add(note);
         notes.AddRange(add.DescribeIgnoredOptions(entry));
@@ -45,6 +52,26 @@ public sealed class ModelCopyAdder(ModelSeeder seeder, ModelAliasRecorder aliase
         var (commit, note) = await RecordSourceAsync(add, entry.FirstCommit, cancellation);
         commit = await RecordRefsAsync(add, commit, cancellation);
         return (commit.Entry, note);
+    }
+
+    /// <summary>Gives this node's entry the proof that came with the files. Returns a note if it did.</summary>
+    private async Task<(CatalogueEntry Entry, string Note)> AddProofAsync(
+        PendingModelAdd add, CatalogueEntry entry, HashedModel model, CancellationToken cancellation)
+    {
+        var commit = entry.FirstCommit;
+        var isSameCommit = entry.Model == $"{add.Name}"
+            && GitCommitProofVerifier.GetCommitId(add.Plan.Revision) == commit.Id;
+        var isNewlyPublic = add.Provenance.WasPublic && !commit.IsKnownPublic();
+        var addsEvidence = commit.ProofHash is null || isNewlyPublic;
+        if (!isSameCommit || !addsEvidence || !await catalogue.IsAuthorAsync(commit, cancellation)) return (entry, "");
+
+        var paths = model.Files.ToDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal);
+        var (hash, note) = await proofs.BuildAsync(
+            entry.Revision, model.Manifest, add.ProofSource, file => paths[file.Path], isHashed: true, cancellation);
+        if (hash is null) return (entry, "");
+        return await catalogue.TryAmendAsync(entry, Amend, cancellation) ? (Amend(entry), note) : (entry, "");
+
+        CatalogueEntry Amend(CatalogueEntry current) => commit.Amend(current, hash, isNewlyPublic);
     }
 
     private static AddModelResult CreateResult(PendingModelAdd add, CatalogueEntry entry, FolderScanResult scan)

@@ -14,7 +14,7 @@ namespace WeightSwarm.Import.Add;
 /// <summary>Seeds files that match no catalogued model, and publishes or proposes their entry.</summary>
 public sealed class NewModelPublisher(
     CatalogueMatcher matcher, ModelCopyAdder copies, ModelSeeder seeder, CatalogueService catalogue, OfferQueue offers,
-    NetworkMembershipService network, GitCommitProofBuilder proofs, PublishingTurns turns)
+    NetworkMembershipService network, GitCommitProofBuilder proofs, KnownProofFinder known, PublishingTurns turns)
 {
     /// <summary>Adds a new model. Without a <paramref name="key"/>, it is proposed to the curators.</summary>
     /// <exception cref="CommandException">The files are broken, or this node may not catalogue them.</exception>
@@ -49,6 +49,14 @@ public sealed class NewModelPublisher(
         var paths = model.Files.ToDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal);
         var proof = await proofs.BuildAsync(
             entry.Revision, model.Manifest, add.ProofSource, file => paths[file.Path], isHashed: true, cancellation);
+        var wasPublic = provenance.WasPublic;
+        var named = (entry with { Source = provenance.RegistryName }).FirstCommit;
+        if (proof.Hash is null && await known.FindAsync(named, model.Manifest, cancellation) is { } other)
+        {
+            proof = await proofs.BuildAsync(
+                entry.Revision, model.Manifest, other.Source, file => paths[file.Path], isHashed: true, cancellation);
+            wasPublic |= proof.Hash is not null && other.IsPublic;
+        }
         if (proof.Note.Length > 0) notes.Add(proof.Note);
         return entry with
         {
@@ -62,7 +70,7 @@ public sealed class NewModelPublisher(
             SharedFiles = await matcher.FindSharedFilesAsync(add, model.Manifest, cancellation),
             Tags = await request.ReadAsync(() => ReadTags(model, inspection.WeightMetadata.Architecture), cancellation),
             ProofHash = proof.Hash,
-            WasPublic = provenance.WasPublic,
+            WasPublic = wasPublic,
             Completeness = add.Completeness,
             Aliases = add.Plan.Aliases with { Torrents = provenance.Torrents },
             RepositoryId = provenance.RepositoryId ?? "",

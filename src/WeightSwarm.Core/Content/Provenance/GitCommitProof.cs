@@ -48,6 +48,14 @@ public sealed record GitCommitProof(
         return new GitCommitProof(commit, trees.ToImmutable(), [.. links.Values]);
     }
 
+    /// <summary>Drops the objects that do not lead to the paths, with which a stranger could pad a proof.</summary>
+    public GitCommitProof Trim(IEnumerable<string> paths)
+    {
+        var trees = GitCommitProofVerifier.IndexById("tree", Trees);
+        var links = GitCommitProofVerifier.IndexById("blob", Links);
+        return Gather(Commit, paths, id => trees.GetValueOrDefault(id), id => links.GetValueOrDefault(id));
+    }
+
     /// <summary>Serialises the proof as weightswarm.v1.CommitProof, for storing and serving.</summary>
     public byte[] ToBytes()
     {

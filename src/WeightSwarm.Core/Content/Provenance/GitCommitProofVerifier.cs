@@ -85,7 +85,7 @@ public static class GitCommitProofVerifier
     }
 
     // The values are nullable so that a missing object reads as null, not as an empty one.
-    private static SortedDictionary<string, ReadOnlyMemory<byte>?> IndexById(
+    internal static SortedDictionary<string, ReadOnlyMemory<byte>?> IndexById(
         string type, ImmutableArray<ReadOnlyMemory<byte>> objects)
     {
         var byId = new SortedDictionary<string, ReadOnlyMemory<byte>?>(StringComparer.Ordinal);

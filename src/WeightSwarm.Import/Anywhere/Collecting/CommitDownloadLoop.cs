@@ -200,7 +200,7 @@ internal sealed class CommitDownloadLoop(
         var unrefuted = _sources.All.Where(source => !source.IsRefuted).ToList();
         var bestCopy = unrefuted.MaxBy(source => source.ProvedBytes)?.Copy;
         // The same files give the same proof, whichever other copies were found.
-        var proof = CommitObjects.Trim(coverage.Proof!, coverage.Paths).ToBytes();
+        var proof = coverage.Proof!.Trim(coverage.Paths).ToBytes();
         return new CollectedCommit(coverage.Files, [.. _created], _fetchedBytes, proof, coverage, bestCopy)
         {
             Copies = unrefuted.ConvertAll(source => source.Copy),

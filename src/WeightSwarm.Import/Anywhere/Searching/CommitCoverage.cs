@@ -45,7 +45,7 @@ public sealed record CommitCoverage(long ProvedBytes, ImmutableArray<string> Mis
     internal static CommitCoverage? Compute(NameQuery query, Manifest manifest, byte[] proofBytes)
     {
         if (CommitProofProvider.Check(proofBytes, query.Commit, manifest).Proof is not var (proof, chain)) return null;
-        return Create(query, CommitObjects.Trim(proof, manifest.Files.Select(file => file.Path)), chain.Files);
+        return Create(query, proof.Trim(manifest.Files.Select(file => file.Path)), chain.Files);
     }
 
     /// <summary>Describes files that match an authentic proof. Without one, nothing is known to be missing.</summary>

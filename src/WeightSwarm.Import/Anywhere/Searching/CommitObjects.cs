@@ -12,14 +12,6 @@ internal sealed class CommitObjects
         _links = new(StringComparer.Ordinal);
     private ReadOnlyMemory<byte> _commit;
 
-    /// <summary>Drops the objects that do not lead to the paths, with which a stranger could pad a proof.</summary>
-    public static GitCommitProof Trim(GitCommitProof proof, IEnumerable<string> paths)
-    {
-        var all = new CommitObjects();
-        all.Add(proof);
-        return GitCommitProof.Gather(proof.Commit, paths, id => Find(all._trees, id), id => Find(all._links, id));
-    }
-
     public static CommitFileListing CreateListing(GitCommitProof proof) =>
         new(GitCommit.Parse(proof.Commit.Span)!.Tree, proof.Trees);
 
@@ -52,10 +44,4 @@ internal sealed class CommitObjects
     /// <summary>Returns the merged proof; null if none was added.</summary>
     public GitCommitProof? ToProof() =>
         _commit.IsEmpty ? null : new GitCommitProof(_commit, [.. _trees.Values], [.. _links.Values]);
-
-    private static ReadOnlyMemory<byte>? Find(SortedDictionary<string, ReadOnlyMemory<byte>> objects, string id)
-    {
-        if (objects.TryGetValue(id, out var bytes)) return bytes;
-        return null;
-    }
 }
