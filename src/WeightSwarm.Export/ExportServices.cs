@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Gateway;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Import.Adopt;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export;
@@ -30,5 +31,6 @@ public static class ExportServices
         .AddSingleton<LocalRestoreSource>()
         .AddSingleton<RestorePieceFetcher>()
         .AddSingleton<ModelRestorer>()
+        .AddSingleton<ISmallFileFetcher, SmallFileFetcher>()
         .AddHosted<TestRestoreService>(StartupOrder.Limits);
 }

@@ -71,7 +71,8 @@ internal sealed class AdoptLocalModelsHandler(
             responseStream,
             async progress =>
             {
-                var result = await sharer.AdoptAsync(model, request.Licence, caller, progress, cancellation);
+                var adoption = new Adoption(model, request.Licence, caller, MayUseOrigin: request.Hub is not null);
+                var result = await sharer.AdoptAsync(adoption, progress, cancellation);
                 if (request.Model.OllamaSetup is { } setup) SavedOllamaSettings.Save(state, setup);
                 return proofHubs.OnAdopted(result, request);
             },

@@ -1,9 +1,11 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
@@ -23,6 +25,7 @@ public sealed class ModelFileLookup(
         string text, IEnumerable<string> patterns, RestoreChoice? choice, CancellationToken cancellation)
     {
         var name = await lookup.FindAsync(text, cancellation, [.. patterns.Select(pattern => new FileGlob(pattern))]);
+        if (choice is not null && await FindSurvivorAsync(name, choice, cancellation) is { } survivor) return survivor;
         var newest = name.RequireCommit();
         if (choice is null) return name;
         name = await choice.ChooseAsync(
@@ -30,6 +33,44 @@ public sealed class ModelFileLookup(
         // A commit that was asked for by its id may have a paused holder too.
         if (name.Files.IsEmpty) await attachments.FetchForOwnerAsync(name.Commit!, dials: true, cancellation);
         return name;
+    }
+
+    /// <summary>
+    /// If a name leads to a lost entry, returns it with another entry that has the selected files, or all weights of
+    /// main; otherwise null.
+    /// </summary>
+    private async Task<ResolvedName?> FindSurvivorAsync(
+        ResolvedName name, RestoreChoice choice, CancellationToken cancellation)
+    {
+        if (!name.Rivals.IsEmpty || (name.Commit ?? name.Revision?.Best) is not { } lost) return null;
+        // Only main falls back on other small files, or on fewer.
+        var needsExactCommit = name.Files.IsEmpty || lost.IsAttached;
+        var hasUnmatchedTag = name.Tag.Length > 0 && name.Commit is null;
+        if (hasUnmatchedTag || (needsExactCommit && !name.FollowsMain)) return null;
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        var candidates = SurvivingFileFinder.ListCandidates(snapshot, snapshot?.View?.Models ?? [], lost);
+        if (await SurvivingFileFinder.SelectAsync(metadata, lost, candidates, cancellation) is not [_, ..] survivors)
+            return null;
+
+        var originals = (await metadata.GetAsync(lost.Entry, cancellation)).Content?.Manifest.Files ?? [];
+        if (survivors.Find(HasRequiredFiles) is not { Commit: var chosen } found) return null;
+        var lacking = originals.Where(IsSelected).Except(found.Manifest.Files).ToList();
+        var without = lacking.Count == 0 ? ""
+            : $", without {SentenceFormatter.JoinFirst(lacking.ConvertAll(file => PlainText.Sanitise(file.Path)))}";
+        choice.Warn($"{lost.ShortName} is lost; this is what survives of it as {$"{chosen.ModelId}"[..12]}{without}");
+        return name with { Commit = chosen, Revision = ModelRevision.List([chosen])[0], Others = [], Unread = "" };
+
+        bool IsSelected(ManifestFile file) => name.Files.IsEmpty || name.Files.Any(glob => glob.Matches(file.Path));
+
+        bool HasRequiredFiles(ModelContent survivor)
+        {
+            var hasOwnPatterns = !name.Files.IsEmpty && name.Tag.Length == 0;
+            var required = originals.Where(IsSelected)
+                .Where(file => hasOwnPatterns || WeightFiles.IsWeights(file.Path, file.Bytes)).ToList();
+            var isDecidable = required.Count > 0 || originals.IsEmpty;
+            return isDecidable && survivor.Manifest.Files.Any(IsSelected)
+                && !required.Except(survivor.Manifest.Files).Any();
+        }
     }
 
     /// <summary>Like <see cref="FindAsync"/>, but falls back on a proposal if no model matches.</summary>

@@ -153,7 +153,9 @@ public sealed class ServedModelLibrary(
     /// <exception cref="ModelEndpointException">No reachable node has its file list.</exception>
     internal async Task<ServedModelRevision> OpenAsync(ModelRevision named, CancellationToken cancellation)
     {
-        if (FindCached(named) is { } cached) return cached;
+        // Files that survive a lost entry are not cached, because its disk may return.
+        var survivors = await ListSurvivorsAsync(named, cancellation);
+        if (survivors.Count == 0 && FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedModelFile>(StringComparer.Ordinal);
         var (contradicted, missingProofs) = (proofs.ContradictedCommits, new List<Hash256>());
         var trusted = await RemoveFalseClaimsAsync(named.Entries, cancellation);
@@ -179,6 +181,7 @@ public sealed class ServedModelLibrary(
                 if (proof?.Chain.Id == named.BaseCommit && proved.Add(file.File.Path)) files[file.File.Path] = file;
                 else files.TryAdd(file.File.Path, file);
         }
+        foreach (var (lost, survivor) in survivors) UseSurvivor(files, lost, survivor);
         if (files.Count == 0)
             throw ModelEndpointException.Unavailable(
                 $"{named.Model}: {reason}; `weightswarm why {ShellQuoting.Quote(named.Model)}` shows which nodes " +
@@ -198,11 +201,42 @@ public sealed class ServedModelLibrary(
                 files.TryAdd(file.File.Path, file);
         }
         var served = new ServedModelRevision(named, files, listing);
-        return isComplete ? AddToCache(new(served, clock.Now, contradicted, missingProofs)) : served;
+        if (!isComplete || survivors.Count > 0) return served;
+        return AddToCache(new(served, clock.Now, contradicted, missingProofs));
 
         void AddMissingProof(ModelCommit commit)
         {
             if (commit.ProofHash is { } hash && proofs.FindRejection(commit) is null) missingProofs.Add(hash);
+        }
+    }
+
+    private async Task<List<(ModelCommit Lost, ModelContent Survivor)>> ListSurvivorsAsync(
+        ModelRevision named, CancellationToken cancellation)
+    {
+        List<(ModelCommit, ModelContent)> found = [];
+        if (await swarm.GetSnapshotAsync(cancellation) is not { View: { } view } snapshot) return found;
+        foreach (var commit in named.Entries)
+        {
+            var candidates = SurvivingFileFinder.ListCandidates(snapshot, view.Models, commit);
+            candidates.RemoveAll(entry => !SelectModels(snapshot).Any(model => model.Entry.ModelId == entry.ModelId));
+            foreach (var survivor in await SurvivingFileFinder.SelectAsync(contents, commit, candidates, cancellation))
+                found.Add((commit, survivor));
+        }
+        return found;
+    }
+
+    /// <summary>Reads a lost entry's files from another entry. They keep their commit and its proof.</summary>
+    private void UseSurvivor(SortedDictionary<string, ServedModelFile> files, ModelCommit lost, ModelContent survivor)
+    {
+        foreach (var file in GetFiles(survivor, proof: null))
+        {
+            var path = file.File.Path;
+            if (files.GetValueOrDefault(path) is not { } listed)
+            {
+                if (survivor.Commit.Id == lost.Id) files[path] = file;
+            }
+            else if (listed.File == file.File && listed.Content.Entry.ModelId == lost.ModelId)
+                files[path] = listed with { Content = file.Content, Index = file.Index, Attached = null };
         }
     }
 

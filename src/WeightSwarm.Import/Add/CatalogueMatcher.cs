@@ -42,6 +42,7 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
     {
         // A download was verified against its server.
         if (add.Provenance.Extent != ModelFileSetCompleteness.Unknown || add.Plan.Substitute is not null) return [];
+        if (add.Provenance.SurvivorsOf is not null) return [];
         var (named, scan) = (add.Plan.Candidates.Named, add.Scan);
         if (add.Plan.Extent == ModelFileSetCompleteness.Unknown) return named;
         foreach (var entry in named.Where(e => e.Completeness != ModelFileSetCompleteness.Commit).Take(MaxCompared))

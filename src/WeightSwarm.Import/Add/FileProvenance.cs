@@ -5,6 +5,9 @@ using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Import.Add;
 
+/// <summary>A catalogued model with lost slices. Its manifest is null if no node has that either.</summary>
+internal sealed record LostModel(CatalogueEntry Entry, Manifest? Manifest);
+
 /// <summary>
 /// The facts about a model's files that depend on where they came from. Each source states them once, when it creates
 /// its <see cref="AddModelRequest"/>, so that no step of <c>add</c> asks which source that was. The defaults describe
@@ -56,6 +59,9 @@ internal sealed record FileProvenance
 
     /// <summary>Whether Hugging Face may have files of the commit that the folder lacks.</summary>
     public bool MayBeCompletedFromHub { get; init; } = true;
+
+    /// <summary>The lost model that the files are a part of, so that they are no damaged copy; usually null.</summary>
+    public LostModel? SurvivorsOf { get; init; }
 
     /// <summary>How much of their commit the files are. If unknown, it is detected from the folder.</summary>
     public ModelFileSetCompleteness Extent { get; init; }

@@ -8,6 +8,7 @@ using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Add;
@@ -165,11 +166,27 @@ public sealed class ModelAdder(
         PendingModelAdd add, IfUnmatched decision, ImmutableArray<CatalogueEntry> named, HashedModel model,
         CancellationToken cancellation)
     {
+        if (add.Provenance.SurvivorsOf is { } lost) CheckUndamaged(add, model.Manifest, lost);
         if (decision == IfUnmatched.AddAsNew) return;
         if (decision == IfUnmatched.CompleteOlderEntry && ContainsUnchanged(model.Manifest, add.Plan.Completes!))
             return;
         if (add.Plan.Name is null) throw add.Plan.CreateNoNameError();
         throw await matcher.CreateMismatchErrorAsync(add, named, model, cancellation);
+    }
+
+    /// <summary>Rejects a file that was taken for the lost model's by its path and size, but differs.</summary>
+    private static void CheckUndamaged(PendingModelAdd add, Manifest found, LostModel lost)
+    {
+        var originals = lost.Manifest?.Files ?? [];
+        var damaged = found.Files.ExceptBy(originals.Select(file => file.Sha256), file => file.Sha256)
+            .IntersectBy(originals.Select(file => (file.Path, file.Bytes)), file => (file.Path, file.Bytes));
+        if (damaged.FirstOrDefault() is { } first)
+            throw new CommandException(
+                ErrorCode.Differs,
+                $"'{Path.Combine(add.Scan.Root, first.Path)}' does not match the catalogued file of " +
+                $"{lost.Entry.ShortName}; to preserve it anyway, run `weightswarm add " +
+                $"{ShellQuoting.Quote(add.Request.Path)} --name {ShellQuoting.Quote($"{add.Name}")} --licence " +
+                $"{ShellQuoting.Quote(add.Plan.Licence)}`");
     }
 
     /// <summary>Tells the user why a new model is not a copy of an entry with the same name.</summary>

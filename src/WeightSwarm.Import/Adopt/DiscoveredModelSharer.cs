@@ -6,6 +6,13 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Adopt;
 
+/// <summary>A request to share a model that another program stores.</summary>
+/// <param name="Model">The model.</param>
+/// <param name="Licence">Overrides the model's own licence, unless it is empty.</param>
+/// <param name="Caller">The user who asks, and who must be able to read the files.</param>
+/// <param name="MayUseOrigin">Whether missing small files may be fetched from the model's origin.</param>
+public sealed record Adoption(DiscoveredModel Model, string Licence, UnixUser Caller, bool MayUseOrigin);
+
 /// <summary>
 /// Starts sharing a model from another program's model folder, under the matching catalogue entry or a new one. The
 /// files are read once and never written, moved or copied.
@@ -14,16 +21,13 @@ public sealed class DiscoveredModelSharer(
     ModelAdder adder, LocalModelCatalogueMatcher matcher, LocalSliceSeeder seeder, LinkFolderSharer links,
     ModelAliasRecorder aliases, Clock clock)
 {
-    /// <summary>
-    /// Starts sharing a model, and saves that durably before returning. The caller must be able to read the files. A
-    /// non-empty licence overrides the model's own. If cancelled, nothing is shared.
-    /// </summary>
+    /// <summary>Starts sharing a model, and saves that durably. If cancelled, nothing is shared.</summary>
     /// <exception cref="CommandException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddModelResult> AdoptAsync(
-        DiscoveredModel model, string licence, UnixUser caller, AddModelProgress progress,
-        CancellationToken cancellation)
+        Adoption adoption, AddModelProgress progress, CancellationToken cancellation)
     {
-        var result = await ShareAsync(model, licence, caller, progress, cancellation);
+        var model = adoption.Model;
+        var result = await ShareAsync(adoption, progress, cancellation);
         // The source names only one tag, so the others with the same content are recorded as references.
         if (OllamaModelName.Parse(result.Commit.Entry.Source) is not { } source || result.Commit.Model != model.Name
             || result.Commit.Bytes != model.Bytes || model.Tags.All(tag => tag == source.Tag)) return result;
@@ -33,19 +37,48 @@ public sealed class DiscoveredModelSharer(
     }
 
     private async Task<AddModelResult> ShareAsync(
-        DiscoveredModel model, string licence, UnixUser caller, AddModelProgress progress,
-        CancellationToken cancellation)
+        Adoption adoption, AddModelProgress progress, CancellationToken cancellation)
     {
+        var model = adoption.Model;
         var coverage = await matcher.FindBestCoverageAsync(model, cancellation);
-        if (coverage is not null && await matcher.IsHeldAsync(coverage.Entry, cancellation))
-            return new AddModelResult(coverage.Entry.FirstCommit, true, [], coverage.Files.Keys) { AlreadyHeld = true };
-        if (coverage is { IsComplete: false })
-            return await seeder.AdoptAsync(
-                coverage, model.IsPlain ? model.Path : "DIR", caller, progress, cancellation);
-        if (coverage is { Entry: var entry } && !MatchesCataloguedLayout(coverage, model))
-            return await AddViaLinksAsync(
-                MapPaths(coverage), CreateRequest(new() { Name = entry.Model, Revision = entry.Revision }), progress,
-                cancellation);
+        if (coverage is null)
+        {
+            var lost = await matcher.FindLostWithoutManifestAsync(model, cancellation);
+            return lost is null ? await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation)
+                : await AddSurvivorsAsync(adoption, new(lost, Manifest: null), progress, cancellation);
+        }
+        var entry = coverage.Entry;
+        if (await matcher.IsHeldAsync(entry, cancellation))
+            return new AddModelResult(entry.FirstCommit, true, [], coverage.Files.Keys) { AlreadyHeld = true };
+        if (!coverage.IsComplete)
+            return await seeder.TryAdoptAsync(coverage, adoption, progress, cancellation)
+                ?? await AddSurvivorsAsync(adoption, new(entry, coverage.Content.Manifest), progress, cancellation);
+        if (MatchesCataloguedLayout(coverage, model))
+            return await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation);
+        var options = new AddOptions { Name = entry.Model, Revision = entry.Revision };
+        return await AddViaLinksAsync(
+            MapPaths(coverage), new(model.Path, options) { Caller = adoption.Caller }, progress, cancellation);
+    }
+
+    /// <summary>Adds the files of a lost model as in a network that lacks it, since they cannot complete it.</summary>
+    private async Task<AddModelResult> AddSurvivorsAsync(
+        Adoption adoption, LostModel lost, AddModelProgress progress, CancellationToken cancellation)
+    {
+        var (model, entry) = (adoption.Model, lost.Entry);
+        // The catalogue has confirmed no other name, and the user was not asked about one.
+        if (model.Name.Length == 0 || model.IsNameGuessed) model = model with { Name = entry.Model };
+        var hasLicence = adoption.Licence.Length > 0 || model.Licence.Length > 0;
+        adoption = adoption with { Model = model, Licence = hasLicence ? adoption.Licence : entry.Licence };
+        var result = await AddAsync(adoption, new() { SurvivorsOf = lost }, progress, cancellation);
+        var note = $"{entry.ShortName} is lost, and these files cannot complete it, so they are preserved separately";
+        return result with { Notes = [note, .. result.Notes] };
+    }
+
+    /// <summary>Adds the files under their own name and revision.</summary>
+    private async Task<AddModelResult> AddAsync(
+        Adoption adoption, FileProvenance provenance, AddModelProgress progress, CancellationToken cancellation)
+    {
+        var (model, licence) = (adoption.Model, adoption.Licence);
         // A commit's folder that differs from the catalogued one is damaged. A folder without a commit has its own
         // selection of files, and passing a licence makes that a separate revision.
         if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
@@ -60,18 +93,15 @@ public sealed class DiscoveredModelSharer(
                 $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;
         // Ollama's revision names the weights only, and a tag can get another template for the same weights.
-        if (coverage is null && model.OllamaName.Length > 0
-            && await matcher.HasDifferentFilesAsync(model, cancellation))
+        if (model.OllamaName.Length > 0 && await matcher.HasDifferentFilesAsync(model, cancellation))
             revision += $"-{ComputeRevisionSuffix(model)}";
-        var request = CreateRequest(new() { Name = model.Name, Licence = licence, Revision = revision }) with
-        {
-            Provenance = new() { RegistryName = model.OllamaName, OllamaLayers = model.OllamaLayers },
-        };
+        provenance = provenance with { RegistryName = model.OllamaName, OllamaLayers = model.OllamaLayers };
         return await AddViaLinksAsync(
             model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal),
-            request, progress, cancellation);
+            CreateRequest(new() { Name = model.Name, Licence = licence, Revision = revision }), progress, cancellation);
 
-        AddModelRequest CreateRequest(AddOptions options) => new(model.Path, options) { Caller = caller };
+        AddModelRequest CreateRequest(AddOptions options) =>
+            new(model.Path, options) { Caller = adoption.Caller, Provenance = provenance };
     }
 
     private static string ComputeRevisionSuffix(DiscoveredModel model) =>

@@ -1,4 +1,3 @@
-using WeightSwarm.Import.Add;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
 
@@ -7,11 +6,14 @@ namespace WeightSwarm.Import.Adopt;
 /// <summary>Shares files through a folder of symbolic links, which gives each the path it has in its model.</summary>
 public sealed class LinkFolderSharer(NodeStore store, StateFolder state)
 {
-    /// <summary>Passes the link folder to <paramref name="share"/>, and removes it unless it is then served.</summary>
-    internal async Task<AddModelResult> RunAsync(
-        ImmutableSortedDictionary<string, string> files, Func<string, Task<AddModelResult>> share)
+    /// <summary>
+    /// Passes the link folder to <paramref name="share"/>, and removes it unless it is then served. For
+    /// <paramref name="model"/>, see <see cref="ModelSymlinkFolders.Create"/>.
+    /// </summary>
+    internal async Task<T> RunAsync<T>(
+        ImmutableSortedDictionary<string, string> files, Func<string, Task<T>> share, Hash256? model = null)
     {
-        var folder = ModelSymlinkFolders.Create(state, files);
+        var folder = ModelSymlinkFolders.Create(state, files, model);
         try
         {
             return await share(folder);

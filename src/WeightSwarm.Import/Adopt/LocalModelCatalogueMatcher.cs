@@ -5,6 +5,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.InPlace;
@@ -15,7 +16,7 @@ namespace WeightSwarm.Import.Adopt;
 /// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
 public sealed class LocalModelCatalogueMatcher(
     SwarmHandle swarm, NodeStore store, StateFolder state, ModelContentProvider contents,
-    ManifestFileSearcher finder, CatalogueMatcher matcher, Clock clock)
+    ManifestFileSearcher finder, CatalogueMatcher matcher, OriginRegistry origins, Clock clock)
 {
     // Each comparison may have to fetch a manifest from other nodes, which may not respond.
     private const int MaxCompared = 8;
@@ -23,8 +24,11 @@ public sealed class LocalModelCatalogueMatcher(
 
     /// <param name="Entry">A catalogued model.</param>
     /// <param name="Health">Null if only other nodes track the model's health.</param>
-    /// <param name="Held">Number of its slices that this node holds.</param>
-    private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth? Health, int Held);
+    /// <param name="Held">The slices that this node holds and can read.</param>
+    private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth? Health, SliceSet Held)
+    {
+        public bool IsLost => Health?.WeightsRisk == ModelLossRisk.Lost;
+    }
 
     private sealed record Match(IReadOnlyList<CatalogueEntry?> Entries, LocallyAvailableModelFiles? Partial = null);
 
@@ -35,6 +39,7 @@ public sealed class LocalModelCatalogueMatcher(
     {
         var catalogue = await ListAsync(cancellation);
         var byHash = await IndexByHashAsync(models, catalogue, cancellation);
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
         using var timeout = new CancellationTokenSource(_timeout, clock.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         var statuses = ImmutableArray.CreateBuilder<DiscoveredModelStatus>(models.Count);
@@ -43,15 +48,21 @@ public sealed class LocalModelCatalogueMatcher(
             var match = await FindAsync(model, catalogue, byHash, linked.Token, cancellation);
             // Files that are spread over several entries are only as safe as the worst of them.
             statuses.Add(match.Entries.Select(entry => catalogue.Find(one => one.Entry.ModelId == entry?.ModelId))
-                .DefaultIfEmpty().Select(listed => GetStatus(model, listed, match.Partial))
+                .DefaultIfEmpty().Select(listed => GetStatus(model, listed, match.Partial, snapshot))
                 .MinBy(one => (one.Sharing is SharingStatus.Safe or SharingStatus.Shared, one.Sharing, one.Copies))!);
         }
         return statuses.MoveToImmutable();
     }
 
-    /// <summary>Whether this node holds every slice of a catalogued model.</summary>
+    /// <summary>Whether this node holds every slice of a catalogued model, on disks that are present.</summary>
     internal async Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
-        CountHeldSlices(await swarm.RequireSnapshotAsync(cancellation), entry.ModelId) == entry.Slices;
+        ModelSourceFinder.GetOwnReadableSlices(await swarm.RequireSnapshotAsync(cancellation), entry.ModelId).Count
+            == entry.Slices;
+
+    /// <summary>Finds a larger entry of the model's commit that is lost together with its manifest.</summary>
+    internal async Task<CatalogueEntry?> FindLostWithoutManifestAsync(
+        DiscoveredModel model, CancellationToken cancellation) =>
+        await FindLostWithoutManifestAsync(model, await ListAsync(cancellation), cancellation);
 
     /// <summary>
     /// Whether a catalogue entry with this model's name and revision is known to lack one of its files.
@@ -80,11 +91,22 @@ public sealed class LocalModelCatalogueMatcher(
         if (snapshot.View is not { } view) return [];
         var healths = ModelHealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
         return view.Models.Select(m => m.Entry).Where(entry => entry.Active).Select(entry => new EntryWithHealth(
-            entry, healths.GetValueOrDefault(entry.ModelId), CountHeldSlices(snapshot, entry.ModelId))).ToList();
+            entry, healths.GetValueOrDefault(entry.ModelId),
+            ModelSourceFinder.GetOwnReadableSlices(snapshot, entry.ModelId))).ToList();
     }
 
-    private static int CountHeldSlices(SwarmStatus status, Hash256 model) =>
-        status.Held.GetValueOrDefault(model)?.Count ?? 0;
+    private async Task<CatalogueEntry?> FindLostWithoutManifestAsync(
+        DiscoveredModel model, List<EntryWithHealth> catalogue, CancellationToken cancellation)
+    {
+        if (GitCommitProofVerifier.GetCommitId(model.Revision) is not { } commit) return null;
+        foreach (var entry in catalogue.Where(listed => listed.IsLost).Select(listed => listed.Entry))
+        {
+            var isSameCommit = HasSameName(entry.FirstCommit, model) && entry.FirstCommit.Id == commit;
+            var isLarger = entry.Files > model.Files.Length && entry.Bytes > model.Bytes;
+            if (isSameCommit && isLarger && await CompareAsync(entry, model, cancellation) is null) return entry;
+        }
+        return null;
+    }
 
     private async Task<Match> FindAsync(
         DiscoveredModel model, List<EntryWithHealth> catalogue, ILookup<string, CatalogueEntry> byHash,
@@ -99,6 +121,7 @@ public sealed class LocalModelCatalogueMatcher(
                 return new([same]);
             var coverage = await FindBestCoverageAsync(model, catalogue, byHash, timeoutToken);
             if (coverage is not null) return new([coverage.Entry], coverage.IsComplete ? null : coverage);
+            if (await FindLostWithoutManifestAsync(model, catalogue, timeoutToken) is { } lost) return new([lost]);
             var files = model.Files.Select(file => new CommitFile(file.Path, file.Bytes, file.Sha256)).ToList();
             if (files.Exists(file => file.Sha256.Length == 0)
                 || !await swarm.IsSubstituteAsync(model.Revision, timeoutToken)) return new(Entries: []);
@@ -127,8 +150,7 @@ public sealed class LocalModelCatalogueMatcher(
         {
             if (await CompareAsync(entry, model, cancellation) is not { } coverage
                 || (!coverage.Covers(model) && !await IsAttachedAsync(entry, model, cancellation))) continue;
-            if (best is null || (coverage.IsComplete, coverage.Bytes).CompareTo((best.IsComplete, best.Bytes)) > 0)
-                best = coverage;
+            if (best is null || GetRank(coverage).CompareTo(GetRank(best)) > 0) best = coverage;
         }
         if (best is null || best.IsComplete) return best;
         // If sharing slices would not preserve a substitute ID's files, they are treated as a folder.
@@ -136,6 +158,12 @@ public sealed class LocalModelCatalogueMatcher(
             await swarm.GetSnapshotAsync(cancellation), best.Entry.ModelId);
         var isEnough = lost.IsEmpty && !best.GetSlices().IsEmpty;
         return isEnough || !await swarm.IsSubstituteAsync(model.Revision, cancellation) ? best : null;
+
+        (bool, long, bool) GetRank(LocallyAvailableModelFiles files)
+        {
+            var isLost = catalogue.Exists(listed => listed.IsLost && listed.Entry.ModelId == files.Entry.ModelId);
+            return (files.IsComplete, files.Bytes, files.IsComplete || !isLost);
+        }
     }
 
     /// <summary>Whether the local files are all in a commit that is attached to an entry.</summary>
@@ -191,23 +219,42 @@ public sealed class LocalModelCatalogueMatcher(
         entry.Revision == model.Revision && HasSameName(entry.FirstCommit, model);
 
     private DiscoveredModelStatus GetStatus(
-        DiscoveredModel model, EntryWithHealth? listed, LocallyAvailableModelFiles? part)
+        DiscoveredModel model, EntryWithHealth? listed, LocallyAvailableModelFiles? part, SwarmSnapshot? snapshot)
     {
         if (listed is null)
             return new DiscoveredModelStatus(
                 AreServed(model.Files) ? SharingStatus.Proposed : SharingStatus.Missing, null, 0, 0, false, false);
-        var (copies, target) = (listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0);
-        var isShared = listed.Held == listed.Entry.Slices
-            || (part is not null && AreServed([model.Files.MaxBy(file => file.Bytes)!]));
-        var status = isShared ? SharingStatus.Shared : listed.Health is null ? SharingStatus.Unknown
-            : copies == 0 ? SharingStatus.Missing : copies < target ? SharingStatus.Few : SharingStatus.Safe;
+        var entry = listed.Entry;
+        var (slices, wouldStayLost) = (SliceSet.All(entry.Slices), false);
+        if (part is not null)
+        {
+            var lost = ModelSourceFinder.GetLostSlices(snapshot, entry.ModelId);
+            var wanted = part.ListFilesToFetch();
+            var gone = origins.IsUsable(entry) ? [] : part.Content.SelectFilesIn(lost, wanted);
+            slices = part.GetSlices(wanted.RemoveRange(gone));
+            wouldStayLost = part.WouldStayLost(slices, lost);
+        }
+
+        var isTooSmall = slices.IsEmpty && !wouldStayLost;
+        var isShared = !slices.IsEmpty && !wouldStayLost && slices.Except(listed.Held).IsEmpty;
+        var isProposed = listed.IsLost && AreServed(model.Files, except: entry.ModelId);
+        var status = isShared ? SharingStatus.Shared : isProposed ? SharingStatus.Proposed : GetNeed(listed.Health);
         return new DiscoveredModelStatus(
-            status, listed.Entry, copies, target, part is not null, part is not null && part.GetSlices().IsEmpty);
+            status, entry, listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0, part is not null, isTooSmall);
     }
 
-    private bool AreServed(ImmutableArray<DiscoveredModelFile> files) =>
+    private static SharingStatus GetNeed(ModelHealth? health) => health switch
+    {
+        null => SharingStatus.Unknown,
+        { Counted: 0 } => SharingStatus.Missing,
+        // Enough copies may still count while their disks are missing.
+        { WeightsRisk: ModelLossRisk.Safe } => SharingStatus.Safe,
+        _ => SharingStatus.Few,
+    };
+
+    private bool AreServed(ImmutableArray<DiscoveredModelFile> files, Hash256? except = null) =>
         !files.IsEmpty && store.Models.List().Any(local =>
-        local.InPlace && local.Files.Length >= files.Length
+        local.InPlace && local.Key.Model != except && local.Files.Length >= files.Length
         && ModelSymlinkFolders.ListSourcePaths(state, local).IsSupersetOf(files.Select(file => file.FullPath)));
 
     private static bool HasSameName(ModelCommit commit, DiscoveredModel model) =>
@@ -240,6 +287,6 @@ public enum SharingStatus
 /// <param name="Copies">Replicas of the least replicated slice that count towards the target.</param>
 /// <param name="Target">Target number of replicas.</param>
 /// <param name="IsPartial">Whether the catalogued model has files that are not present locally.</param>
-/// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>
+/// <param name="IsTooSmall">Whether the files are not lost, and complete no slice even with small files.</param>
 public sealed record DiscoveredModelStatus(
     SharingStatus Sharing, CatalogueEntry? Entry, int Copies, int Target, bool IsPartial, bool IsTooSmall);

@@ -2,8 +2,10 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -11,61 +13,82 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Adopt;
 
 /// <summary>
-/// Shares part of a catalogued model: the model slices that lie entirely within local files. For example, the user may
-/// have only one of the model's quantisations, or lack its model card.
+/// Shares local files that are only some of a catalogued model's. It fetches the small files that they lack, such as
+/// the model card, and shares the slices that are then complete. That is all of them, unless weights are missing too.
 /// </summary>
 public sealed class LocalSliceSeeder(
-    ReplicaWorkQueue replicas, NodeStore store, LinkFolderSharer links, FilePublishPermissionCheck permissions)
+    ReplicaWorkQueue replicas, NodeStore store, LinkFolderSharer links, FilePublishPermissionCheck permissions,
+    ISmallFileFetcher fetcher, SwarmHandle swarm)
 {
     /// <summary>
-    /// Hashes the local files and shares the model slices that they contain. The result is on disk on return; if
-    /// cancelled, nothing is shared. <paramref name="path"/> is used only in error messages.
+    /// Hashes the files and shares the model slices that they contain. The result is on disk on return; if cancelled,
+    /// nothing is shared. Returns null and shares nothing if that would leave some of the local data lost.
     /// </summary>
     /// <exception cref="CommandException">There is no complete slice, a file does not match the manifest, or the
     /// caller may not publish it.</exception>
-    internal async Task<AddModelResult> AdoptAsync(
-        LocallyAvailableModelFiles coverage, string path, UnixUser caller, AddModelProgress progress,
+    internal async Task<AddModelResult?> TryAdoptAsync(
+        LocallyAvailableModelFiles coverage, Adoption adoption, AddModelProgress progress,
         CancellationToken cancellation)
     {
-        var entry = coverage.Entry;
-        if (coverage.GetSlices().IsEmpty)
-            throw new CommandException(
-                ErrorCode.LessThanASlice,
-                $"none of the {entry.Slices} parts of {entry.Model} is complete in the local files: " +
-                $"`weightswarm restore {ShellQuoting.Quote(entry.Model)} {ShellQuoting.Quote(path)}` " +
-                "downloads the rest");
-        if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
-            throw new CommandException(ErrorCode.Donated, $"{entry.Model} is already stored in a local donated folder");
-        var files = coverage.Files.ToImmutableSortedDictionary(
+        var (content, entry) = (coverage.Content, coverage.Entry);
+        var own = coverage.Files.ToImmutableSortedDictionary(
             file => file.Key, file => file.Value.FullPath, StringComparer.Ordinal);
-        return await links.RunAsync(files, async folder =>
+        return await links.RunAsync(own, ShareAsync, entry.ModelId);
+
+        async Task<AddModelResult?> ShareAsync(string folder)
         {
+            // The fetched files are exempt: they are in the state folder, and are verified against the manifest.
+            var scan = Scan(folder, content.Manifest.Files.Where(file => own.ContainsKey(file.Path)));
+            permissions.Check(scan, adoption.Caller);
+            WriteInProgressCheck.CheckWriters(scan);
+
+            var wanted = coverage.ListFilesToFetch();
+            var problem = await fetcher.FetchAsync(content, wanted, folder, adoption.MayUseOrigin, cancellation);
+            var files = scan.Files.AddRange(Scan(folder, wanted).Files)
+                .Sort((left, right) => ModelPath.Compare(left.Path, right.Path));
+
+            var possible = coverage.GetSlicesWithin(files.Select(file => file.Path));
+            var isBlocked = IsBlockedByDonatedSlices(entry, possible);
+            var lost = ModelSourceFinder.GetLostSlices(await swarm.GetSnapshotAsync(cancellation), entry.ModelId);
+            if (coverage.WouldStayLost(isBlocked ? SliceSet.Empty : possible, lost)) return null;
+            if (possible.IsEmpty) throw CreateTooLittleError(coverage, adoption.Model, problem);
+            if (isBlocked)
+                throw new CommandException(
+                    ErrorCode.Donated, $"{entry.Model} is already stored in a local donated folder");
+
             progress.Start(AddPhase.Hashing);
-            var verified = await HashAsync(coverage, folder, caller, progress, cancellation);
-            var slices = coverage.GetSlices(verified.Select(file => file.Path));
-            if (slices.IsEmpty)
+            var verified = await HashAsync(coverage, scan with { Files = files }, progress, cancellation);
+            var paths = verified.Select(file => file.Path).ToList();
+            var slices = coverage.GetSlicesWithin(paths);
+            if (slices.IsEmpty || IsBlockedByDonatedSlices(entry, slices))
                 throw new CommandException(
                     ErrorCode.Differs,
-                    $"'{coverage.Files.Values.First().FullPath}' does not match the catalogued file of " +
-                    $"{entry.Model}: download it again");
-            await replicas.AdoptAsync(coverage.Content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
-            return new AddModelResult(
-                entry.FirstCommit, true, [FormatNote(coverage, slices)], verified.Select(file => file.Path));
-        });
+                    $"'{own.GetValueOrDefault(files.Except(verified).First().Path, folder)}' does not match the " +
+                    $"catalogued file of {entry.Model}: download it again");
+            await replicas.AdoptAsync(content, folder, [.. verified.Select(file => file.Fingerprint)], slices);
+            return new AddModelResult(entry.FirstCommit, true, [.. ListNotes(coverage, paths, problem)], paths);
+        }
     }
 
+    // A model is served from one place, so a partial copy would hide the slices in a donated folder.
+    private bool IsBlockedByDonatedSlices(CatalogueEntry entry, SliceSet slices) =>
+        slices.Count < entry.Slices && store.Models.ListFolders(entry.ModelId).Any(local => !local.InPlace);
+
+    /// <summary>Lists those of the files that are in the folder.</summary>
+    private static FolderScanResult Scan(string folder, IEnumerable<ManifestFile> files)
+    {
+        List<ScannedFile> found = [];
+        foreach (var file in files)
+            if (Path.Combine(folder, file.Path) is var path && FileChangeStamp.Read(path) is { } stamp)
+                found.Add(new(file.Path, path, stamp));
+        return new(folder, [.. found], []);
+    }
+
+    /// <summary>Returns the files that match the manifest.</summary>
     private async Task<ImmutableArray<ScannedFile>> HashAsync(
-        LocallyAvailableModelFiles coverage, string folder, UnixUser caller, IProgress<FileHashProgress> progress,
+        LocallyAvailableModelFiles coverage, FolderScanResult scan, IProgress<FileHashProgress> progress,
         CancellationToken cancellation)
     {
-        var files = coverage.Files.Keys.Select(path => Path.Combine(folder, path))
-            .Select(path => (Path: path, Stamp: FileChangeStamp.Read(path))).Where(file => file.Stamp is not null)
-            .Select(file => new ScannedFile(Path.GetRelativePath(folder, file.Path), file.Path, file.Stamp!.Value));
-        var scan = new FolderScanResult(
-            folder, [.. coverage.Content.Metainfo.Files.Join(
-                files, file => file.Path, file => file.Path, (_, file) => file)], []);
-        permissions.Check(scan, caller);
-        WriteInProgressCheck.CheckWriters(scan);
         var torrent = coverage.Content.Metainfo.Name;
         HashedModel model;
         try
@@ -84,12 +107,32 @@ public sealed class LocalSliceSeeder(
         return [.. scan.Files.Where(file => verified.Contains(file.Path))];
     }
 
-    private static string FormatNote(LocallyAvailableModelFiles coverage, SliceSet slices)
+    private static CommandException CreateTooLittleError(
+        LocallyAvailableModelFiles coverage, DiscoveredModel model, string fetchProblem)
     {
-        var missing = coverage.Content.Manifest.Files.Where(
-            file => file.Bytes > 0 && !coverage.Files.ContainsKey(file.Path))
-            .Select(file => file.Path).ToList();
-        return $"this node shares {slices.Count} of the model's {coverage.Entry.Slices} parts; it lacks these files: "
-            + SentenceFormatter.JoinFirst(missing);
+        var (entry, name) = (coverage.Entry, ShellQuoting.Quote(coverage.Entry.Model));
+        var wanted = coverage.ListFilesToFetch().Where(file => file.Bytes > 0).Select(file => file.Path).ToList();
+        var remedy = fetchProblem.Length > 0
+            ? $"they lack {SentenceFormatter.JoinFirst(wanted)}, and {fetchProblem}. Run the same command later; " +
+                $"`weightswarm why {name}` shows the nodes"
+            : $"`weightswarm restore {name} {ShellQuoting.Quote(model.IsPlain ? model.Path : "DIR")}` downloads " +
+                "the rest";
+        return new(
+            ErrorCode.LessThanASlice,
+            $"none of the {entry.Slices} parts of {entry.Model} is complete in the local files: {remedy}");
+    }
+
+    private static IEnumerable<string> ListNotes(
+        LocallyAvailableModelFiles coverage, List<string> verified, string fetchProblem)
+    {
+        var paths = coverage.Content.Manifest.Files.Where(file => file.Bytes > 0).Select(file => file.Path).ToList();
+        if (paths.Intersect(verified).Except(coverage.Files.Keys).ToList() is [_, ..] fetched)
+            yield return "this node keeps these files itself, because yours lack them: " +
+                SentenceFormatter.JoinFirst(fetched);
+        if (paths.Except(verified).ToList() is not [_, ..] missing) yield break;
+        yield return $"this node shares {coverage.GetSlicesWithin(verified).Count} of the model's " +
+            $"{coverage.Entry.Slices} parts; it lacks these files: {SentenceFormatter.JoinFirst(missing)}";
+        if (fetchProblem.Length > 0)
+            yield return $"small files could not be fetched, because {fetchProblem}; run the same command later";
     }
 }

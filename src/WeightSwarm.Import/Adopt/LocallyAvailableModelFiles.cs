@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Import.Adopt;
@@ -37,20 +38,38 @@ internal sealed record LocallyAvailableModelFiles(
                 : hashes.Contains(file.Sha256));
     }
 
+    /// <summary>Returns the model slices that lie entirely within the local files and the fetched ones.</summary>
+    public SliceSet GetSlices(params IEnumerable<ManifestFile> fetched) =>
+        GetSlicesWithin(Files.Keys.Concat(fetched.Select(file => file.Path)));
+
+    /// <summary>Returns the model slices that lie entirely within the files at these paths.</summary>
+    public SliceSet GetSlicesWithin(IEnumerable<string> paths) =>
+        SliceSet.All(Entry.Slices).Except(Content.GetSlices(Content.Manifest.Files.Select(f => f.Path).Except(paths)));
+
     /// <summary>
-    /// Returns the model slices whose files are all present locally. If <paramref name="among"/> is given, only those
-    /// paths count as present.
+    /// Lists the missing files that are worth fetching, so that the local files complete more slices. They are never
+    /// weights, and have the limits of attached files, because they are kept in the state folder too.
     /// </summary>
-    public SliceSet GetSlices(IEnumerable<string>? among = null)
+    public ImmutableArray<ManifestFile> ListFilesToFetch()
     {
-        var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);
-        var files = ModelDiskLayout.CreateWhole(Content.Metainfo);
-        return SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice =>
-        {
-            var (first, count) = Entry.GetPieceRange(slice);
-            return files.GetFiles(first, count).All(file => paths.Contains(file.Path));
-        }));
+        var missing = Content.Manifest.Files.RemoveAll(file => Files.ContainsKey(file.Path));
+        var small = missing.RemoveAll(file => file.Bytes > CommitAttachment.MaxFileBytes
+            || (file.Bytes > 0 && WeightFiles.IsWeights(file.Path, file.Bytes)));
+        if (small.Length == missing.Length && AreSmall(small)) return small;
+
+        // The copy stays partial, so only the files that share a slice with local ones are of use.
+        var completable = GetSlices(small);
+        var wanted = Content.GetSlices(Files.Keys).Slices.Where(completable.Contains);
+        var useful = Content.SelectFilesIn(SliceSet.Create(wanted), small);
+        return AreSmall(useful) ? useful : [];
+
+        static bool AreSmall(ImmutableArray<ManifestFile> files) =>
+            CommitAttachment.AreSmall([.. files.Select(file => file.Bytes)]);
     }
+
+    /// <summary>Whether some local data is in a lost slice that is not among those that can be shared.</summary>
+    public bool WouldStayLost(SliceSet shared, SliceSet lost) =>
+        Content.GetSlices(Files.Keys).Except(shared).Slices.Any(lost.Contains);
 
     /// <summary>Matches files by SHA-256 if the tool that saved them recorded it, else by path and size.</summary>
     public static LocallyAvailableModelFiles Compute(ModelContent content, DiscoveredModel model)

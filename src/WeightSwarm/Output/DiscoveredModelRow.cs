@@ -67,7 +67,8 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
         Reason.Length > 0 && !IsShared ? Model.Problem.Length > 0 ? "cannot be shared" : "incomplete"
         : Status.GetStanding() switch
         {
-            SharingStatus.Missing => "nobody has it",
+            SharingStatus.Missing => HasNoCopyLeft ? "no copy left" : "nobody has it",
+            SharingStatus.Few when Status.Copies >= Status.TargetCopies => "at risk",
             SharingStatus.Few => $"{Status.Copies} of {Status.TargetCopies} copies",
             SharingStatus.Safe => "safe",
             SharingStatus.Shared => "already shared by this node",
@@ -75,11 +76,15 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
             _ => "watched by others",
         };
 
-    /// <summary>Sorts the least replicated models first, and those that cannot be shared last.</summary>
+    /// <summary>
+    /// Sorts the models that the network has lost first, then by copies, and last those that cannot be shared.
+    /// </summary>
     public static ImmutableArray<DiscoveredModelRow> Sort(IEnumerable<DiscoveredModelRow> rows) =>
         [.. rows.OrderBy(row => row.SortKey)];
 
+    private bool HasNoCopyLeft => Status.Model.Length > 0 && Status.GetStanding() == SharingStatus.Missing;
+
     private (int, double, string, string) SortKey => (
-        !Model.HasWeights ? 4 : !CanBeShared ? 3 : NeedsCopy ? 0 : 1,
+        !Model.HasWeights ? 4 : !CanBeShared ? 3 : HasNoCopyLeft ? 0 : NeedsCopy ? 1 : 2,
         Status.TargetCopies == 0 ? 0 : (double)Status.Copies / Status.TargetCopies, Title, Model.Revision);
 }

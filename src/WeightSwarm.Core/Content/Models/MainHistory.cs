@@ -31,13 +31,19 @@ public static class MainHistory
             .SelectMany(revision => revision.Entries).Where(one => one != commit).Prepend(commit)
             .TakeWhile(one => one.IsAttached).Append(commit.Entry.FirstCommit);
 
-    /// <summary>Names the most recent other weights of main that are available, for a message; empty if none.</summary>
+    /// <summary>
+    /// Names another available entry of a commit, or else the most recent other weights of main that are available, for
+    /// a message; empty if there is neither.
+    /// </summary>
     public static string SuggestEarlier(
         ModelCommit commit, IEnumerable<CatalogueEntry> entries, Func<ModelCommit, bool> isAvailable)
     {
         var revisions = ModelRevision.List(entries.ListCommits().Where(one => one.Model == commit.Model));
-        var earlier = ListWeights(ListEarlier(revisions, commit.Id))
-            .FirstOrDefault(one => one.ModelId != commit.ModelId && isAvailable(one));
+        bool IsAlternative(ModelCommit one) => one.ModelId != commit.ModelId && isAvailable(one);
+        var own = revisions.Where(revision => revision.Commit == commit.Id).SelectMany(revision => revision.Entries);
+        if (own.Where(IsAlternative).MaxBy(one => one.Bytes) is { } part)
+            return $"some files of this commit are available as {$"{part.ModelId}"[..12]}";
+        var earlier = ListWeights(ListEarlier(revisions, commit.Id)).FirstOrDefault(IsAlternative);
         return earlier is null ? "" : $"the earlier revision {earlier.ShortName} is available";
     }
 

@@ -31,7 +31,7 @@ public sealed class PreservedCommits(SwarmHandle swarm, ModelContentProvider con
             if ((await contents.GetAsync(commit, cancellation)).Content is not { } content) continue;
             var holders = ModelSourceFinder.GetCompleteHolders(snapshot, commit.ModelId);
             if ((await proofs.GetAsync(content, holders, cancellation))?.Proof.ToBytes() is not { } proof) continue;
-            var isHeld = snapshot?.Held.GetValueOrDefault(commit.ModelId)?.Count == commit.Entry.Slices;
+            var isHeld = ModelSourceFinder.GetOwnReadableSlices(snapshot, commit.ModelId).Count == commit.Entry.Slices;
             if (CommitCoverage.Compute(query, content.CommitManifest, proof) is { Files.IsEmpty: false } coverage)
                 copies.Add(new(commit, coverage, proof, isHeld));
         }

@@ -7,7 +7,11 @@ namespace WeightSwarm.Node.Lifecycle.Backups;
 /// <summary>Copies the state folder's settings that are not in the database to and from a backup.</summary>
 internal static class BackedUpFiles
 {
-    private const string InPlace = "in-place";
+    private const string InPlace = "in-place", Adopted = "adopted";
+
+    // `adopt` can fetch these files again, and a backup that is too large cannot be read.
+    private const long MaxAdoptedBytes = 32 << 20;
+
     private const UnixFileMode Mode0600 = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Those of the <see cref="Names"/> that do not describe local models.</summary>
@@ -15,7 +19,7 @@ internal static class BackedUpFiles
         ["web.key", "dashboard-password.hash", "metrics-token.hash", "follow", SupersededLimits.FileName];
 
     /// <summary>The files and folders, relative to the state folder.</summary>
-    public static ImmutableArray<string> Names { get; } = [.. Settings, "jobs/followed", "ollama", "adopted", InPlace];
+    public static ImmutableArray<string> Names { get; } = [.. Settings, "jobs/followed", "ollama", Adopted, InPlace];
 
     public static void Collect(string stateFolder, V1.NodeBackup backup)
     {
@@ -54,6 +58,8 @@ internal static class BackedUpFiles
                     foreach (var child in Directory.GetFileSystemEntries(path))
                         Collect(stateFolder, Path.GetRelativePath(stateFolder, child), backup);
                     break;
+                case FileKind.File when name.StartsWith(Adopted, StringComparison.Ordinal) && !Fits(path, backup):
+                    break;
                 // Among the links to the owner's files, the engine may create placeholders as large as weights.
                 case FileKind.File when !name.StartsWith(InPlace, StringComparison.Ordinal)
                     && !name.EndsWith(AtomicFile.TemporarySuffix, StringComparison.Ordinal):
@@ -66,6 +72,9 @@ internal static class BackedUpFiles
             // The running daemon has just removed it.
         }
     }
+
+    private static bool Fits(string path, V1.NodeBackup backup) => new FileInfo(path).Length is var bytes
+        && (bytes == 0 || bytes + backup.Files.Values.Sum(file => (long)file.Length) <= MaxAdoptedBytes);
 
     private static string Prepare(string stateFolder, string name)
     {

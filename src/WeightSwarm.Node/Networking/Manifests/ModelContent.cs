@@ -26,6 +26,20 @@ public sealed record ModelContent(CatalogueEntry Entry, Manifest Manifest, Metai
     /// <summary>Returns the metadata of the torrent's own commit.</summary>
     public ModelContent ForFirstCommit() => Attachment is null ? this : new(Entry, Manifest, Metainfo);
 
+    /// <summary>Returns the slices that have data of any of the torrent's files at these paths.</summary>
+    public SliceSet GetSlices(IEnumerable<string> paths) => SliceSet.Create(
+        Metainfo.Files.IntersectBy(paths, file => file.Path, StringComparer.Ordinal).Where(file => file.Bytes > 0)
+            .SelectMany(file => Entry.GetSlices(file.FirstPiece, file.Pieces)).Distinct());
+
+    /// <summary>Selects those of the torrent's files that have data in any of the slices.</summary>
+    public ImmutableArray<ManifestFile> SelectFilesIn(SliceSet slices, ImmutableArray<ManifestFile> files)
+    {
+        var paths = Metainfo.Files
+            .Where(file => file.Bytes > 0 && Entry.GetSlices(file.FirstPiece, file.Pieces).Any(slices.Contains))
+            .Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+        return files.RemoveAll(file => !paths.Contains(file.Path));
+    }
+
     /// <summary>Returns a copy for long-term use, which leaves the piece hashes on disk to save memory.</summary>
     internal ModelContent Detach(ContentAddressedStore store) =>
         Metainfo.HasHashes ? this with { Metainfo = store.Metainfos.Detach(Metainfo, Entry.MetainfoHash) } : this;

@@ -100,7 +100,26 @@ public static class ModelSourceFinder
             .Where(s => !cached.Contains(s) && (own is null || view.GetAvailability(model, own, s) < Fetchable)));
     }
 
-    /// <summary>If no node can supply all of a commit, names an earlier one that some can; otherwise empty.</summary>
+    /// <summary>
+    /// Returns the slices for which <c>health</c> calls a model lost. An offline node's slices are not among them while
+    /// they still count. Empty if only other nodes track the model.
+    /// </summary>
+    public static SliceSet GetLostSlices(SwarmSnapshot? snapshot, Hash256 model)
+    {
+        if (snapshot?.View is not { } view || view.Find(model) is not { IsWatched: true } seen) return SliceSet.Empty;
+        var mayBeLost = !GetSlicesWithoutSource(snapshot, model).IsEmpty;
+        return mayBeLost ? ModelHealthReport.GetLostSlices(view, snapshot.Now, seen) : SliceSet.Empty;
+    }
+
+    /// <summary>Returns the slices that this node holds, without those whose disk is missing or hangs.</summary>
+    public static SliceSet GetOwnReadableSlices(SwarmSnapshot? snapshot, Hash256 model)
+    {
+        var held = snapshot?.Held.GetValueOrDefault(model) ?? SliceSet.Empty;
+        var own = snapshot?.View?.Find(model)?.Holders.FirstOrDefault(holder => holder.Node == snapshot.Self);
+        return held.Except(own?.Unavailable ?? SliceSet.Empty);
+    }
+
+    /// <summary>If no node can supply all of a commit, names what some can instead; otherwise empty.</summary>
     public static string SuggestEarlier(SwarmSnapshot? snapshot, ModelCommit commit)
     {
         bool IsAvailable(ModelCommit one) => GetSlicesWithoutSource(snapshot, one.ModelId).IsEmpty;

@@ -90,6 +90,20 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             .Select(commit => ComputeCommitHealth(reach, nodes, model, commit)).MaxBy(health => health.Risk);
     }
 
+    /// <summary>Returns the slices that make a watched model <see cref="ModelLossRisk.Lost"/>.</summary>
+    public static SliceSet GetLostSlices(SwarmView view, Instant now, ModelView model)
+    {
+        var counter = new ModelReplicaCounter(new PlannerNodeTable(view, now), model);
+        List<int> lost = [];
+        foreach (var (slice, slices) in ColocatedSliceRange.Split(model, view))
+            if (counter.Count(slice, withOwnClaim: true).Tally.IsLost && !AwaitsDiskCheck(view, model, slice, slices))
+                lost.AddRange(Enumerable.Range(slice, slices));
+        return SliceSet.Create(lost);
+    }
+
+    private static bool AwaitsDiskCheck(SwarmView view, ModelView model, int firstSlice, int slices) =>
+        view.IsUnchecked(model.Entry.ModelId, firstSlice, slices) || view.FindChecker(model.Entry.ModelId) is not null;
+
     /// <summary>
     /// Returns the risk level of a slice. Safe is tested before critical, so one replica with a target of one is safe.
     /// </summary>
@@ -135,9 +149,8 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
             var tally = countedSlice.Tally;
             var counts = tally.Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
-            bool AwaitsDiskCheck() => reach.View.IsUnchecked(model.Entry.ModelId, slice, slices)
-                || reach.View.FindChecker(model.Entry.ModelId) is not null;
-            var level = tally.IsLost && AwaitsDiskCheck() ? ModelLossRisk.Checking : GetRisk(tally);
+            var isChecking = tally.IsLost && AwaitsDiskCheck(reach.View, model, slice, slices);
+            var level = isChecking ? ModelLossRisk.Checking : GetRisk(tally);
             if (level > risk) risk = level;
             staying = Math.Min(staying, counts.StayingDurable);
             if (counts.StayingDurable < target) below += slices;

@@ -42,8 +42,11 @@ internal sealed partial class InPlaceModelSeeder(
             await torrents.UnloadAsync(entry.ModelId, stopping);
         }
         _changed.Remove(entry.ModelId);
-        ForgetOldLocations(key);
+        ForgetOldLocations(key, adopt.Files);
         tracker.SaveEntry(entry);
+        // Nothing would notice that the files of these slices are gone, because they are no longer recorded.
+        foreach (var slice in store.Models.Find(key)?.Verified.Except(adopt.Slices).Slices ?? [])
+            store.Models.WithdrawSlice(key, slice);
         store.Models.Add(key, donation: null, adopt.Files);
         store.Unshared.Remove(entry.ModelId);
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
@@ -216,17 +219,30 @@ internal sealed partial class InPlaceModelSeeder(
     }
 
     /// <summary>
-    /// Forgets the folders that the user has moved the model out of: all their files have changed or gone.
+    /// Forgets the folders that the user has moved the model out of: all their files have changed or gone. Also forgets
+    /// the folders of links that lead only to some of the new <paramref name="files"/>.
     /// </summary>
-    private void ForgetOldLocations(LocalModelKey key)
+    private void ForgetOldLocations(LocalModelKey key, ImmutableArray<UserFileFingerprint> files)
     {
         warnings.ClearModel(key.Model);
         foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
-            if (InPlaceModelFiles.FindChanges(old.Key.Folder, old.Files).Count(c => !c.IsHung) == old.Files.Length)
+            if (IsReplaced(old) || IsAbandoned(old))
             {
                 store.Models.Remove(old.Key);
                 ModelSymlinkFolders.Remove(state, old.Key.Folder);
             }
+
+        bool IsReplaced(LocalModelFolder old) =>
+            ModelSymlinkFolders.IsLinkFolder(state, old.Key.Folder) && !old.Files.Except(files).Any();
+
+        static bool IsAbandoned(LocalModelFolder old)
+        {
+            // The small files that were fetched for a folder of links stay when the user's files move.
+            var isLinked = ModelSymlinkFolders.FindTargetFolder(old.Key.Folder, old.Files.Select(f => f.Path)) != null;
+            var own = old.Files.RemoveAll(
+                file => isLinked && DiskFiles.ReadLink(Path.Combine(old.Key.Folder, file.Path)) is null);
+            return InPlaceModelFiles.FindChanges(old.Key.Folder, own).Count(change => !change.IsHung) == own.Length;
+        }
     }
 
     private async Task ServeUnchangedAsync(

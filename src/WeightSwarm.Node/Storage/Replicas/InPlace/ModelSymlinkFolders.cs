@@ -6,7 +6,8 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
 /// Maps files that another program stores under different names to their names in the model, using a folder of symbolic
-/// links under the state folder. That folder is served in place; no data is copied or written.
+/// links under the state folder. That folder is served in place, and the program's files are never copied or written.
+/// It also holds the model's small files that the program lacks.
 /// </summary>
 public static class ModelSymlinkFolders
 {
@@ -16,11 +17,13 @@ public static class ModelSymlinkFolders
     /// <summary>
     /// Creates a folder of symbolic links to a model's files, and returns its absolute path. The same files always
     /// yield the same folder. <paramref name="files"/> maps each path in the model to its path on disk; an empty string
-    /// there creates an empty file instead of a link.
+    /// there creates an empty file instead of a link. A folder to which a model's other files will be added needs that
+    /// <paramref name="model"/>, so that it is not shared with another.
     /// </summary>
-    public static string Create(StateFolder state, ImmutableSortedDictionary<string, string> files)
+    public static string Create(
+        StateFolder state, ImmutableSortedDictionary<string, string> files, Hash256? model = null)
     {
-        var list = string.Concat(files.Select(file => $"{file.Key}\0{file.Value}\0"));
+        var list = string.Concat(files.Select(file => $"{file.Key}\0{file.Value}\0")) + model;
         var name = Hash256.Compute(Encoding.UTF8.GetBytes(list)).ToString()[..NameLength];
         var folder = Path.Combine(GetRoot(state), name);
         foreach (var (path, place) in files)
@@ -85,7 +88,7 @@ public static class ModelSymlinkFolders
         folder.Split('/') is not [.., RootName, { Length: NameLength }] ? null : Path.GetDirectoryName(files
             .Select(file => DiskFiles.ReadLink(Path.Combine(folder, file))).FirstOrDefault(to => to is not null));
 
-    private static bool IsLinkFolder(StateFolder state, string folder) =>
+    internal static bool IsLinkFolder(StateFolder state, string folder) =>
         Path.GetDirectoryName(folder) == GetRoot(state);
 
     // Resolve symbolic links, to match the paths that a folder scan returns.
