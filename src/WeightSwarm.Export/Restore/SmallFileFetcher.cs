@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
@@ -24,10 +25,7 @@ internal sealed class SmallFileFetcher(
         CancellationToken cancellation)
     {
         var entry = content.Entry;
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        var isWatched = snapshot?.View?.Find(entry.ModelId) is { IsWatched: true };
-        var absent = isWatched ? ModelSourceFinder.GetSlicesWithoutSource(snapshot, entry.ModelId) : SliceSet.Empty;
-        var offline = content.SelectFilesIn(absent, files);
+        var offline = content.SelectFilesIn(await GetOfflineSlicesAsync(entry.ModelId, cancellation), files);
         using var subscription = subscriptions.Subscribe(entry.ModelId);
 
         // A restore writes all of its files or none, so those that may be gone get their own.
@@ -36,6 +34,16 @@ internal sealed class SmallFileFetcher(
         if (!mayUseOrigin || !origins.IsUsable(entry)) return "no node that stores them is online";
         return await TryRestoreFromOriginAsync(content, offline, folder, cancellation)
             ? problem : "no node that stores them is online, and the origin does not send them";
+    }
+
+    private async Task<SliceSet> GetOfflineSlicesAsync(Hash256 id, CancellationToken cancellation)
+    {
+        // The planner of a node without peers takes nobody for offline, but reports do.
+        var snapshot = await swarm.GetSnapshotAsync(cancellation);
+        if (snapshot?.GetReachability(clock.Now)?.View is not { } view) return SliceSet.Empty;
+        if (view.Find(id) is not { IsWatched: true } model) return SliceSet.Empty;
+        return view.GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Fetchable)
+            .Except(ModelSourceFinder.GetOwnReadableSlices(snapshot, id));
     }
 
     private async Task<bool> TryRestoreFromOriginAsync(

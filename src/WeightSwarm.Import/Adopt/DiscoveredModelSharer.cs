@@ -40,13 +40,13 @@ public sealed class DiscoveredModelSharer(
         Adoption adoption, AddModelProgress progress, CancellationToken cancellation)
     {
         var model = adoption.Model;
-        var coverage = await matcher.FindBestCoverageAsync(model, cancellation);
-        if (coverage is null)
-        {
-            var lost = await matcher.FindLostWithoutManifestAsync(model, cancellation);
-            return lost is null ? await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation)
-                : await AddSurvivorsAsync(adoption, new(lost, Manifest: null), progress, cancellation);
-        }
+        var (coverage, lost) = await MatchAsync(model, cancellation);
+        if ((coverage is { IsComplete: false } ? coverage.Entry : lost) is { } larger
+            && await matcher.WaitForHoldersAsync(larger, cancellation))
+            (coverage, lost) = await MatchAsync(model, cancellation);
+        if (lost is not null)
+            return await AddSurvivorsAsync(adoption, new(lost, Manifest: null), progress, cancellation);
+        if (coverage is null) return await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation);
         var entry = coverage.Entry;
         if (await matcher.IsHeldAsync(entry, cancellation))
             return new AddModelResult(entry.FirstCommit, true, [], coverage.Files.Keys) { AlreadyHeld = true };
@@ -59,6 +59,12 @@ public sealed class DiscoveredModelSharer(
         return await AddViaLinksAsync(
             MapPaths(coverage), new(model.Path, options) { Caller = adoption.Caller }, progress, cancellation);
     }
+
+    /// <summary>Returns at most one: the entry that has the files, or one that is lost with its manifest.</summary>
+    private async Task<(LocallyAvailableModelFiles? Coverage, CatalogueEntry? Lost)> MatchAsync(
+        DiscoveredModel model, CancellationToken cancellation) =>
+        await matcher.FindBestCoverageAsync(model, cancellation) is { } coverage ? (coverage, null)
+            : (null, await matcher.FindLostWithoutManifestAsync(model, cancellation));
 
     /// <summary>Adds the files of a lost model as in a network that lacks it, since they cannot complete it.</summary>
     private async Task<AddModelResult> AddSurvivorsAsync(

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Add;
@@ -14,13 +15,14 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Import.Adopt;
 
 /// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
-public sealed class LocalModelCatalogueMatcher(
+public sealed partial class LocalModelCatalogueMatcher(
     SwarmHandle swarm, NodeStore store, StateFolder state, ModelContentProvider contents,
-    ManifestFileSearcher finder, CatalogueMatcher matcher, OriginRegistry origins, Clock clock)
+    ManifestFileSearcher finder, CatalogueMatcher matcher, OriginRegistry origins, Clock clock,
+    ILogger<LocalModelCatalogueMatcher> log)
 {
     // Each comparison may have to fetch a manifest from other nodes, which may not respond.
     private const int MaxCompared = 8;
-    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15), _pollInterval = TimeSpan.FromSeconds(0.5);
 
     /// <param name="Entry">A catalogued model.</param>
     /// <param name="Health">Null if only other nodes track the model's health.</param>
@@ -58,6 +60,27 @@ public sealed class LocalModelCatalogueMatcher(
     internal async Task<bool> IsHeldAsync(CatalogueEntry entry, CancellationToken cancellation) =>
         ModelSourceFinder.GetOwnReadableSlices(await swarm.RequireSnapshotAsync(cancellation), entry.ModelId).Count
             == entry.Slices;
+
+    /// <summary>
+    /// If a model looks lost, waits until this node has the other nodes' records or has given them time to connect.
+    /// Every model does after a start, and <c>adopt</c> itself may just have restarted the service. Returns whether
+    /// it had to wait.
+    /// </summary>
+    internal async Task<bool> WaitForHoldersAsync(CatalogueEntry entry, CancellationToken cancellation)
+    {
+        for (var hasWaited = false; ; hasWaited = true)
+        {
+            var snapshot = await swarm.RequireSnapshotAsync(cancellation);
+            var isAlone = snapshot.Nodes.Keys.All(id => id == snapshot.Self) && !store.KnowsOtherNodes(snapshot.Self);
+            var isStarting = snapshot.GetReachability(clock.Now)?.AwakeMs < swarm.Timings.StartupQuietMs;
+            if (snapshot.HasReconciled || isAlone || !isStarting) return hasWaited;
+            if (ModelSourceFinder.GetLostSlices(snapshot, entry.ModelId).IsEmpty) return hasWaited;
+            if (!hasWaited) LogWaiting(entry.Model);
+            // The core's time does not advance while it is idle.
+            swarm.Post(new CoreInput.Tick());
+            await Task.Delay(_pollInterval, clock.Time, cancellation);
+        }
+    }
 
     /// <summary>Finds a larger entry of the model's commit that is lost together with its manifest.</summary>
     internal async Task<CatalogueEntry?> FindLostWithoutManifestAsync(
@@ -262,6 +285,9 @@ public sealed class LocalModelCatalogueMatcher(
 
     private static bool HasSameSize(CatalogueEntry entry, DiscoveredModel model) =>
         entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
+
+    [LoggerMessage(2338, LogLevel.Information, "{Model} looks lost; adopt waits for the other nodes to connect")]
+    private partial void LogWaiting(string model);
 }
 
 /// <summary>How well the network has replicated a model found on this machine.</summary>

@@ -73,11 +73,11 @@ public sealed class AdoptTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3);
         var weights = RandomBytes(5 * ModelFolder.MiB, 3);
-        ToolStores.Write(swarm.At("folder", "README.md"), RandomBytes(ModelFolder.MiB / 2, 4));
+        ToolStores.Write(swarm.At("folder", "other.bin"), RandomBytes(ModelFolder.MiB / 2, 4));
         var original = swarm.At("folder", "w.bin");
         ToolStores.Write(original, weights);
         await swarm.AddAsync(0, swarm.At("folder"), "org/m");
-        ToolStores.Hub(swarm.At("hub"), "org/m", Commit, [("w.bin", weights)], "README.md");
+        ToolStores.Hub(swarm.At("hub"), "org/m", Commit, [("w.bin", weights)], "other.bin");
         await swarm.WaitForCopiesAsync(swarm[1], "org/m", 1);
 
         Assert.True((await ScanAsync(swarm, 1)).GetProperty("is_part").GetBoolean());

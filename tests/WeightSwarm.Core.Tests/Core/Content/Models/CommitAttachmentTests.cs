@@ -59,6 +59,18 @@ public sealed class CommitAttachmentTests
     }
 
     [Fact]
+    public void Suggestion_NamesAnAvailableEntryOfTheSameCommit()
+    {
+        var part = NamedEntry.Create("org/m", $"{Commit(0)}+0a0b0c0d", 2);
+
+        Assert.EndsWith($"{part.ModelId}"[..12], Suggest(isAvailable: true), StringComparison.Ordinal);
+        Assert.Empty(Suggest(isAvailable: false));
+
+        string Suggest(bool isAvailable) =>
+            MainHistory.SuggestEarlier(_entry.FirstCommit, [_entry, part], _ => isAvailable);
+    }
+
+    [Fact]
     public void CuratorsAttachments_CountOnlyInItsScope_EvenForTheFoundersModel()
     {
         var (founder, curator) = (new NodeId(Hash256.Compute("founder"u8)), new Curator([1], 0, "org/", 0));

@@ -59,6 +59,19 @@ public sealed class NodeRestorerTests : IDisposable
     }
 
     [Fact]
+    public void FilesFetchedForCaches_AreBackedUpOnlyUpToALimit()
+    {
+        Directory.CreateDirectory(_old.At("adopted", "a"));
+        File.WriteAllText(_old.At("adopted", "a", "README.md"), "card");
+        using (var video = File.Create(_old.At("adopted", "a", "demo.mp4"))) video.SetLength(40 << 20);
+        var backup = new V1.NodeBackup();
+
+        BackedUpFiles.Collect(_old.Root, backup);
+
+        Assert.Equal("adopted/a/README.md", Assert.Single(backup.Files.Keys));
+    }
+
+    [Fact]
     public void IntactNode_KeepsItsOwnUnsharedModels()
     {
         var (earlier, later) = (Hash256.Compute("earlier"u8), Hash256.Compute("later"u8));
