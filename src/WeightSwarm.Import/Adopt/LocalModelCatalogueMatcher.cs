@@ -63,8 +63,7 @@ public sealed partial class LocalModelCatalogueMatcher(
 
     /// <summary>
     /// If a model looks lost, waits until this node has the other nodes' records or has given them time to connect.
-    /// Every model does after a start, and <c>adopt</c> itself may just have restarted the service. Returns whether
-    /// it had to wait.
+    /// Every model does on a node that has just joined, or has been off for days. Returns whether it had to wait.
     /// </summary>
     internal async Task<bool> WaitForHoldersAsync(CatalogueEntry entry, CancellationToken cancellation)
     {

@@ -3,6 +3,7 @@ using WeightSwarm.IntegrationTests.Cli.Remedies;
 using WeightSwarm.IntegrationTests.Control.Names;
 using WeightSwarm.IntegrationTests.Export.Gateway;
 using WeightSwarm.IntegrationTests.Import.Anywhere;
+using WeightSwarm.IntegrationTests.Import.Folders;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Node.Bandwidth;
 using WeightSwarm.IntegrationTests.Node.FaultInjection;
@@ -39,7 +40,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(FollowOutcomeTests), typeof(FaultyDiskTests), typeof(CommitRemedyTests), typeof(BandwidthLimiterTests),
         typeof(StrangerTests), typeof(MirrorTests), typeof(CrashTests), typeof(ScenarioTests),
         typeof(FollowIntakeTests), typeof(ControlPanelTests), typeof(HubMisbehaviourTests),
-        typeof(FriendsBehindNatTests), typeof(VisitorTests),
+        typeof(FriendsBehindNatTests), typeof(VisitorTests), typeof(OrdinaryCacheTests), typeof(KnownProofTests),
     ];
 
     /// <inheritdoc/>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Folders;
@@ -141,6 +142,9 @@ public sealed class OrdinaryCacheTests
         await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
         await swarm[0].SignalAsync("STOP");
         await swarm[1].KillAsync();
+        // As after a few days without power, when the holdings have expired.
+        using (var database = Database.Open(Path.Combine(swarm[1].State, "weightswarm.db")))
+            database.Write("DELETE FROM record WHERE kind = 4");
         await swarm[1].RestartAsync();
 
         var adopted = AdoptAsync(swarm, 1);
