@@ -3,7 +3,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Import.Adopt;
 
-/// <summary>Fetches the files that a cache lacks. Restores know how, but they are in a project above this one.</summary>
+/// <summary>Fetches the files that a cache lacks. The restore code, in a higher project, implements it.</summary>
 public interface ISmallFileFetcher
 {
     /// <summary>
