@@ -10,7 +10,7 @@ namespace WeightSwarm.Import.Add;
 
 /// <summary>What other entries show about a commit.</summary>
 /// <param name="Proof">Covers a list of files. The contents of those that Git stores have yet to be compared.</param>
-/// <param name="IsPublic">Whether the commit was public under the same name, and is not known to be gated.</param>
+/// <param name="IsPublic">Whether the commit was public, and is not known to be gated.</param>
 internal sealed record KnownProof(GitCommitProof Proof, bool IsPublic)
 {
     public CommitProofSource Source => (_, _, _) => Task.FromResult(Proof);
@@ -27,15 +27,22 @@ public sealed class KnownProofFinder(
     private const int MaxSources = 8;
 
     /// <summary>
+    /// Returns what the entries of one commit have in common; null for another kind of revision. It includes the
+    /// repository, because a private fork has the commits of its public original.
+    /// </summary>
+    internal static string? GetKey(ModelCommit commit) => GitCommitProofVerifier.GetCommitId(commit.Revision) is { } id
+        ? $"{commit.Repository.ToLowerInvariant()}@{id}" : null;
+
+    /// <summary>
     /// Returns null if no reachable node has a proof, or the proofs contradict a file or lack its folder.
     /// </summary>
     internal async Task<KnownProof?> FindAsync(ModelCommit commit, Manifest manifest, CancellationToken cancellation)
     {
-        if (GitCommitProofVerifier.GetCommitId(commit.Revision) is not { } id) return null;
+        if (GetKey(commit) is not { } key) return null;
         if (await swarm.GetViewAsync(cancellation) is not { } view) return null;
         var others = view.Models.Select(model => model.Entry).ListCommits()
-            .Where(other => other.ProofHash is not null && GitCommitProofVerifier.GetCommitId(other.Revision) == id)
-            .OrderByDescending(other => (ShowsPublic(other), other.Files)).Take(MaxSources);
+            .Where(other => other.ProofHash is not null && GetKey(other) == key)
+            .OrderByDescending(other => (other.IsKnownPublic(), other.Files)).Take(MaxSources);
         List<(ModelCommit Commit, GitCommitProof Proof)> found = [];
         foreach (var other in others)
         {
@@ -53,11 +60,7 @@ public sealed class KnownProofFinder(
         if (GitCommitProofVerifier.Verify(merged, commit.Revision, manifest).Chain is null) return null;
         var isGated = GatedCommits.IsGated(store, view, commit)
             || found.Exists(one => GatedCommits.IsGated(store, view, one.Commit));
-        var isPublic = found.Exists(one => ShowsPublic(one.Commit));
+        var isPublic = found.Exists(one => one.Commit.IsKnownPublic());
         return new(merged, isPublic && !isGated && !view.Policy.IsPrivate);
-
-        // A private fork has the commits of its public original.
-        bool ShowsPublic(ModelCommit other) =>
-            other.IsKnownPublic() && other.Repository.Equals(commit.Repository, StringComparison.OrdinalIgnoreCase);
     }
 }

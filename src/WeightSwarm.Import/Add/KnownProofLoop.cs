@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
@@ -40,7 +39,7 @@ internal sealed partial class KnownProofLoop(
         _seen = [.. entries];
         if (_tried.Count == 0) _nextRetryMs = Clock.Now.MonotonicMs + swarm.Timings.CommitProofRetryMs;
 
-        foreach (var same in _seen.ListCommits().GroupBy(commit => GitCommitProofVerifier.GetCommitId(commit.Revision)))
+        foreach (var same in _seen.ListCommits().GroupBy(KnownProofFinder.GetKey))
         {
             if (same.Key is null) continue;
             foreach (var commit in same)
