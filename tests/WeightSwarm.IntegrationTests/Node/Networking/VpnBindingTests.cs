@@ -93,9 +93,16 @@ public sealed class VpnBindingTests
 
         await resume(sites);
         await sites.WaitForCopiesAsync(server, 2);
-        // Both ports accept connections again.
-        await sites.Internet.RunAsync(_home, "for p in 6890 6891; do ss -Htln | grep -q \"10.8.0..%vpn:$p\"; done");
+        // The copy uses outgoing connections, so it can finish before the listener has noticed the interface.
+        await sites.UntilAsync(ListensOnBothPortsAsync, "both ports to accept connections again");
         await AssertNoLeakAsync(sites);
+
+        async Task<bool> ListensOnBothPortsAsync()
+        {
+            var sockets = await sites.Internet.RunAsync(_home, "ss -Htln src 10.8.0.0/24");
+            return sockets.Contains("%vpn:6890", StringComparison.Ordinal)
+                && sockets.Contains("%vpn:6891", StringComparison.Ordinal);
+        }
     }
 
     private static async Task<(DaemonProcess Server, DaemonProcess Home)> StartAsync(NatSites sites, string listen)
