@@ -5,6 +5,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Storage;
@@ -18,6 +19,7 @@ public sealed class UnshareHandler(
     public IEnumerable<Rpc> Rpcs => [new("Unshare", UnshareAsync)];
 
     /// <summary>Stops sharing a model, or previews what that would do.</summary>
+    /// <exception cref="CommandException">It would erase more than the request's consent covers.</exception>
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
     {
         await replicas.ReconcileAsync().WaitAsync(cancellation);
@@ -26,6 +28,7 @@ public sealed class UnshareHandler(
         var reply = await previewer.PreviewAsync(entry, request.Now, cancellation);
         reply.Commits.Add(target.Commits);
         if (request.Preview) return reply;
+        if (UnshareConsent.FindObjection(reply, request.Consent) is { } objection) throw objection;
         // The rule comes first, so that the planner does not fetch the model again.
         reply.Rule = (uint)AddRule(entry, reply.GetState() == ModelState.Active);
         reply.RuleCoversName = reply.Rule < UnsharedModelStore.FirstLocalRule;

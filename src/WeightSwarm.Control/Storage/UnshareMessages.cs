@@ -7,12 +7,12 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Describes the effects of <c>unshare</c>, for the CLI and the dashboard.</summary>
 public static class UnshareMessages
 {
-    /// <summary>Describes how much a previewed <c>unshare --now</c> would delete.</summary>
+    /// <summary>Describes how much a previewed <c>unshare</c> would delete.</summary>
     public static string DescribeDeletion(UnshareReply preview) =>
         $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders" +
         (preview.Commits.Count > 0 ? $", and with them {RiskyRemedy.FormatCommits(preview.Commits)}." : ".");
 
-    /// <summary>Describes the copies that would remain on other nodes after <c>unshare --now</c>.</summary>
+    /// <summary>Describes the copies that would remain on other nodes after that deletion.</summary>
     public static string DescribeOtherCopies(UnshareReply preview) => preview switch
     {
         { HasOtherCopies: false } =>
@@ -45,10 +45,6 @@ public static class UnshareMessages
                 (suggestWithdrawal ? $". {RiskyRemedy.Withdraw(reply.InfoHashV2).Text}" : "");
         else if (reply.LastCommits.Count > 0 && !waits) yield return DescribeLastCommits(reply);
     }
-
-    /// <summary>Whether the removal deletes weights or commits that no other online node is known to have.</summary>
-    public static bool MayLoseData(UnshareReply preview) =>
-        preview is { Deletes: true, InDonation: true } && (preview.OtherCopies == 0 || preview.LastCommits.Count > 0);
 
     private static string DescribeLastCommits(UnshareReply reply) =>
         $"No other online node is known to have {SentenceFormatter.JoinFirst(reply.LastCommits)}, which may be lost";

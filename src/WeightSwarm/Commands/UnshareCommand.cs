@@ -17,7 +17,7 @@ internal static class UnshareCommand
         "docs/disk-space.md",
         [
             new("weightswarm unshare Qwen/Qwen3-8B", "Delete your copy once other nodes have taken it over"),
-            new("weightswarm unshare Qwen/Qwen3-8B --now", "Delete your copy now, even if it is the last one"),
+            new("weightswarm unshare Qwen/Qwen3-8B --now", "Delete your copy now, after you confirm"),
         ]);
 
     public static Command Create(CommandLine commandLine)
@@ -25,7 +25,7 @@ internal static class UnshareCommand
         var model = CommonOptions.Models();
         var now = Syntax.Flag(
             "--now", "Delete the model from donated folders without waiting for other nodes to copy it");
-        var yes = Syntax.Flag("--yes", "With --now: delete without asking for confirmation", alias: "-y");
+        var yes = Syntax.Flag("--yes", "Delete without asking; required if there is no terminal", alias: "-y");
         var command = new GuidedCommand(
             "unshare", "Stop sharing a model and remove it from donated folders; your own files are kept", Guide)
         {
@@ -39,17 +39,22 @@ internal static class UnshareCommand
     private static async Task<ExitCode> RunAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
-        var previews = options is { Now: false, Models: [_] } ? null : await ResolveAsync(options, session, daemon);
+        var previews = await PreviewAsync(options, daemon);
+        Confirm(previews.FindAll(UnshareConsent.IsNeeded), options, session);
         session.BeginChange("weightswarm ls");
         var output = new UnshareOutput();
         try
         {
-            foreach (var (index, model) in (previews?.Select(one => one.InfoHashV2) ?? options.Models).Index())
+            foreach (var preview in previews)
             {
-                if (options.Now && index > 0) await RecheckAsync(previews![index], daemon);
+                var request = new UnshareRequest
+                {
+                    Model = preview.InfoHashV2,
+                    Now = options.Now,
+                    Consent = UnshareConsent.FromPreview(preview),
+                };
                 // No timeout: deleting terabytes can take minutes.
-                var reply = await daemon.Client.UnshareAsync(
-                    new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());
+                var reply = await daemon.Client.UnshareAsync(request, daemon.Streaming());
                 if (session.Json && options.Models.Length > 1) output.Models.Add(reply);
                 else session.Print(reply, text => WriteText(text, reply));
             }
@@ -62,44 +67,39 @@ internal static class UnshareCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Refuses to delete a model whose other copies have gone since the user saw them.</summary>
-    private static async Task RecheckAsync(UnshareReply shown, DaemonConnection daemon)
-    {
-        var now = await daemon.Client.UnshareAsync(
-            new UnshareRequest { Model = shown.InfoHashV2, Now = true, Preview = true }, daemon.Unary());
-        var losesMoreCommits = now.LastCommits.Except(shown.LastCommits).Any();
-        if (shown.OtherCopies > 0 && now.InDonation && (now.OtherCopies == 0 || losesMoreCommits))
-            throw new CommandException(
-                ErrorCode.NotConfirmed,
-                $"{shown.Name} may now be the last copy, so it and the later models were kept; run the command again");
-    }
-
-    /// <summary>Resolves the names. With <c>--now</c>, shows what would be lost, and asks on a terminal.</summary>
-    /// <exception cref="CommandException">The user did not confirm, or the daemon is too old.</exception>
-    private static async Task<List<UnshareReply>> ResolveAsync(
-        Options options, CliSession session, DaemonConnection daemon)
+    /// <summary>Resolves every name before anything is changed.</summary>
+    /// <exception cref="CommandException">The daemon is too old.</exception>
+    private static async Task<List<UnshareReply>> PreviewAsync(Options options, DaemonConnection daemon)
     {
         List<UnshareReply> previews = [];
         foreach (var name in options.Models)
         {
             var preview = await daemon.Client.UnshareAsync(
-                new UnshareRequest { Model = name, Now = true, Preview = true }, daemon.Unary());
-            if (!preview.Deletes)
+                new UnshareRequest { Model = name, Now = options.Now, Preview = true }, daemon.Unary());
+            if (options.Now && !preview.Deletes)
                 throw new CommandException(ErrorCode.OldDaemon,
                     $"the running daemon is too old for this command: it has stopped sharing {preview.Name}, but " +
                     "deletes it only after other nodes have copied it. Restart it with this version, then try again");
             if (!previews.Exists(other => other.InfoHashV2 == preview.InfoHashV2)) previews.Add(preview);
         }
-        var deleted = previews.FindAll(preview => options.Now && preview.InDonation);
+        return previews;
+    }
+
+    /// <summary>Shows what would be erased, and returns only if the user agrees.</summary>
+    /// <exception cref="CommandException">The user did not agree, or could not be asked.</exception>
+    private static void Confirm(List<UnshareReply> deleted, Options options, CliSession session)
+    {
+        if (deleted.Count == 0) return;
         foreach (var preview in deleted)
         {
             session.PrintHint(UnshareMessages.DescribeDeletion(preview));
             session.PrintHint(UnshareMessages.DescribeOtherCopies(preview));
         }
         var question = deleted.Count == 1 ? "Delete it?" : $"Delete these {deleted.Count} models?";
-        return deleted.Count == 0 || options.Yes || !session.CanAsk || session.Confirm(question)
-            ? previews
-            : throw new CommandException(ErrorCode.NotConfirmed, "nothing was changed");
+        if (options.Yes || (session.CanAsk && session.Confirm(question))) return;
+        var risk = deleted.Exists(UnshareConsent.MayLoseData) ? ", although that may delete a last copy" : "";
+        throw new CommandException(
+            ErrorCode.NotConfirmed, "nothing was changed" + (session.CanAsk ? "" : $"; add --yes to confirm{risk}"));
     }
 
     private static void WriteText(TextOutput text, UnshareReply reply)

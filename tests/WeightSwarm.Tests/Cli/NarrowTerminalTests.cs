@@ -18,7 +18,7 @@ public sealed class NarrowTerminalTests
         ["donate"] = FilledMessage.Create<DonationsReply>,
         ["donations"] = FilledMessage.Create<DonationsReply>,
         ["drain show"] = FilledMessage.Create<DrainReply>,
-        ["unshare m"] = FilledMessage.Create<UnshareReply>,
+        ["unshare m --yes"] = FilledMessage.Create<UnshareReply>,
         ["peers"] = FilledMessage.Create<PeersReply>,
         ["plan"] = FilledMessage.Create<PlanReply>,
         ["plan --what-if copies=4"] = FilledMessage.Create<WhatIfReply>,

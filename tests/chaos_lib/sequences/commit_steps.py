@@ -77,7 +77,7 @@ class CommitGenerator(Generator):
             self._begin(f"{founder}: withdraw {commit}", f"{founder}: add {commit} --hub HUB --yes")
 
     def _unshare_commit(self) -> None:
-        self.lines.append(f"{self._pick_running(self.machines)}: unshare {self._pick_commit()} --now")
+        self.lines.append(f"{self._pick_running(self.machines)}: unshare {self._pick_commit()} --now --yes")
 
     def _list_again(self, founder: str, model: str) -> None:
         """Adding the hub's newest commit would make another model."""

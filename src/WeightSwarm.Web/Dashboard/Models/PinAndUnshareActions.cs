@@ -55,20 +55,17 @@ internal sealed class PinAndUnshareActions(
         var (ids, now, accepted) = (GetIds(form), form["now"] == "yes", form.GetAll("accept-loss"));
         // Other copies may have gone, or a model been withdrawn, since the choice was shown.
         foreach (var id in ids)
-            if (await FindUnacceptedLossAsync(id) is { } loss)
+            if (UnshareConsent.FindObjection(await PreviewAsync(id, now, cancellation), GetConsent(id)) is { } loss)
                 return DashboardActionResult.Show(await RenderChoiceAsync(ids, cancellation) with { Problem = loss });
-        // Deleting takes time, so each model is checked again when its turn comes.
-        var (done, error) = await ModelBatch.RunAsync(ids, async id => await FindUnacceptedLossAsync(id) is { } loss
-            ? throw loss : await stopSharing.UnshareAsync(new UnshareRequest { Model = id, Now = now }, cancellation));
+        var (done, error) = await ModelBatch.RunAsync(ids, id => stopSharing.UnshareAsync(
+            new UnshareRequest { Model = id, Now = now, Consent = GetConsent(id) }, cancellation));
         var withdrawal = await withdrawals.RenderCardAsync(done.ConvertAll(one => one.InfoHashV2), cancellation);
         return DashboardActionResult.Show(UnsharePage.RenderOutcome(done, withdrawal) with { Problem = error });
 
-        async Task<CommandException?> FindUnacceptedLossAsync(string id)
+        DeletionConsent? GetConsent(string id)
         {
-            if (accepted.Contains(id) || (ids.Count == 1 && accepted is ["yes"])) return null;
-            var preview = await PreviewAsync(id, now, cancellation);
-            return !UnshareMessages.MayLoseData(preview) ? null : new CommandException(
-                ErrorCode.NotConfirmed, $"nothing was deleted of {preview.Name}, because this may be the last copy");
+            var acceptsLoss = accepted.Contains(id) || (ids.Count == 1 && accepted is ["yes"]);
+            return now || acceptsLoss ? new() { LastCopy = acceptsLoss } : null;
         }
     }
 

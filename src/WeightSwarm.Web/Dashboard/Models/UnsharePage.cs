@@ -13,7 +13,7 @@ internal static class UnsharePage
     public static DashboardPage RenderChoice(List<UnsharePreviews> previews, Html withdrawal)
     {
         var subject = previews is [var only] ? only.Now.Name : $"{previews.Count} models";
-        var waiting = previews.Select(one => one.Waiting).Where(one => one is not { Deletes: true, InDonation: true });
+        var waiting = previews.Select(one => one.Waiting).Where(one => !UnshareConsent.IsNeeded(one));
         var now = previews.Select(one => one.Now).Where(one => one.InDonation);
         return new DashboardPage($"Remove {subject}", Html.Of($"""
             <h1 class="title">Remove <bdi>{subject}</bdi> from this node?</h1>
@@ -44,9 +44,9 @@ internal static class UnsharePage
     private static Html RenderDeletion(UnshareReply preview) => Html.Of($"""
         <div><h3><bdi>{preview.Name}</bdi></h3>{DashboardActionControls.Hidden("model", preview.InfoHashV2)}
         <p>{UnshareMessages.DescribeDeletion(preview)}</p>
-        <p class="{(UnshareMessages.MayLoseData(preview) ? "loss" : "safe")}">{(
+        <p class="{(UnshareConsent.MayLoseData(preview) ? "loss" : "safe")}">{(
             UnshareMessages.DescribeOtherCopies(preview))}</p>
-        {(!UnshareMessages.MayLoseData(preview) ? Html.None : Html.Of($"""
+        {(!UnshareConsent.MayLoseData(preview) ? Html.None : Html.Of($"""
             <label class="choice"><input type="checkbox" name="accept-loss" value="{preview.InfoHashV2}" required>
             I accept that {preview.Name} may be lost permanently</label>
             """))}</div>

@@ -30,9 +30,9 @@ public sealed class CommitRemovalTests
         await node.AskAsync("network", "offer", names[2]);
         await lab.AssertRestoresAllAsync(node);
 
-        foreach (var command in (string[])["withdraw", "unshare"])
+        foreach (var command in (string[][])[["withdraw", Model], ["unshare", Model, "--yes"]])
         {
-            var commits = (await node.AskAsync(command, Model)).GetProperty("commits").EnumerateArray();
+            var commits = (await node.AskAsync(command)).GetProperty("commits").EnumerateArray();
             Assert.Equal(names, commits.Select(one => one.GetString()!).Reverse());
         }
     }

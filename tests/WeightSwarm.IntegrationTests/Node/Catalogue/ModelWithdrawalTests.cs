@@ -46,7 +46,9 @@ public sealed class ModelWithdrawalTests
         Assert.Equal(0, await founder.GetReceivedBytesAsync());
 
         await founder.AskAsync("withdraw", Model);
-        Assert.True((await founder.AskAsync("unshare", Model)).GetProperty("bytes_deleted").GetInt64() > 0);
+        (await founder.RunAsync("unshare", Model)).Failed(1, "not-confirmed", "--yes", "last copy");
+        await AssertKeptAsync(founder, folder, swarm.At("unconfirmed"));
+        Assert.True((await founder.AskAsync("unshare", Model, "--yes")).GetProperty("bytes_deleted").GetInt64() > 0);
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(swarm.GetDonation(0), "models")));
         Assert.Empty((await founder.AskAsync("ls")).GetProperty("models").EnumerateArray());
         await curator.AskAsync("unshare", Model, "--now");
@@ -74,7 +76,8 @@ public sealed class ModelWithdrawalTests
         for (var rule = 0; rule < ModelDeclineRule.MaxRules; rule++)
             await swarm[1].AskAsync("decline", "--name", $"x/{rule}");
 
-        var deleted = await swarm[1].AskAsync("unshare", Model, "--now");
+        (await swarm[1].RunAsync("unshare", Model, "--now")).Failed(1, "not-confirmed", "--yes");
+        var deleted = await swarm[1].AskAsync("unshare", Model, "--now", "--yes");
         Assert.Equal(1, deleted.GetProperty("other_copies").GetInt32());
         var models = Path.Combine(swarm.GetDonation(1), "models");
         Assert.Empty(Directory.GetDirectories(models));
@@ -88,7 +91,7 @@ public sealed class ModelWithdrawalTests
         await swarm[1].AskAsync("accept", deleted.GetProperty("rule").ToString());
         await swarm.WaitForCopiesAsync(swarm[1], $"{Model}@one", 2);
         (await swarm[1].RunAsync("unshare", Model, "--now")).Failed(2, "ambiguous");
-        await swarm[1].AskAsync("unshare", $"{Model}@two", "--now");
+        await swarm[1].AskAsync("unshare", $"{Model}@two", "--now", "--yes");
         await swarm[1].AskAsync("verify", $"{Model}@one");
     }
 

@@ -97,7 +97,7 @@ public sealed class LastCopyTests
         ModelFolder.Write(swarm.At("model"), "weights.bin", bytes, seed: 1);
         await swarm.AddAsync(0, swarm.At("model"), name);
         await swarm.WaitForCopiesAsync(swarm[0], name, copies);
-        await swarm[0].AskAsync("unshare", name, "--now");
+        await swarm[0].AskAsync("unshare", name);
         return swarm.At("model", "weights.bin");
     }
 

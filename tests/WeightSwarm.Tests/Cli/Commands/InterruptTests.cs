@@ -63,7 +63,6 @@ public class InterruptTests
     }
 
     [Theory]
-    [InlineData("unshare org/model", "ls")]
     [InlineData("donate 500GB /mnt/disk", "donate")]
     [InlineData("network create friends", "network")]
     [InlineData("network join INVITE", "network")]
@@ -76,15 +75,28 @@ public class InterruptTests
         Assert.Contains($"'weightswarm {check}'", message, StringComparison.Ordinal);
     }
 
-    /// <summary>Leaves the first <paramref name="calls"/> calls unanswered, then interrupts the command.</summary>
+    [Fact]
+    public async Task InterruptedUnshare_AfterItsPreview_PrintsTheCommandToCheckItsOutcome()
+    {
+        var (message, _) = await InterruptAsync(["unshare", "org/model"], calls: 2, () => new UnshareReply(), first: 2);
+
+        Assert.Contains("'weightswarm ls'", message, StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// Leaves the calls from <paramref name="first"/> to <paramref name="calls"/> unanswered, then interrupts.
+    /// </summary>
     private static async Task<(string Message, string[] Details)> InterruptAsync(
-        string[] arguments, int calls, Func<IMessage> laterReply)
+        string[] arguments, int calls, Func<IMessage> otherReply, int first = 1)
     {
         await using var daemon = await FakeDaemon.StartAsync();
         var received = 0;
-        daemon.Control.Replies = token => Interlocked.Increment(ref received) <= calls
-            ? WaitForCancellation(token)
-            : new[] { laterReply() }.ToAsyncEnumerable();
+        daemon.Control.Replies = token =>
+        {
+            var call = Interlocked.Increment(ref received);
+            return call >= first && call <= calls ? WaitForCancellation(token)
+                : new[] { otherReply() }.ToAsyncEnumerable();
+        };
         using var interrupt = new CancellationTokenSource();
         var run = daemon.RunAsync(new CliRun(), ["--json", .. arguments], interrupt.Token);
         await Eventually.True(

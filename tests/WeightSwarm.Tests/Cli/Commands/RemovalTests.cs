@@ -2,15 +2,20 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>The confirmation prompt of <c>unshare --now</c>, and the output for unlisted models.</summary>
+/// <summary>The confirmation prompt of <c>unshare</c>, and the output for unlisted models.</summary>
 public sealed class RemovalTests
 {
     [Theory]
+    [InlineData("y\n", true, "--now")]
+    [InlineData("\n", false, "--now")]
+    [InlineData("", true, "--now", "--yes")]
+    [InlineData(null, false, "--now")]
+    [InlineData(null, true, "--now", "--yes")]
     [InlineData("y\n", true)]
-    [InlineData("\n", false)]
-    [InlineData("", true, "--yes")]
-    [InlineData(null, true)]
-    public async Task UnshareNow_WarnsOfDataLoss_AndAsksOnATerminal(string? answer, bool deletes, params string[] more)
+    [InlineData("n\n", false)]
+    [InlineData(null, false)]
+    public async Task Unshare_ThatErases_WarnsOfDataLoss_AndNeedsAYes(
+        string? answer, bool deletes, params string[] more)
     {
         var id = new string('a', 64);
         await using var daemon = await FakeDaemon.StartAsync();
@@ -24,11 +29,12 @@ public sealed class RemovalTests
             SlicesOnlyHere = 2,
         });
         var result = await daemon.RunAsync(
-            new CliRun { IsTerminal = answer is not null, Answers = answer }, ["unshare", "m", "--now", .. more]);
+            new CliRun { IsTerminal = answer is not null, Answers = answer }, ["unshare", "m", .. more]);
         Assert.Equal(deletes ? 0 : 1, result.Code);
         Assert.Contains("No other node has an online copy of 2 parts", result.Error, StringComparison.Ordinal);
         var deletions = daemon.Control.Requests.Cast<UnshareRequest>().Where(request => !request.Preview);
-        Assert.Equal(deletes ? [new UnshareRequest { Model = id, Now = true }] : [], deletions);
+        var confirmed = new UnshareRequest { Model = id, Now = more.Length > 0, Consent = new() { LastCopy = true } };
+        Assert.Equal(deletes ? [confirmed] : [], deletions);
     }
 
     [Fact]
