@@ -3,6 +3,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -64,7 +65,7 @@ public static class AddRequestMapper
     }
 
     internal static NameQuery ToQuery(AnywhereSource source) =>
-        NameQuery.ParseCommit(source.Model, [.. source.Files.Select(RestoreHandler.ParseGlob)]);
+        NameQuery.ParseCommit(source.Model, FilePatterns.Parse(source.Files));
 
     internal static AddOptions ToOptions(AddRequest request) => new()
     {

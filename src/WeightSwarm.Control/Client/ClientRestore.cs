@@ -50,7 +50,7 @@ public sealed record ClientRestore(
     /// <summary>Whether the folder is a shelf copy, which gets the whole model and its recovery metadata.</summary>
     public bool IsArchive { get; init; }
 
-    internal ImmutableArray<FileGlob> Globs => [.. Request.Files.Select(RestoreHandler.ParseGlob)];
+    internal ImmutableArray<FileGlob> Globs => FilePatterns.Parse(Request.Files);
 
     private bool WritesShelf => IsArchive && !Request.Verify;
 

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Hubs;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;
 
@@ -24,7 +25,7 @@ public sealed class FindAnywhereHandler(
     /// <exception cref="CommandException">The name is invalid, or nothing is found.</exception>
     public async Task<V1.FindAnywhereOutput> RunAsync(StandaloneOptions options, CancellationToken cancellation)
     {
-        var query = NameQuery.Parse(name) with { Globs = [.. files.Select(RestoreHandler.ParseGlob)] };
+        var query = NameQuery.Parse(name) with { Globs = FilePatterns.Parse(files) };
         var engines = TemporaryEngineFactory.CreateStandalone(options.ToNetwork());
         using var search = new NameSearch(query, engines, options.Time);
         var (claims, copies) = await SearchAsync(search, cancellation);

@@ -81,7 +81,7 @@ public sealed class StreamingRestoreClient
             Commit = _offer.Attachment == 0 ? null
                 : _content.Entry.Attachments.ElementAtOrDefault((int)_offer.Attachment - 1)
                     ?? throw ModelRestoreSource.CreateUnavailableError(_content.Entry, "the description"),
-            Globs = [.. _offer.Files.Select(pattern => new FileGlob(pattern))],
+            Globs = restore.Globs.IsEmpty ? [.. _offer.Files.Select(path => new FileGlob(path))] : restore.Globs,
             Model = _offer.Model,
             MissingProof = _offer.ProofRejected ? CommitProofResult.Reject(_offer.ProofProblem)
                 : CommitProofResult.CreateUnavailable(_offer.ProofProblem),

@@ -24,7 +24,7 @@ public sealed class ModelFileLookup(
     internal async Task<ResolvedName> FindAsync(
         string text, IEnumerable<string> patterns, RestoreChoice? choice, CancellationToken cancellation)
     {
-        var name = await lookup.FindAsync(text, cancellation, [.. patterns.Select(pattern => new FileGlob(pattern))]);
+        var name = await lookup.FindAsync(text, cancellation, FilePatterns.Parse(patterns));
         if (choice is not null && await FindSurvivorAsync(name, choice, cancellation) is { } survivor) return survivor;
         var newest = name.RequireCommit();
         if (choice is null) return name;
@@ -97,7 +97,7 @@ public sealed class ModelFileLookup(
                 ErrorCode.NoSuchModel, $"'{name}' is only proposed; to review it, use its ID instead: {id}");
         // Only `show` displays a change, so only it replaces an earlier review.
         if (!reviews.HasChanged(proposal.Entry)) reviews.SetReviewed(proposal.Entry, isReviewed: true);
-        return (new(name) { Commit = commit, Files = [.. patterns.Select(one => new FileGlob(one))] }, proposal);
+        return (new(name) { Commit = commit, Files = FilePatterns.Parse(patterns) }, proposal);
     }
 
     /// <summary>Returns a model's manifest and torrent, from its holders if need be, or else why it cannot.</summary>

@@ -8,6 +8,7 @@ using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Node.Storage.Scrub;
@@ -61,8 +62,7 @@ internal sealed class LocateModelFilesHandler(
     private async Task<ResolvedName> FindAsync(
         LocateRequest request, Action<string> warn, CancellationToken cancellation)
     {
-        // An empty or overlong pattern cannot match any file, which the command reports.
-        var patterns = request.Files.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes).ToList();
+        var patterns = request.Files;
         var choice = new RestoreChoice(warn, IsArchive: request.AsDownload);
         try
         {
@@ -73,7 +73,7 @@ internal sealed class LocateModelFilesHandler(
             // The patterns may select files of several entries, which one snapshot can hold.
             var whole = await fileLookup.FindAsync(request.Model, [], choice, cancellation);
             if (whole.Others.IsEmpty) throw;
-            return whole with { Files = [.. patterns.Select(pattern => new FileGlob(pattern))] };
+            return whole with { Files = FilePatterns.Parse(patterns) };
         }
     }
 

@@ -8,6 +8,7 @@ using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Store;
@@ -176,7 +177,7 @@ internal sealed class RestoreHandler(
         if (globs.Count > MaxGlobs)
             throw new CommandException(
                 ErrorCode.TooManyGlobs, $"--files is given {globs.Count} times; the limit is {MaxGlobs}");
-        foreach (var pattern in globs) _ = ParseGlob(pattern);
+        _ = FilePatterns.Parse(globs);
     }
 
     private static void CheckSandbox(string folder, bool isReadOnly)
@@ -224,10 +225,4 @@ internal sealed class RestoreHandler(
         BytesPerSecond = (ulong)p.BytesPerSecond,
         File = p.File,
     };
-
-    internal static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
-        ? new FileGlob(pattern)
-        : throw new CommandException(
-            ErrorCode.BadGlob,
-            $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 }

@@ -54,15 +54,12 @@ public sealed class MagnetRestoreSource(
         staging.CreateWriteError(bad.File.Path, "it failed verification after writing", isNoSpace: false);
 
     /// <summary>Selects the files that match any pattern, or all if there is none. Their hashes are unset.</summary>
-    /// <exception cref="CommandException">No file matches.</exception>
+    /// <exception cref="CommandException">A pattern matches no file.</exception>
     private ImmutableArray<ManifestFile> SelectFiles()
     {
-        var files = torrent.Files.Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(file.Path)))
-            .Select(file => new ManifestFile(file.Path, file.Bytes, default, default)).ToImmutableArray();
-        return !files.IsEmpty ? files : throw new CommandException(
-            ErrorCode.NoSuchFile,
-            $"no file matches {string.Join(" or ", globs.Select(glob => $"'{glob.Pattern}'"))}; the torrent has " +
-            SentenceFormatter.JoinFirst([.. torrent.Files.Select(file => file.Path)], 10));
+        var hint = $"it has {SentenceFormatter.JoinFirst([.. torrent.Files.Select(file => file.Path)], 10)}";
+        var files = FilePatterns.Select(torrent.Files, file => file.Path, globs, "the torrent", hint);
+        return [.. files.Select(file => new ManifestFile(file.Path, file.Bytes, default, default))];
     }
 
     private bool IsIntact(

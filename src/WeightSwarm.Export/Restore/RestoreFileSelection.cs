@@ -22,22 +22,20 @@ public sealed record RestoreFileSelection(ModelContent Content, ImmutableArray<i
     internal long Bytes => Files.Sum(f => f.Bytes);
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
-    /// <exception cref="CommandException">No file matches.</exception>
+    /// <exception cref="CommandException">A pattern matches no file.</exception>
     public static RestoreFileSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
     {
-        var chosen = content.CommitManifest.Files
-            .Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(file.Path))).ToHashSet();
+        var model = content.Commit.Model;
+        var chosen = FilePatterns.Select(
+            content.CommitManifest.Files, file => file.Path, globs, model,
+            $"`weightswarm show {ShellQuoting.Quote(model)}` lists its files").ToHashSet();
         var files = content.Manifest.Files;
         var indexes = Enumerable.Range(0, files.Length).Where(i => chosen.Contains(files[i]));
-        if (chosen.Count > 0) return new(content.ForFirstCommit(), [.. indexes])
+        return new(content.ForFirstCommit(), [.. indexes])
         {
             Attached = [.. chosen.Except(files)],
             Commit = content.Commit,
         };
-        throw new CommandException(
-            ErrorCode.NoSuchFile,
-            $"no file of {content.Commit.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
-            $"`weightswarm show {ShellQuoting.Quote(content.Commit.Model)}` lists its files");
     }
 
     internal RestoreFileSelection Narrow(IEnumerable<ManifestFile> files)

@@ -26,15 +26,5 @@ public static class ToolCacheLayoutBuilder
     /// <summary>Whether a file is in GGUF format, which llama.cpp and the tools built on it load.</summary>
     public static bool IsGguf(LocatedFileInfo file) => file.Path.EndsWith(Gguf, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Returns the files whose paths match any glob, with the same syntax as <c>restore</c>.</summary>
-    public static IEnumerable<LocatedFileInfo> FilterByGlobs(
-        IEnumerable<LocatedFileInfo> files, IEnumerable<string> globs)
-    {
-        // An empty or overlong pattern cannot match any file.
-        var patterns = globs.Where(glob => glob.Length is > 0 and <= ModelPath.MaxPathBytes)
-            .Select(glob => new FileGlob(glob)).ToList();
-        return files.Where(file => patterns.Exists(pattern => pattern.Matches(file.Path)));
-    }
-
     private static string GetFileName(LocatedFileInfo file) => file.Path.Split('/')[^1];
 }

@@ -173,25 +173,16 @@ public sealed record HubAddPlan(
         // A leading slash marks a literal path, since a name may contain wildcards or recur in a subfolder.
         var literal = files.Select(file => $"/{file.Path}").Intersect(request.Files).ToHashSet();
         var globs = request.Files.Except(literal).Select(ParseGlob).ToList();
-        if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
+        if (FileGlob.FindUnmatched(globs, files.Select(file => file.Path)) is { } unmatched)
             throw new CommandException(
                 ExitCode.Usage, ErrorCode.NoSuchFile,
-                $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
+                $"--files '{unmatched.Argument}' matches no file of {request.Model}, which has {FormatNames(files)}");
         return files.RemoveAll(
             file => !literal.Contains($"/{file.Path}") && !globs.Exists(glob => glob.Matches(file.Path)));
     }
 
-    private static FileGlob ParseGlob(string pattern)
-    {
-        try
-        {
-            return new FileGlob(pattern.Contains('/', StringComparison.Ordinal) ? pattern : "**/" + pattern);
-        }
-        catch (ArgumentException e)
-        {
-            throw new CommandException(ErrorCode.BadPattern, e.Message);
-        }
-    }
+    private static FileGlob ParseGlob(string pattern) => FileGlob.ParseArgument(pattern) ?? throw new CommandException(
+        ErrorCode.BadPattern, $"a pattern must have 1 to {ModelPath.MaxPathBytes} characters");
 
     private static string FormatNames(IEnumerable<HubFile> files) => SentenceFormatter.JoinFirst(
         [.. files.OrderByDescending(file => file.Bytes).Select(file => file.Path)], MaxListed);

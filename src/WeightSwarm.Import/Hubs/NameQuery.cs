@@ -33,7 +33,7 @@ public sealed record NameQuery(string Repository, string Commit)
         if (ModelReference.Parse(text).SplitTag().Tag is { Length: > 0 } tag)
             throw new CommandException(
                 ErrorCode.Ambiguous,
-                $"--anywhere takes no tag; replace ':{tag}' with --files {ShellQuoting.Quote($"**/*{tag}*")}");
+                $"--anywhere takes no tag; replace ':{tag}' with --files {ShellQuoting.Quote($"*{tag}*")}");
         return query;
     }
 

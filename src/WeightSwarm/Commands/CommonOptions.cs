@@ -13,7 +13,7 @@ internal static class CommonOptions
 
     public static Option<string[]> Files() => Syntax.Repeated(
         "--files", "GLOB",
-        "Only files whose relative path matches (* within a folder, ** across folders); may be repeated");
+        "Only matching files, such as '*.json' at any depth, or 'vae/*'; may be repeated");
 
     /// <summary>Returns the --files globs or, if there are none, a glob for the path in the model's URL.</summary>
     public static string[] SelectFiles(string model, string[]? globs) =>

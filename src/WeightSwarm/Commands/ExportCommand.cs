@@ -238,7 +238,7 @@ internal static class ExportCommand
             foreach (var path in output.LeftOut)
                 text.Line(
                     $"Not exported, although the model may need it: {path}. To get it, run `weightswarm restore " +
-                    $"{ShellQuoting.Quote(output.Model.InfoHashV2)} DIR --files {ShellQuoting.Quote(path)}`");
+                    $"{ShellQuoting.Quote(output.Model.InfoHashV2)} DIR{CommonOptions.FormatFiles([path])}`");
             foreach (var needed in output.Dependencies) text.Line($"Also exported {needed}, which it needs");
             foreach (var note in output.Notes) text.Line(note);
             text.Line(formatUsage(revision.Length == 0 ? name : $"{name}, revision {revision}"));

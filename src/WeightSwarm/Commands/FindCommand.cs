@@ -3,6 +3,7 @@ using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -163,7 +164,7 @@ internal static class FindCommand
     {
         var name = found.Superseded ? DisplayFormatter.Abbreviate(found.Model.InfoHashV2)
             : ShellQuoting.Quote($"{found.Model.Name}@{DisplayFormatter.Abbreviate(found.Model.Revision)}");
-        var files = string.Concat(found.Files.Select(file => $" --files {ShellQuoting.Quote(file.Path)}"));
+        var files = FilePatterns.FormatOptions(found.Files.Select(file => file.Path));
         return $"weightswarm restore {name} DIR{files}";
     }
 }

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Export.ToolCaches;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -29,7 +30,7 @@ internal static class ExportFileSelector
     {
         // A draft head counts only if it is asked for by name.
         var paths = GgufQuantisationSelector.ListWeights(model.Files.Select(file => file.Path))
-            .Concat(globs.Where(glob => !GgufQuantisationSelector.IsProjector(glob)));
+            .Concat(globs.Where(glob => !GgufQuantisationSelector.IsProjector(glob)).Select(one => one.TrimStart('/')));
         var weights = files.IntersectBy(paths, file => file.Path).Where(ToolCacheLayoutBuilder.IsGguf).ToList();
         if (weights.Count > 0 && weights.TrueForAll(IsShard)) throw CreateSplitError(model, weights[0]);
         weights.RemoveAll(IsShard);
@@ -41,8 +42,8 @@ internal static class ExportFileSelector
         if (weights.Count > 1)
             throw new CommandException(
                 ErrorCode.SeveralFiles,
-                $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
-                    + ShellQuoting.Quote(weights[0].Path))
+                $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with"
+                    + FilePatterns.FormatOptions([weights[0].Path]))
             { Details = [.. weights.Select(file => file.Path)] };
         return weights[0];
     }
@@ -72,16 +73,9 @@ internal static class ExportFileSelector
         return ReportProjector(model, HubCacheLayoutBuilder.Create(model, files));
     }
 
-    private static List<LocatedFileInfo> SelectFiles(LocateReply model, string[] globs)
-    {
-        var chosen = globs.Length == 0
-            ? [.. model.Files] : ToolCacheLayoutBuilder.FilterByGlobs(model.Files, globs).ToList();
-        if (chosen.Count > 0) return chosen;
-        throw new CommandException(
-            ErrorCode.NoSuchFile,
-            $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
-                + $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
-    }
+    private static List<LocatedFileInfo> SelectFiles(LocateReply model, string[] globs) => FilePatterns.Select(
+        model.Files, file => file.Path, FilePatterns.Parse(globs), model.Model.Name,
+        $"'weightswarm show {ShellQuoting.Quote(model.Model.Name)}' lists its files");
 
     /// <summary>
     /// Adds the remaining shards of each split GGUF to the selected files, because a program needs all shards to load

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.V1;
 
@@ -43,7 +44,7 @@ internal static class PublishedSitesReport
         foreach (var warning in model.Warnings) text.Line($"  Warning: {warning}.");
         foreach (var file in found.MatchingFiles)
             text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
-        var files = string.Concat(found.MatchingFiles.Select(file => $" --files {ShellQuoting.Quote(file.Path)}"));
+        var files = FilePatterns.FormatOptions(found.MatchingFiles.Select(file => file.Path));
         // A name and revision may belong to several entries.
         var id = DisplayFormatter.Abbreviate(model.InfoHashV2);
         text.Line($"  weightswarm restore {id} DIR{files} --from {ShellQuoting.Quote(found.Site)}");

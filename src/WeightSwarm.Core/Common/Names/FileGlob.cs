@@ -20,8 +20,37 @@ public sealed class FileGlob
         _segments = pattern.Split('/');
     }
 
-    /// <summary>The original pattern text.</summary>
+    /// <summary>The pattern that an entire path must match.</summary>
     public string Pattern { get; }
+
+    /// <summary>The text that <see cref="ParseArgument"/> read; null if the program chose the pattern.</summary>
+    private string? Typed { get; init; }
+
+    /// <summary>Whether a user asked for this pattern, so that it is an error if no file matches.</summary>
+    public bool IsRequired => Typed is not null;
+
+    /// <summary>Text that <see cref="ParseArgument"/> reads as this pattern, for messages and commands.</summary>
+    public string Argument => Typed ?? ToArgument(Pattern);
+
+    /// <summary>
+    /// Parses a value of <c>--files</c>. A pattern without '/' matches at any depth, and one with '/' from the top.
+    /// A final '/' selects everything in a folder. Returns null if the text is empty or too long.
+    /// </summary>
+    public static FileGlob? ParseArgument(string text)
+    {
+        var body = text.TrimEnd('/');
+        var pattern = body.Contains('/', StringComparison.Ordinal) ? body.TrimStart('/') : $"**/{body}";
+        if (text.EndsWith('/')) pattern += "/*/**";
+        return body.Length == 0 || pattern.Length > ModelPath.MaxPathBytes ? null : new(pattern) { Typed = text };
+    }
+
+    /// <summary>Returns the value of <c>--files</c> for a path, or for a pattern over entire paths.</summary>
+    public static string ToArgument(string pattern) =>
+        pattern.Contains('/', StringComparison.Ordinal) ? pattern : $"/{pattern}";
+
+    /// <summary>Returns the first pattern that <see cref="IsRequired"/> and matches no path, or null.</summary>
+    public static FileGlob? FindUnmatched(IEnumerable<FileGlob> globs, IEnumerable<string> paths) =>
+        globs.FirstOrDefault(glob => glob.IsRequired && !paths.Any(glob.Matches));
 
     /// <summary>Whether the pattern matches the entire path.</summary>
     public bool Matches(string path)

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Hubs;
@@ -20,6 +21,9 @@ public sealed record CommitCoverage(long ProvedBytes, ImmutableArray<string> Mis
 
     /// <summary>The missing files that the query selects, and the missing folders in which it may select any.</summary>
     public ImmutableArray<string> MissingWanted { get; init; } = [];
+
+    /// <summary>A pattern of the user's that matches no file of the commit. Nothing is wanted then.</summary>
+    internal FileGlob? Unmatched { get; init; }
 
     /// <summary>The number and size of <see cref="Files"/>.</summary>
     public (int Files, long Bytes) Wanted => (Files.Length, Files.Sum(file => file.Bytes));
@@ -57,7 +61,12 @@ public sealed record CommitCoverage(long ProvedBytes, ImmutableArray<string> Mis
         var paths = matches.Select(match => match.File.Path).ToImmutableArray();
         var listing = CommitObjects.CreateListing(proof);
         var missing = CommitObjects.ListOthers(listing, paths);
-        var missingWanted = missing.FindAll(MayBeWanted);
+        var unmatched = query.Globs.FirstOrDefault(glob => glob.IsRequired
+            && !paths.Any(glob.Matches) && !missing.Exists(path => MayMatch(glob, path)));
+        // Selecting only by that pattern selects nothing, which every caller reports.
+        if (unmatched is not null) query = query with { Globs = [unmatched] };
+        var missingWanted =
+            missing.FindAll(path => query.Globs.IsEmpty || query.Globs.Any(glob => MayMatch(glob, path)));
         var wanted = matches.RemoveAll(match => !query.Selects(match.File.Path));
         return new CommitCoverage(
             wanted.Where(match => match.IsPointer).Sum(match => match.File.Bytes),
@@ -66,16 +75,13 @@ public sealed record CommitCoverage(long ProvedBytes, ImmutableArray<string> Mis
             Files = [.. wanted.Select(match => match.File)],
             Paths = paths,
             MissingWanted = [.. missingWanted],
+            Unmatched = unmatched,
             Matches = matches,
             Proof = proof,
         };
 
-        bool MayBeWanted(string path)
-        {
-            if (listing.IsFolder(path)) return query.Globs.IsEmpty || query.Globs.Any(glob => glob.MayMatchBelow(path));
-            // A link may lead to a folder.
-            return query.Selects(path)
-                || query.Globs.Any(glob => glob.Pattern.StartsWith($"{path}/", StringComparison.Ordinal));
-        }
+        // A link may lead to a folder.
+        bool MayMatch(FileGlob glob, string path) => listing.IsFolder(path) ? glob.MayMatchBelow(path)
+            : glob.Matches(path) || glob.Pattern.StartsWith($"{path}/", StringComparison.Ordinal);
     }
 }

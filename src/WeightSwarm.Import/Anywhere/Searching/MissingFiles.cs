@@ -54,10 +54,11 @@ public static class MissingFiles
     /// <summary>Explains why no copy lists a wanted file.</summary>
     internal static CommandException ExplainNoMatch(NameQuery query, CommitCoverage found)
     {
+        var globs = found.Unmatched is { } unmatched ? [unmatched] : query.Globs;
         if (found.MissingWanted.IsEmpty)
             return new CommandException(
                 ErrorCode.NoSuchFile,
-                $"no file of {query} matches {string.Join(" or ", query.Globs.Select(glob => $"'{glob.Pattern}'"))}; " +
+                $"no file of {query} matches {string.Join(" or ", globs.Select(glob => $"'{glob.Argument}'"))}; " +
                 $"the copies have {PlainText.Sanitise(SentenceFormatter.JoinFirst(found.Paths, MaxNamed))}");
         var missing = PlainText.Sanitise(SentenceFormatter.JoinFirst(found.MissingWanted));
         return new CommandException(

@@ -10,7 +10,7 @@ public static class SelectionPatterns
     /// <summary>Returns the user's patterns if nothing of them is missing, and otherwise narrower ones.</summary>
     public static ImmutableArray<string> List(NameQuery query, CommitCoverage coverage)
     {
-        if (coverage.MissingWanted.IsEmpty) return [.. query.Globs.Select(glob => glob.Pattern)];
+        if (coverage.MissingWanted.IsEmpty) return [.. query.Globs.Select(glob => glob.Argument)];
         var wanted = coverage.Files.Select(file => file.Path).ToList();
         return [.. Compress(wanted, coverage.Missing.Concat(coverage.Paths.Except(wanted)))];
     }
@@ -21,7 +21,8 @@ public static class SelectionPatterns
         var excluded = others.Order(StringComparer.Ordinal).ToList();
         var mixedTypes = excluded.Select(GetTypePattern).ToHashSet();
         return wanted.Order(StringComparer.Ordinal).GroupBy(GetTypePattern)
-            .SelectMany(alike => alike.Select(path => Choose(path, alike.Count()))).Distinct();
+            .SelectMany(alike => alike.Select(path => Choose(path, alike.Count()))).Distinct()
+            .Select(FileGlob.ToArgument);
 
         string Choose(string path, int alike)
         {

@@ -53,7 +53,7 @@ public static class NameLookup
         if (name.Unread.Length > 0)
             throw new CommandException(ErrorCode.NoMetainfo, name.Unread);
         var best = name.Revision!.Best;
-        var patterns = name.Files.Select(glob => glob.Pattern).DefaultIfEmpty(name.Text);
+        var patterns = name.Files.Select(glob => glob.Argument).DefaultIfEmpty(name.Text);
         var problem = name.Tag.Length > 0 ? $"the catalogue has no tag or quantisation '{name.Tag}' of {best.Model}"
             : $"no file of {best.Model} matches '{string.Join("' or '", patterns)}'";
         hint ??= $"`weightswarm show {ShellQuoting.Quote(best.ShortName)}` lists its files";

@@ -46,7 +46,7 @@ public sealed class PartialRestoreTests
         Assert.Contains(
             $"1 copy, 1 online now\n  contains {Shard}, 2.1 MB\n  weightswarm --state {swarm[1].State} restore " +
                 $"{Model}@", text.Output);
-        Assert.EndsWith($" DIR --files {Shard}\n", text.Output);
+        Assert.EndsWith($" DIR --files /{Shard}\n", text.Output);
         (await swarm[1].RunAsync("find", "other.bin")).Failed(3, "not-found", "'other.bin'", "weightswarm add");
         (await swarm[1].RunAsync("find", folder)).Failed(2, "usage", "weightswarm adopt");
     }

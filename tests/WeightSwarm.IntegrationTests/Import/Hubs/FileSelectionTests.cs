@@ -38,6 +38,31 @@ public sealed class FileSelectionTests
     }
 
     [Fact]
+    public async Task Patterns_SelectInSubfolders_AndEachMustMatch_FromEverySource()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var folder = swarm.At("hub");
+        GeneratedRepository.WriteWeights(folder, "vae/model.safetensors", new Random(1));
+        GeneratedRepository.Write(folder, "model_index.json", "{}");
+        GeneratedRepository.Write(folder, "vae/config.json", "{}");
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m", folder));
+        await swarm.DonateAsync(0, "100MB");
+        await swarm[0].AskAsync("add", "org/m", "--hub", hub.Url);
+        await swarm[0].SettleAsync();
+
+        string[][] sources = [["restore"], ["restore", "--from", swarm.GetDonation(0)], ["export", "--to", "hf-cache"]];
+        foreach (var (index, source) in sources.Index())
+        {
+            var target = swarm.At($"out{index}");
+            string[] command = [source[0], "org/m", target, .. source[1..], "--files", "*.json", "--files"];
+            (await swarm[0].RunAsync([.. command, "*.bin"])).Failed(3, "no-such-file", "'*.bin'");
+            await swarm[0].AskAsync([.. command, "*.safetensors"]);
+            foreach (var name in (string[])["model.safetensors", "model_index.json", "config.json"])
+                Assert.Single(Directory.GetFiles(target, name, SearchOption.AllDirectories));
+        }
+    }
+
+    [Fact]
     public async Task Hub_CommitWithoutWeights_IsRejected_UnlessOtherModelsCanUseIt()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);

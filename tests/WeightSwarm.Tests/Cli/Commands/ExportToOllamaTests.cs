@@ -116,7 +116,7 @@ public sealed class ExportToOllamaTests : IDisposable
         var result = await ExportAsync("ollama", "--files", "m-00002*");
         Assert.Equal(5, result.Code);
         Assert.Contains("--merge DIR/m-00001-of-00002.gguf", result.Error, StringComparison.Ordinal);
-        Assert.Contains("--files q4.gguf", (await ExportAsync("ollama")).Error, StringComparison.Ordinal);
+        Assert.Contains("--files /q4.gguf", (await ExportAsync("ollama")).Error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_folder.Path("out")));
     }
 

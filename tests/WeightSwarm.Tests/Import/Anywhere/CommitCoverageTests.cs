@@ -35,6 +35,19 @@ public sealed class CommitCoverageTests
     }
 
     [Fact]
+    public void Compute_UsersPatternThatMatchesNothingInTheCommit_SelectsNothing()
+    {
+        var commit = new TestCommit();
+        var query = commit.Query with { Globs = [FileGlob.ParseArgument("*.json")!, FileGlob.ParseArgument("/x")!] };
+
+        var coverage = CommitCoverage.Combine(query, [commit.CreateCopy(1, "a", "config.json")]);
+
+        Assert.Empty(coverage.Files);
+        var error = MissingFiles.ExplainNoMatch(query, coverage);
+        Assert.Contains("matches '/x';", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Combine_CopiesOfDifferentFolders_LacksOnlyWhatBothLack()
     {
         var commit = new TestCommit();

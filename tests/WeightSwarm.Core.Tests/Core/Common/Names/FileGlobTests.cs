@@ -28,6 +28,53 @@ public class FileGlobTests
     public void Matches_FollowsGlobRules(string pattern, string path, bool expected) =>
         Assert.Equal(expected, new FileGlob(pattern).Matches(path));
 
+    [Theory]
+    [InlineData("*.json", "a.json vae/a.json vae/old/a.json")]
+    [InlineData("a.json", "a.json vae/a.json vae/old/a.json")]
+    [InlineData("/*.json", "a.json")]
+    [InlineData("vae/*.json", "vae/a.json")]
+    [InlineData("/vae/**", "vae/a.json vae/old/a.json")]
+    [InlineData("old/", "vae/old/a.json")]
+    [InlineData("*.bin", "")]
+    public void ParseArgument_WithoutASlash_MatchesAtAnyDepth(string text, string expected)
+    {
+        string[] paths = ["a.json", "old", "vae/a.json", "vae/old/a.json"];
+
+        Assert.Equal(expected, string.Join(' ', paths.Where(FileGlob.ParseArgument(text)!.Matches)));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/")]
+    [InlineData(null)]
+    public void ParseArgument_EmptyOrTooLong_ReturnsNull(string? text) =>
+        Assert.Null(FileGlob.ParseArgument(text ?? new string('a', 1025)));
+
+    [Fact]
+    public void Argument_OfAnyPattern_SelectsTheSameFiles()
+    {
+        const int Seed = 1;
+        var random = new Random(Seed);
+        string Draw(string[] names) => string.Join('/', random.GetItems(names, random.Next(1, 4)));
+        for (var round = 0; round < 2000; round++)
+        {
+            var (glob, path) = (new FileGlob(Draw(["a", "b", "*", "**"])), Draw(["a", "b"]));
+
+            Assert.True(
+                glob.Matches(path) == FileGlob.ParseArgument(glob.Argument)!.Matches(path),
+                $"seed {Seed}: '{glob.Argument}' and '{glob.Pattern}' disagree on '{path}'");
+        }
+    }
+
+    [Fact]
+    public void FindUnmatched_ReportsOnlyTheUsersPatterns()
+    {
+        FileGlob[] globs = [new("README.md"), FileGlob.ParseArgument("*.json")!, FileGlob.ParseArgument("*.bin")!];
+
+        Assert.Equal("*.bin", FileGlob.FindUnmatched(globs, ["vae/a.json"])?.Argument);
+        Assert.Null(FileGlob.FindUnmatched(globs, ["vae/a.json", "vae/a.bin"]));
+    }
+
     [Fact]
     public void Matches_PathologicalPattern_Terminates()
     {
