@@ -5,9 +5,15 @@ namespace WeightSwarm.Platform.Linux;
 /// <summary>Bytes sent to and received from other machines, including IP headers.</summary>
 public readonly record struct WireBytes(long Sent, long Received)
 {
+    /// <summary>The bytes in both directions.</summary>
+    public long Total => Sent + Received;
+
     /// <summary>Returns the sum in each direction.</summary>
     public WireBytes Add(WireBytes other) => new(Sent + other.Sent, Received + other.Received);
 }
+
+/// <summary>The traffic of the process's TCP sockets, and its parts for gossip and for the LAN port.</summary>
+public readonly record struct SocketTraffic(WireBytes All, WireBytes Gossip, WireBytes Lan);
 
 /// <summary>
 /// A TCP socket whose traffic counts towards the totals of the process. The kernel does the counting, so transfers cost
@@ -20,15 +26,18 @@ public sealed class MeteredSocket(AddressFamily family) : Socket(family, SocketT
 
     private static readonly Lock _lock = new();
     private static readonly HashSet<MeteredSocket> _open = [];
-    private static (WireBytes All, WireBytes Gossip) _closed;
+    private static SocketTraffic _closed;
 
     private int _headerBytes;
 
     /// <summary>Whether the connection carries a gossip session, which includes audits and metadata.</summary>
     public bool IsGossip { get; set; }
 
-    /// <summary>Returns the traffic of all open and closed connections, and the part of it that is gossip.</summary>
-    public static (WireBytes All, WireBytes Gossip) GetTotals()
+    /// <summary>Whether the connection is to the port that serves only the local network.</summary>
+    internal bool IsLan { get; init; }
+
+    /// <summary>Returns the traffic of all open and closed connections.</summary>
+    public static SocketTraffic GetTotals()
     {
         lock (_lock) return _open.Aggregate(_closed, (totals, socket) => socket.AddTo(totals));
     }
@@ -51,7 +60,7 @@ public sealed class MeteredSocket(AddressFamily family) : Socket(family, SocketT
         base.Dispose(disposing);
     }
 
-    private (WireBytes All, WireBytes Gossip) AddTo((WireBytes All, WireBytes Gossip) totals, bool isClosing = false)
+    private SocketTraffic AddTo(SocketTraffic totals, bool isClosing = false)
     {
         var info = TcpSocket.ReadInfo((int)SafeHandle.DangerousGetHandle());
         var sent = Math.Max(info.SentBytes, info.AckedBytes);
@@ -60,6 +69,8 @@ public sealed class MeteredSocket(AddressFamily family) : Socket(family, SocketT
         var bytes = new WireBytes(
             sent + (long)info.SentSegments * _headerBytes,
             info.ReceivedBytes + (long)info.ReceivedSegments * _headerBytes);
-        return (totals.All.Add(bytes), IsGossip ? totals.Gossip.Add(bytes) : totals.Gossip);
+        return new(
+            totals.All.Add(bytes), totals.Gossip.Add(IsGossip ? bytes : default),
+            totals.Lan.Add(IsLan ? bytes : default));
     }
 }

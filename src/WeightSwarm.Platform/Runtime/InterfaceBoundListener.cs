@@ -10,8 +10,8 @@ namespace WeightSwarm.Platform.Runtime;
 
 /// <summary>Creates Kestrel's <see cref="InterfaceBoundListener"/> for a port that other machines use.</summary>
 /// <param name="options">The daemon's options.</param>
-/// <param name="restrictsReplies">Whether replies may leave only through the interface.</param>
-public sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool restrictsReplies)
+/// <param name="isLan">Whether the port is for the local network. Only then may replies use another interface.</param>
+public sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool isLan)
     : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
     /// <summary>Maximum number of received but unread bytes to buffer for one connection.</summary>
@@ -23,7 +23,7 @@ public sealed class InterfaceBoundListenerFactory(DaemonOptions options, bool re
 
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new(new InterfaceBoundListener(options, ((IPEndPoint)endpoint).Port, restrictsReplies, ReadBufferBytes));
+        new(new InterfaceBoundListener(options, ((IPEndPoint)endpoint).Port, isLan, ReadBufferBytes));
 }
 
 /// <summary>
@@ -43,7 +43,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
     private readonly Lock _lock = new();
     private readonly List<Socket> _outside = [];
     private readonly DaemonOptions _options;
-    private readonly bool _restrictsReplies;
+    private readonly bool _isLan;
     private readonly int _port;
     private readonly Socket _local;
     private readonly Timer? _timer;
@@ -51,11 +51,11 @@ internal sealed class InterfaceBoundListener : IConnectionListener
     private bool _isClosed;
 
     /// <exception cref="AddressInUseException">The port is in use.</exception>
-    public InterfaceBoundListener(DaemonOptions options, int port, bool restrictsReplies, int readBufferBytes)
+    public InterfaceBoundListener(DaemonOptions options, int port, bool isLan, int readBufferBytes)
     {
         _contexts = new SocketConnectionContextFactory(
             new SocketConnectionFactoryOptions { MaxReadBufferSize = readBufferBytes }, NullLogger.Instance);
-        (_options, _restrictsReplies, _port) = (options, restrictsReplies, port);
+        (_options, _isLan, _port) = (options, isLan, port);
         if (port == 0 && options.IsBound) _port = FindFreePort();
         EndPoint = new IPEndPoint(options.BindAddress, _port);
         try
@@ -145,7 +145,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
         CloseOutside();
         if (found is null) return;
         foreach (var address in found.Addresses)
-            _outside.Add(Open(address, _restrictsReplies && !found.IsLoopback ? found.Name : null));
+            _outside.Add(Open(address, !_isLan && !found.IsLoopback ? found.Name : null));
         _current = found;
     }
 
@@ -183,7 +183,7 @@ internal sealed class InterfaceBoundListener : IConnectionListener
             MeteredSocket? socket = null;
             try
             {
-                socket = new MeteredSocket(listener.AddressFamily);
+                socket = new MeteredSocket(listener.AddressFamily) { IsLan = _isLan };
                 await listener.AcceptAsync(socket);
                 socket.StartCounting(((IPEndPoint)socket.RemoteEndPoint!).Address);
                 await _accepted.Writer.WriteAsync(socket);

@@ -58,7 +58,7 @@ internal sealed partial class GatewayHttpServer(
 
     protected override void AddServices(IServiceCollection services) => services
         .AddSingleton<IConnectionListenerFactory>(
-            new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = MaxRequestBytes });
+            new InterfaceBoundListenerFactory(options, isLan: false) { ReadBufferBytes = MaxRequestBytes });
 
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 

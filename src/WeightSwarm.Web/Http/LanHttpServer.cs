@@ -37,7 +37,7 @@ internal sealed partial class LanHttpServer(
 
     // Only local clients are served, and containers on this machine reach the address through another interface.
     protected override void AddServices(IServiceCollection services) => services
-        .AddSingleton<IConnectionListenerFactory>(new InterfaceBoundListenerFactory(options, restrictsReplies: false));
+        .AddSingleton<IConnectionListenerFactory>(new InterfaceBoundListenerFactory(options, isLan: true));
 
     protected override void Map(WebApplication app) => app.Run(HandleAsync);
 

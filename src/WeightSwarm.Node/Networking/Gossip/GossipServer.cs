@@ -88,7 +88,7 @@ public sealed class GossipServer(
     /// <inheritdoc/>
     protected override void AddServices(IServiceCollection services) => services
         .AddSingleton<IConnectionListenerFactory>(
-            new InterfaceBoundListenerFactory(options, restrictsReplies: true) { ReadBufferBytes = ReadBufferBytes })
+            new InterfaceBoundListenerFactory(options, isLan: false) { ReadBufferBytes = ReadBufferBytes })
         .AddGrpcServices(
             V1.Gossip.BindService(new GossipService(streams, admission, reachability)), Finder.BindService(finder))
         .AddPlainGrpc(GossipLimits.FrameBytes);

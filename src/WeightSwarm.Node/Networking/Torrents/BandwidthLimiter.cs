@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 using WeightSwarm.Torrent;
@@ -31,6 +32,7 @@ public sealed class BandwidthLimiter
     private readonly List<RateLimitedConsumer> _members;
     // Kept after a consumer leaves, because a consumer may join again with the same counters.
     private readonly ConditionalWeakTable<IBandwidthConsumer, ConsumerByteCounter> _counted = [];
+    private readonly long _socketBytesAtStart = GetSocketBytes();
     private RateLimitSchedule? _cliRules;
 
     /// <summary>Loads the stored and the configured limits.</summary>
@@ -129,7 +131,7 @@ public sealed class BandwidthLimiter
     public async Task<MonthlyUsage> CountTrafficAsync(CancellationToken cancellation)
     {
         foreach (var member in GetMembers()) await member.CountAsync(cancellation);
-        _outsiders.Count();
+        CountOutsidersAndWire();
         _monthly.SaveIfDue();
         return _monthly.GetUsage();
     }
@@ -141,7 +143,7 @@ public sealed class BandwidthLimiter
         var members = GetMembers();
         foreach (var member in members) await member.MeasureAsync(_clock, cancellation);
         if (members.Sum(m => m.UpRate + m.DownRate) >= MinTransferRate) _clock.ReportActivity();
-        _outsiders.Count();
+        CountOutsidersAndWire();
         var others = members.Skip(1).Where(m => !m.IsForOutsiders).ToList();
         await _outsiders.ApplyAsync(
             new MemberRates(members[0].DownRate, others.Sum(m => m.UpRate), others.Sum(m => m.DownRate)),
@@ -179,6 +181,19 @@ public sealed class BandwidthLimiter
         if (untilChange < wait) wait = untilChange;
         if (wait < TimeSpan.FromMilliseconds(10)) wait = TimeSpan.FromMilliseconds(10);
         return _changed.WaitAsync(Task.Delay(wait, _clock.Time, cancellation));
+    }
+
+    private void CountOutsidersAndWire()
+    {
+        _outsiders.Count();
+        _monthly.AdvanceWireTo(Engines.GetTotals().All.Total + GetSocketBytes() - _socketBytesAtStart);
+    }
+
+    // Loading a model through the LAN port is like restoring it from this node's own disks.
+    private static long GetSocketBytes()
+    {
+        var sockets = MeteredSocket.GetTotals();
+        return sockets.All.Total - sockets.Lan.Total;
     }
 
     private static RateLimits Restrict(RateLimits limits, int maxRate) =>

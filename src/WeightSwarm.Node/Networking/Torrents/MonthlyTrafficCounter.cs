@@ -5,7 +5,7 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>This month's traffic and its cap.</summary>
-/// <param name="Bytes">Bytes uploaded and downloaded.</param>
+/// <param name="Bytes">Bytes sent and received, including gossip, the DHT and packet headers.</param>
 /// <param name="RelayedBytes">Bytes forwarded for other nodes, each counted once.</param>
 /// <param name="CapBytes">The cap; 0 if there is none.</param>
 /// <param name="ResetsAt">The start of next month, in local time.</param>
@@ -55,7 +55,7 @@ public sealed class MonthlyTrafficCounter
     private readonly Clock _clock;
     private MonthlyTrafficState _state, _saved;
     private long? _cliCap;
-    private long _relayedBytes, _savedMs;
+    private long _dataBytes, _wireBytes, _relayedBytes, _savedDataBytes, _savedMs;
 
     /// <summary>Loads the month's stored total.</summary>
     public MonthlyTrafficCounter(NodeStore store, LiveSettings settings, RelayStatistics relay, Clock clock)
@@ -66,7 +66,7 @@ public sealed class MonthlyTrafficCounter
             ?? new MonthlyTrafficState(new MonthTraffic(GetMonth(clock.Time.GetLocalNow()), 0, 0), null, 0);
     }
 
-    /// <summary>Raised synchronously by the call to <see cref="Add"/> that reaches the monthly traffic cap.</summary>
+    /// <summary>Raised synchronously by the call that reaches the monthly traffic cap.</summary>
     internal event Action? CapReached;
 
     /// <summary>The monthly cap in bytes set through the CLI, overriding the setting; 0: no cap, null: unset.</summary>
@@ -106,17 +106,11 @@ public sealed class MonthlyTrafficCounter
         }
     }
 
-    /// <summary>Counts bytes that were uploaded or downloaded.</summary>
-    internal void Add(long bytes)
-    {
-        lock (_lock)
-        {
-            Update(bytes);
-            var (cap, total) = (Cap, _state.Current.Bytes);
-            if (cap == 0 || total < cap || total - bytes >= cap) return;
-        }
-        CapReached?.Invoke();
-    }
+    /// <summary>Counts model data that was uploaded or downloaded.</summary>
+    internal void Add(long bytes) => Count(bytes, wireBytes: 0);
+
+    /// <summary>Counts all traffic with other machines, given as the bytes since the daemon started.</summary>
+    internal void AdvanceWireTo(long bytes) => Count(dataBytes: 0, bytes);
 
     /// <summary>Attributes bytes that <see cref="Add"/> also counts to outsiders.</summary>
     internal void AttributeToOutsiders(long bytes)
@@ -133,8 +127,9 @@ public sealed class MonthlyTrafficCounter
             var unsaved = Math.Abs(usage.Bytes - _saved.Current.Bytes);
             var isSignificantForCap = usage.CapBytes > 0
                 && (unsaved > usage.CapBytes / 100 || (usage.IsCapReached && _saved.Current.Bytes < usage.CapBytes));
-            if (isSignificantForCap
-                || (unsaved >= MinUnsavedBytes && _clock.Now.MonotonicMs - _savedMs >= MinSaveIntervalMs))
+            // Gossip and the DHT never stop, so only model data makes a save due without a cap.
+            var hasUnsavedData = Interlocked.Read(ref _dataBytes) - _savedDataBytes >= MinUnsavedBytes;
+            if (isSignificantForCap || (hasUnsavedData && _clock.Now.MonotonicMs - _savedMs >= MinSaveIntervalMs))
                 Save();
         }
     }
@@ -145,16 +140,32 @@ public sealed class MonthlyTrafficCounter
         lock (_saveLock)
         {
             MonthlyTrafficState state;
+            long dataBytes;
             lock (_lock)
             {
                 Update(0);
-                state = _state;
+                (state, dataBytes) = (_state, _dataBytes);
             }
             if (state == _saved) return;
             _savedMs = _clock.Now.MonotonicMs;
             _values.MonthlyTraffic.Save(state);
-            _saved = state;
+            (_saved, _savedDataBytes) = (state, dataBytes);
         }
+    }
+
+    // The wire has the model data too, except what passes through a proxy on loopback. The larger total counts.
+    private void Count(long dataBytes, long wireBytes)
+    {
+        lock (_lock)
+        {
+            var counted = Math.Max(_dataBytes, _wireBytes);
+            (_dataBytes, _wireBytes) = (_dataBytes + dataBytes, Math.Max(_wireBytes, wireBytes));
+            var bytes = Math.Max(_dataBytes, _wireBytes) - counted;
+            Update(bytes);
+            var (cap, total) = (Cap, _state.Current.Bytes);
+            if (cap == 0 || total < cap || total - bytes >= cap) return;
+        }
+        CapReached?.Invoke();
     }
 
     private static int GetMonth(DateTimeOffset local) => local.Year * 12 + local.Month - 1;

@@ -197,8 +197,7 @@ public static class SettingTable
     /// <summary>The most traffic in a calendar month, in bytes.</summary>
     public static Setting MonthlyTraffic { get; } = new(
         "limits.monthly", SettingValueType.SizeCap, "",
-        "Maximum traffic per calendar month, upload and download together, for seeding, relaying and downloads; " +
-        "unlimited if not set")
+        "Maximum traffic per calendar month, upload and download together; unlimited if not set")
     {
         Variable = "WEIGHTSWARM_MONTHLY",
         Flag = "--monthly",

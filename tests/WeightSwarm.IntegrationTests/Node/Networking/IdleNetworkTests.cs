@@ -132,6 +132,9 @@ public sealed class IdleNetworkTests(ITestOutputHelper output) : IDisposable
         var before = meter.Read();
         var totals = (await node.AskAsync("status")).GetProperty("traffic").GetProperty("since_start");
         var after = meter.Read();
+        var month = (await node.AskAsync("status")).GetProperty("limits").GetProperty("monthly");
+        var sinceStart = totals.GetProperty("sent_bytes").GetInt64() + totals.GetProperty("received_bytes").GetInt64();
+        Assert.InRange(month.GetProperty("bytes").GetInt64(), sinceStart, 2 * sinceStart);
         output.WriteLine($"{Path.GetFileName(node.State)}: status has {totals}, and the kernel {after}");
         // Headers are partly estimated, and a virtual interface passes many segments under one header.
         var headerError = (after.SentBytes + after.ReceivedBytes) / 20;

@@ -98,7 +98,10 @@ public sealed class RelayTests
         var (relay, month) = (status.GetProperty("relay"), status.GetProperty("limits").GetProperty("monthly"));
         var relayed = relay.GetProperty("month_bytes").GetInt64();
         Assert.InRange(relayed, mebibytes * ModelFolder.MiB, (mebibytes + 1) * ModelFolder.MiB);
-        Assert.InRange(month.GetProperty("bytes").GetInt64(), 2 * mebibytes * ModelFolder.MiB, 2 * relayed);
+        var wire = (await friends[Server].AskAsync("status")).GetProperty("traffic").GetProperty("since_start");
+        Assert.InRange(
+            month.GetProperty("bytes").GetInt64(), 2 * mebibytes * ModelFolder.MiB,
+            wire.GetProperty("sent_bytes").GetInt64() + wire.GetProperty("received_bytes").GetInt64());
         Assert.Equal(1_000_000, relay.GetProperty("limit_bytes_per_second").GetInt64());
         Assert.DoesNotContain("holders-unreachable", await friends.Swarm.GetProblemsAsync(Reader));
 

@@ -19,6 +19,24 @@ public sealed class MonthlyTrafficCounterTests : IDisposable
     public MonthlyTrafficCounterTests() => _store = NodeStore.Open(_folder.Root, _time);
 
     [Fact]
+    public void WireTraffic_ReachesTheCap_AndItsModelDataCountsOnce()
+    {
+        var (counter, alarms) = (Start(), 0);
+        counter.SetCliCap(1_000);
+        counter.CapReached += () => alarms++;
+
+        counter.Add(600);
+        counter.AdvanceWireTo(650);
+        counter.AdvanceWireTo(900);
+        counter.AdvanceWireTo(800);
+        counter.Add(200);
+        Assert.Equal((900, 0), (counter.GetUsage().Bytes, alarms));
+
+        counter.AdvanceWireTo(1_000);
+        Assert.Equal((true, 1), (counter.GetUsage().IsCapReached, alarms));
+    }
+
+    [Fact]
     public void Month_RollsOver_AtLocalMidnight()
     {
         var time = new FakeTimeProvider(Parse("2027-03-31T14:59:59"));
