@@ -1,6 +1,5 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using WeightSwarm.Node.State.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
@@ -15,7 +14,7 @@ internal enum WebhookService
 }
 
 /// <summary>Serialises a notification for webhooks. Chat tools show <c>text</c>, and Gotify <c>message</c>.</summary>
-internal static partial class NotificationJson
+internal static class NotificationJson
 {
     // ntfy's limit for a message, and in some versions for the JSON that a template reads.
     private const int MaxBytes = 4096;
@@ -51,9 +50,9 @@ internal static partial class NotificationJson
         {
             json.WriteStartObject();
             json.WriteString("schema", "weightswarm.notice/1");
-            json.WriteString("text", Shorten(StripMentions(notification.Text), maxTextBytes));
+            json.WriteString("text", Shorten(ChatText.Defuse(notification.Text), maxTextBytes));
             json.WriteString("title", Shorten(notification.Title, maxTextBytes));
-            json.WriteString("message", Shorten(StripMentions(notification.Body), maxTextBytes));
+            json.WriteString("message", Shorten(ChatText.Defuse(notification.Body), maxTextBytes));
             json.WriteString("gravity", notification.Severity.Length == 0 ? null : notification.Severity);
             // Mattermost has a field of this name with another type.
             if (service == WebhookService.Gotify) json.WriteNumber("priority", notification.Priority);
@@ -103,11 +102,4 @@ internal static partial class NotificationJson
         return (kept.LastIndexOf(".\n\n", StringComparison.Ordinal) is > 0 and var end ? kept[..(end + 3)] : kept)
             + Shortened;
     }
-
-    /// <summary>Defuses chat links and mentions, so that an untrusted name cannot notify a whole team.</summary>
-    private static string StripMentions(string text) =>
-        MentionRegex().Replace(text, "").Replace('<', '‹').Replace('>', '›');
-
-    [GeneratedRegex("@(?=everyone|here|channel|all\\b)", RegexOptions.IgnoreCase)]
-    private static partial Regex MentionRegex();
 }

@@ -85,7 +85,7 @@ public sealed class NotificationTests
     {
         var hostile = _unavailable with
         {
-            Text = "The hub says\r\nBcc: all@example.org\r\n\r\n<!channel> @everyone \u202Eevil",
+            Text = "The hub says\r\nBcc: all@example.org\r\n\r\n<!channel> @everyone \u202Eevil [a](b)",
         };
         var notice = Notification.FromChanges(
             new AlertChanges([.. Alert.FromDiagnostics([hostile])], [], 0), "nas\r\nBcc: x");
@@ -96,6 +96,7 @@ public sealed class NotificationTests
         var text = ToJson(notice).GetProperty("text").GetString()!;
         Assert.DoesNotContain("<!channel>", text, StringComparison.Ordinal);
         Assert.DoesNotContain("@everyone", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("[a](b)", text + ToJson(notice).GetProperty("message"), StringComparison.Ordinal);
     }
 
     [Fact]
