@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Import.Follow;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -11,7 +12,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// </summary>
 public sealed class HubApiEndpoint(
     ServedModelLibrary library, ModelFileRequestHandler files, InferenceTaskMetadataReader tasks,
-    OllamaRegistryHandler? ollama, HubFallbackProxy fallback)
+    OllamaRegistryHandler? ollama, HubFallbackProxy fallback, ChosenHubs? hubs)
 {
     /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
     public const int ReadAheadBytes = 4 << 20;
@@ -53,10 +54,14 @@ public sealed class HubApiEndpoint(
         catch (ModelEndpointException error) when (error.IsUncatalogued)
         {
             if (!fallback.IsEnabled && ProxiedHubRoutes.IsForwardable(parts))
-                throw error.WithRemedy(HubFallbackProxy.Remedy);
+                throw error.WithRemedy(SuggestAdding(error) + HubFallbackProxy.Remedy);
             if (!error.IsUnknownRevision || !await fallback.ForwardAsync(context)) throw;
         }
     }
+
+    private string SuggestAdding(ModelEndpointException error) =>
+        error.Addable is { } missing && hubs is not null
+            ? $"to preserve that revision, run `{hubs.FormatAddCommand(missing)}`; " : "";
 
     /// <summary>Answers a request without checking who sent it.</summary>
     /// <exception cref="ModelEndpointException">The error to send instead.</exception>

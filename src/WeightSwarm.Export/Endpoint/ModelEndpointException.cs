@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -26,6 +27,9 @@ public sealed class ModelEndpointException(int status, string code, string messa
     /// <summary>Whether the catalogue lacks the model or file, but Hugging Face or a mirror may have it.</summary>
     internal bool IsUncatalogued { get; init; }
 
+    /// <summary>The missing revision of a model that came from a hub; null for any other error.</summary>
+    internal ModelReference? Addable { get; private init; }
+
     /// <summary>Whether the model or revision is not in the catalogue at all.</summary>
     internal bool IsUnknownRevision => code is RepoNotFoundCode or RevisionNotFoundCode;
 
@@ -49,11 +53,14 @@ public sealed class ModelEndpointException(int status, string code, string messa
     internal static ModelEndpointException RouteNotFound(string path) => CreateUncatalogued(
         RepoNotFoundCode, $"'{path}' not found: a WeightSwarm node serves only models and datasets");
 
-    internal static ModelEndpointException RevisionNotFound(ModelRevision other, string revision) =>
-        CreateUncatalogued(
-            RevisionNotFoundCode,
-            $"Invalid rev id: {revision}; this network has {other.Model} at revision {other.Commit}, and " +
-            "`weightswarm ls` lists any others");
+    internal static ModelEndpointException RevisionNotFound(ModelRevision other, string revision) => new(
+        StatusCodes.Status404NotFound, RevisionNotFoundCode,
+        $"Invalid rev id: {revision}; this network has {other.Model} at revision {other.Commit}, and " +
+        "`weightswarm ls` lists any others")
+    {
+        IsUncatalogued = true,
+        Addable = OriginLocation.NamesHubCommit(other.Best) ? new(other.Model, revision) : null,
+    };
 
     /// <summary>Creates the error for a file that the commit provably does not have.</summary>
     internal static ModelEndpointException FileNotFound(string path, string commit) =>

@@ -50,7 +50,7 @@ public sealed class GatewayEndpoint : IDisposable
         };
         var files = new ModelFileRequestHandler(streamer) { Disposition = "attachment" };
         var tasks = new InferenceTaskMetadataReader(streamer, clock);
-        _api = new HubApiEndpoint(library, files, tasks, ollama: null, _noFallback);
+        _api = new HubApiEndpoint(library, files, tasks, ollama: null, _noFallback, hubs: null);
         _seeds = new WebSeedHandler(policy, library, files, streamer);
     }
 

@@ -1,5 +1,7 @@
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Hubs;
+using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Import.Follow;
 
@@ -18,6 +20,15 @@ public sealed class ChosenHubs(FollowStore rules, DownloadJobManager jobs)
             .LastOrDefault(job => job.Model == model && job.Outcome == JobOutcome.Succeeded)?.Url;
         return hub is not null && HubServerUrl.FormatOption(hub).Length > 0 ? hub : "";
     }
+
+    /// <summary>Returns the command that adds another revision of a model, from the hub that it came from.</summary>
+    public string FormatAddCommand(ModelReference revision) =>
+        FormatAddCommand(revision.Format(), FindOption(revision.Name));
+
+    /// <summary>Returns the command that adds NAME[@REVISION]. <paramref name="hub"/> is empty by default.</summary>
+    public static string FormatAddCommand(string reference, string hub) =>
+        $"weightswarm add {ShellQuoting.Quote(reference)}"
+        + (hub.Length == 0 ? "" : $" --hub {ShellQuoting.Quote(hub)}");
 
     /// <summary>Lists the hubs by catalogue name, best first and without their tokens.</summary>
     internal ILookup<string, HubConnection> ListByModel() =>

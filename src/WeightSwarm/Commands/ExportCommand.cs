@@ -6,6 +6,8 @@ using WeightSwarm.Cli.Usage;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
+using WeightSwarm.Import.Follow;
+using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -135,7 +137,7 @@ internal static class ExportCommand
                 when (!session.Cancellation.IsCancellationRequested && DaemonErrorMapper.TryFrom(e) is { } error)
             {
                 output.MissingDependencies.Add(name);
-                var (quoted, add) = (ShellQuoting.Quote(name), DependencyRemedy.FormatCommand(name, download.Hub));
+                var (quoted, add) = (ShellQuoting.Quote(name), ChosenHubs.FormatAddCommand(name, download.Hub));
                 var remedy = error.Code switch
                 {
                     ErrorCode.NoSuchModel => $"it is not in the network; run `{add}` first",
@@ -238,7 +240,7 @@ internal static class ExportCommand
             foreach (var path in output.LeftOut)
                 text.Line(
                     $"Not exported, although the model may need it: {path}. To get it, run `weightswarm restore " +
-                    $"{ShellQuoting.Quote(output.Model.InfoHashV2)} DIR{CommonOptions.FormatFiles([path])}`");
+                    $"{ShellQuoting.Quote(output.Model.InfoHashV2)} DIR{FilePatterns.FormatOptions([path])}`");
             foreach (var needed in output.Dependencies) text.Line($"Also exported {needed}, which it needs");
             foreach (var note in output.Notes) text.Line(note);
             text.Line(formatUsage(revision.Length == 0 ? name : $"{name}, revision {revision}"));

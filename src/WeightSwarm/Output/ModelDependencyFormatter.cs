@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -24,5 +25,5 @@ internal static class ModelDependencyFormatter
 
     /// <summary>Describes a missing dependency and the command that adds it.</summary>
     public static string FormatRemedy(NeededInfo needed) =>
-        $"{FormatState(needed)}. Add it: '{DependencyRemedy.FormatCommand(needed.GetReference(), needed.Hub)}'";
+        $"{FormatState(needed)}. Add it: '{ChosenHubs.FormatAddCommand(needed.GetReference(), needed.Hub)}'";
 }

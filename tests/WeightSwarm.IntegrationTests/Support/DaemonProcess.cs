@@ -24,6 +24,9 @@ internal sealed record DaemonStart
 
     public bool HasShortPeerTimeouts { get; init; }
 
+    /// <summary>Publishes the earlier commits of the models that are added.</summary>
+    public static DaemonStart WithHistory { get; } = new() { Wrapper = ["env", "WEIGHTSWARM_EARLIER_COMMITS=true"] };
+
     /// <summary>The port to listen on; 0 picks a free one.</summary>
     public int GossipPort { get; init; }
 

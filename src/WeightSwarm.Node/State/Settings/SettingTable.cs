@@ -287,9 +287,9 @@ public static class SettingTable
 
     /// <summary>Whether adding or mirroring a model also publishes its earlier commits.</summary>
     public static Setting EarlierCommits { get; } = new(
-        "catalogue.earlier-commits", SettingValueType.Boolean, "true",
+        "catalogue.earlier-commits", SettingValueType.Boolean, "false",
         "When you add a model, also publish its earlier commits that differ only in the model card, the licence or " +
-        "small files such as config.json")
+        "small files such as config.json. That includes any text that the authors have removed from them")
     {
         Variable = "WEIGHTSWARM_EARLIER_COMMITS",
         IsLive = true,

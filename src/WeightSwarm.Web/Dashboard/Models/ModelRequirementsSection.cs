@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Replies;
+using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
@@ -20,7 +21,7 @@ internal static class ModelRequirementsSection
     private static Html Render(NeededInfo needed) => Html.Of($"""
         <li><bdi>{needed.GetReference()}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed)}</span>
         {(needed.IsMissing()
-            ? ShellCommandMarkup.Line(DependencyRemedy.FormatCommand(needed.GetReference(), needed.Hub))
+            ? ShellCommandMarkup.Line(ChosenHubs.FormatAddCommand(needed.GetReference(), needed.Hub))
             : Html.None)}</li>
         """);
 

@@ -6,7 +6,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 
-/// <summary>Adding a head also preserves the earlier commits that differ only in what loaders read.</summary>
+/// <summary>On request, adding a head also preserves earlier commits that differ only in what loaders read.</summary>
 public sealed class EarlierCommitTests
 {
     private const string Model = LabUnderTest.Model, Weights = LabUnderTest.Weights, Card = "README.md";
@@ -16,7 +16,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task AddOfAHead_KeepsTheCommitsThatPassTheChecks_ForAFriend()
     {
-        await using var lab = await LabUnderTest.StartAsync(nodes: 2);
+        await using var lab = await LabUnderTest.StartAsync(nodes: 2, DaemonStart.WithHistory);
         var token = "hf_" + string.Concat(Enumerable.Repeat("aB3", 12));
         var empty = Commit(lab, null, (Card, "coming soon"));
         var otherWeights = Commit(lab, empty, (Weights, new('a', 50_000))) with { Tags = ["v0"] };
@@ -59,7 +59,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task ExplicitRevision_KeepsOnlyItself_AndASelectionOnlyItsFiles()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var first = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"), ("notes.txt", "one"));
         var head = Commit(lab, first, (Card, "second"), ("notes.txt", "two"));
         var otherFirst = Commit(lab, null, (Weights, new('b', 50_000))) with { Name = "lab/pinned" };
@@ -85,7 +85,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task FollowedHistory_ContinuesAfterARestart_ButNotWhileTheRepositoryIsPrivate()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var first = Commit(lab, null, (Weights, new('a', 50_000)), (Config, AutoMap), (Code, "class Model: pass"));
         var head = Commit(lab, first, (Config, null), (Code, null));
         lab.Hub.Add(head);
@@ -96,7 +96,7 @@ public sealed class EarlierCommitTests
         await lab.Swarm[0].StopAsync();
         lab.Hub.Add(head with { IsPrivate = true });
         lab.Hub.Misbehave = _ => Task.FromResult(false);
-        await lab.Swarm[0].RestartAsync();
+        await lab.Swarm[0].RestartAsync(DaemonStart.WithHistory);
         await WaitForLogAsync(lab, $"will retry: {Model} is private", 1);
         Assert.Empty(await ListCommitsAsync(lab.Swarm[0]));
 
@@ -108,7 +108,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task CommitWithAFileThatItsAuthorsRemoved_IsPublishedOnlyByItsId()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var withTable = Commit(lab, null, (Weights, new('a', 50_000)), (Table, "withheld"), ("scores.csv", "scrubbed"));
         var withScript = Commit(lab, withTable, (Table, null), ("train.py", "withheld"));
         var beforeScrubbing = Commit(lab, withScript, ("train.py", null), ("scores.csv", "withheld"));
@@ -136,7 +136,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task CommitWithASecretInItsMessage_OrFilesThatContradictItsProof_IsLeftOut()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var token = "hf_" + string.Concat(Enumerable.Repeat("aB3", 12));
         var sound = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"));
         var leak = new HubRepository(Model, Commit(lab, sound, (Card, "second")).Folder, sound, $"Use {token}");
@@ -155,7 +155,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task DonorThatDeclinesCode_StoresACleanMain_ButNotTheCommitsWithCode()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var named = Commit(lab, null, (Weights, new('a', 50_000)), ("train.py", "declined 1"));
         var earlier = Commit(lab, named, ("train.py", null), (Config, AutoMap), (Code, "declined 2"));
         var clean = Commit(lab, earlier, (Config, null), (Code, null));
@@ -182,7 +182,7 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task AcceptedProposal_GainsNoHistory_UntilTheCuratorChoosesItsHub()
     {
-        await using var lab = await LabUnderTest.StartAsync(nodes: 2);
+        await using var lab = await LabUnderTest.StartAsync(nodes: 2, DaemonStart.WithHistory);
         await using var ownHub = await HubUnderTest.StartAsync();
         var first = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"));
         lab.Hub.Add(Commit(lab, first, (Card, "second")));
@@ -209,11 +209,11 @@ public sealed class EarlierCommitTests
     }
 
     [Fact]
-    public async Task Setting_TurnsHistoryOff_AndThePreviewsFollowIt()
+    public async Task History_IsOffByDefault_AndThePreviewsFollowTheSetting()
     {
         await using var lab = await LabUnderTest.StartAsync();
         var (node, config) = (lab.Swarm[0], lab.Swarm.At("config.toml"));
-        await File.WriteAllTextAsync(config, "[catalogue]\nearlier-commits = false\n");
+        await File.WriteAllTextAsync(config, "");
         await node.StopAsync();
         await node.RestartAsync(new DaemonStart { Config = config });
         var first = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"));
@@ -236,9 +236,27 @@ public sealed class EarlierCommitTests
     }
 
     [Fact]
-    public async Task LostFileOfAnEarlierCommit_ComesBack_WhenTheModelIsAddedAgain()
+    public async Task Endpoint_AskedForAnEarlierCommit_GivesTheCommandThatAddsIt()
     {
         await using var lab = await LabUnderTest.StartAsync();
+        var first = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "first"));
+        lab.Hub.Add(Commit(lab, first, (Card, "second")));
+        (await lab.AddAsync()).Succeeded();
+        using var http = new HttpClient();
+        var url = new Uri($"http://127.0.0.1:{lab.Swarm[0].HttpPort}/{Model}/resolve/{first.Commit}/{Card}");
+
+        using var missing = await http.GetAsync(url);
+        var command = missing.Headers.GetValues("X-Error-Message").Single().Split('`')
+            .Single(part => part.StartsWith("weightswarm add ", StringComparison.Ordinal));
+        await lab.Swarm[0].AskAsync(command.Split(' ')[1..]);
+
+        Assert.Equal("first", await http.GetStringAsync(url));
+    }
+
+    [Fact]
+    public async Task LostFileOfAnEarlierCommit_ComesBack_WhenTheModelIsAddedAgain()
+    {
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var first = Commit(lab, null, (Weights, new('a', 50_000)), (Card, "the first edition"));
         lab.Hub.Add(Commit(lab, first, (Card, "second")));
         var node = lab.Swarm[0];
@@ -248,7 +266,7 @@ public sealed class EarlierCommitTests
         var hash = Hash256.Compute(first.Read(Card));
         foreach (var folder in new[] { node.State, lab.Swarm.GetDonation(0) })
             Array.ForEach(Directory.GetFiles(folder, $"*{hash}*", SearchOption.AllDirectories), File.Delete);
-        await node.RestartAsync();
+        await node.RestartAsync(DaemonStart.WithHistory);
         await lab.Swarm.WaitUntilHeldAsync(node, Model);
         var damaged = await node.RunAsync("verify");
         Assert.NotEqual(0, damaged.ExitCode);
@@ -263,8 +281,8 @@ public sealed class EarlierCommitTests
     [Fact]
     public async Task Mirror_CopiesOnlyTheHistoryThatPassesTheRule()
     {
-        await using var lab = await LabUnderTest.StartAsync();
-        await using var mirror = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
+        await using var mirror = await Swarm.StartAsync(nodes: 1, copies: 1, start: DaemonStart.WithHistory);
         await using var site = await MirroredSite.StartAsync();
         var withTable = Commit(lab, null, (Weights, new('a', 50_000)), (Table, "withheld"));
         var withScript = Commit(lab, withTable, (Table, null), ("train.py", "pass"));

@@ -11,7 +11,7 @@ public sealed class HistorySpaceDaemonTests
     [Fact]
     public async Task SmallerDonation_CostsOnlyHistory_WhichReturnsWithTheSpace()
     {
-        await using var lab = await LabUnderTest.StartAsync();
+        await using var lab = await LabUnderTest.StartAsync(start: DaemonStart.WithHistory);
         var (swarm, disk) = (lab.Swarm, lab.Swarm.GetDonation(0));
         HubRepository? head = null;
         for (var commit = 0; commit <= EarlierCommits; commit++)
