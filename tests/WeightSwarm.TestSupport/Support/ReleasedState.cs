@@ -68,6 +68,13 @@ internal static class ReleasedState
     /// </summary>
     internal const string Version06 = "b5aaa9d6e";
 
+    /// <summary>
+    /// Written by the native build of b0d87e420 (0.7.0): org/own in place. The endpoint cached all of a curator's
+    /// org/cached, and model-2.bin of org/partly. The download of lab/unfinished stopped after 1.5 MB of model-2.bin.
+    /// The original files are in folders of those names.
+    /// </summary>
+    internal const string Version07 = "b0d87e420";
+
     /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string OriginalFolder = "/tmp/weightswarm-released";
 
