@@ -317,7 +317,8 @@ public sealed record TorrentSpec
     public bool ReadOnly { get; init; }
     /// <summary>
     /// Whether to disable the DHT, peer exchange and local discovery, leaving
-    /// <see cref="ITorrentEngine.ConnectPeerAsync"/> and incoming connections.
+    /// <see cref="ITorrentEngine.ConnectPeerAsync"/> and incoming connections. While an engine has a private torrent,
+    /// it encrypts all its connections, and refuses peers that cannot.
     /// </summary>
     public bool Private { get; init; }
 

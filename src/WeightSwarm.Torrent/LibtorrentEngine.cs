@@ -107,7 +107,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         ThrowIfDisposed();
         if (_torrents.RemoveByKey(key) is not { } torrent)
             return;
-        await torrent.RemoveAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        var removal = torrent.RemoveAsync();
+        _torrents.Encryption.OnRemoved(torrent.IsPrivate);
+        await removal.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc />
@@ -118,7 +120,11 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }, cancellation);
 
     /// <summary>Adds a magnet link only to get its metadata. The engine must hold no other torrent.</summary>
-    internal NativeTorrent AddMagnet(string magnet) => _session.AddMagnet(tag: 1, magnet);
+    internal NativeTorrent AddMagnet(string magnet, bool isPrivate)
+    {
+        _torrents.Encryption.OnAdding(isPrivate);
+        return _session.AddMagnet(tag: 1, magnet);
+    }
 
     internal int CountLoaded() => _torrents.Loaded.Count();
 

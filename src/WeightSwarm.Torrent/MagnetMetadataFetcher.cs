@@ -11,15 +11,16 @@ public static class MagnetMetadataFetcher
     /// <summary>
     /// Returns the .torrent, or null if no peer sent it in time. Needs an empty engine, and writes nothing to disk.
     /// Asks <paramref name="peers"/> as well as those from trackers, the DHT and any other sources that the link names.
-    /// <paramref name="findPeers"/> looks up their current addresses during a long wait.
+    /// <paramref name="findPeers"/> looks up their current addresses during a long wait. With
+    /// <paramref name="isPrivate"/>, every connection is encrypted.
     /// </summary>
     /// <exception cref="TorrentEngineException">The text is not a magnet link.</exception>
     public static async Task<byte[]?> FindAsync(
-        LibtorrentEngine engine, string magnet, IReadOnlyList<IPEndPoint> peers,
+        LibtorrentEngine engine, string magnet, bool isPrivate, IReadOnlyList<IPEndPoint> peers,
         Func<CancellationToken, Task<IReadOnlyCollection<IPEndPoint>>>? findPeers, TimeSpan timeout,
         CancellationToken cancellation)
     {
-        var torrent = engine.AddMagnet(magnet);
+        var torrent = engine.AddMagnet(magnet, isPrivate);
         var refresher = new SeederRefresher(findPeers);
         HashSet<IPEndPoint> named = [];
         for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)

@@ -54,6 +54,11 @@ internal static class LibtorrentSettingsBuilder
 
     public static string FormatOutgoingUtp(bool enabled) => $"enable_outgoing_utp={(enabled ? 1 : 0)}\n";
 
+    // Policy 0 is "forced" and 1 "enabled". Level 2 is RC4 for the whole stream; 3 also allows the handshake alone.
+    public static string FormatEncryption(bool isRequired) => isRequired
+        ? "in_enc_policy=0\nout_enc_policy=0\nallowed_enc_level=2\n"
+        : "in_enc_policy=1\nout_enc_policy=1\nallowed_enc_level=3\n";
+
     // libtorrent divides by this value.
     public static string FormatDhtUpload(long bytesPerSecond) =>
         FormattableString.Invariant($"dht_upload_rate_limit={Math.Clamp(bytesPerSecond, 1, MaxDhtBytesPerSecond)}\n");

@@ -20,8 +20,12 @@ internal sealed class TorrentLoader(TorrentTable torrents, TorrentMemoryLimits l
     private Task _handshakeRead = Task.CompletedTask;
     private bool _needsTrim, _needsCollection;
 
-    /// <summary>Whether there are so few torrents that all of them stay loaded.</summary>
-    public bool KeepsAll => torrents.StoredBytes <= limits.KeepAllBytes;
+    /// <summary>
+    /// Whether all torrents stay loaded: there are few, or peers must encrypt and libtorrent lacks the patch that finds
+    /// an idle torrent from an encrypted handshake.
+    /// </summary>
+    public bool KeepsAll => torrents.StoredBytes <= limits.KeepAllBytes
+        || (torrents.Encryption.IsRequired && !LibtorrentEngine.IsPatched);
 
     /// <summary>Whether loaded torrents exceed the soft memory limit, so that unloading should start now.</summary>
     public bool IsOverSoftLimit => Counted.Sum(torrent => torrent.Owner.Bytes) > limits.SoftBytes;

@@ -26,6 +26,8 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
     private int _storedCount;
     private bool _acceptsPeers;
 
+    public EncryptionToggle Encryption { get; } = new(session.Apply);
+
     /// <summary>All torrents that libtorrent has, including those being removed.</summary>
     public IEnumerable<LoadedTorrent> Loaded => _byTag.Select(pair => pair.Value);
 
@@ -102,6 +104,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
                 return (key, false);
             if (spec.Stored is not null) KeepAcceptingPeers();
             var torrent = new RegisteredTorrent(this, spec, key, pieces);
+            Encryption.OnAdding(spec.Private);
             // Register it first, because its first events may arrive immediately.
             _byKey[key] = torrent;
             if (spec.Stored is not null)
@@ -118,7 +121,7 @@ internal sealed class TorrentTable(NativeTorrentSession session, TorrentMemoryLi
             }
             catch (TorrentEngineException)
             {
-                RemoveByKey(key);
+                if (RemoveByKey(key) is not null) Encryption.OnRemoved(spec.Private);
                 throw;
             }
         }

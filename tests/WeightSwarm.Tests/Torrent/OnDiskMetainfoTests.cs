@@ -108,6 +108,24 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task IdleTorrent_OfAPrivateNetwork_IsServedByAnyLibtorrent()
+    {
+        var holder = await StartHolderAsync();
+        _torrent.WriteTo(_folder.Make("holder"));
+        await holder.AddAndCheckAsync(Describe(_torrent, "holder") with
+        {
+            VerifiedPieces = [.. Enumerable.Repeat(true, _torrent.Pieces)],
+            StartsIdle = true,
+            Private = true,
+        });
+
+        var fetching = FetchAsync(await StartPeerAsync(RequireEncryption), holder, _torrent);
+
+        await TickUntilAsync(() => _reads > 0, TimeSpan.FromSeconds(1));
+        await fetching;
+    }
+
+    [Fact]
     public async Task ExpectPeer_LetsTheFirstEncryptedHandshakeSucceed()
     {
         var holder = await StartHolderAsync();

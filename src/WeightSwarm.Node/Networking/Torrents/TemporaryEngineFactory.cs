@@ -51,7 +51,8 @@ public sealed class TemporaryEngineFactory
         var engine = await LibtorrentEngine.CreateAsync(
             CreateOptions(audience, new EngineTuning()) with { DialsTcp = IsStandalone || !audience.FindsPeers });
         await using var temporary = await JoinLimitsAsync(engine, audience, cancellation);
-        return await MagnetMetadataFetcher.FindAsync(engine, magnet, peers, findPeers, timeout, cancellation);
+        return await MagnetMetadataFetcher.FindAsync(
+            engine, magnet, isPrivate: !audience.FindsPeers, peers, findPeers, timeout, cancellation);
     }
 
     internal TorrentEngineOptions CreateOptions(EngineAudience audience, EngineTuning tuning)
