@@ -20,6 +20,9 @@ internal sealed class HousemateTracker(SwarmComponents parts)
     /// <summary>The gossip port on which this node listens on its LAN; 0 if it has no LAN.</summary>
     public int LanPort { get; set; }
 
+    /// <summary>This node's own addresses on its LANs.</summary>
+    public ImmutableArray<LanAddress> LanAddresses { get; set; } = [];
+
     /// <summary>The LAN addresses at which to look for the members that declare this node's public address.</summary>
     public IReadOnlyDictionary<NodeId, List<IPEndPoint>> Probes => _probes;
 
@@ -44,6 +47,15 @@ internal sealed class HousemateTracker(SwarmComponents parts)
 
     /// <summary>Records that a node is in this node's home now.</summary>
     public void Meet(NodeId node, ulong place) => Save(new Housemate(node, GetRound(node) | 1, place));
+
+    /// <summary>
+    /// Lists the addresses on this node's LAN at which to look for a member that is not yet a housemate. Behind a VPN,
+    /// its public address says nothing about its home.
+    /// </summary>
+    public IEnumerable<IPEndPoint> ListLanCandidates(NodeId node) =>
+        _mates.GetValueOrDefault(node).IsTogether || Members.FindBody(node) is not { } body ? []
+        : LanAddress.ReadAll(body).Where(other => LanAddresses.Any(own => own.MayShareLanWith(other)))
+            .Select(other => other.EndPoint);
 
     public void MeetLanPeers()
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using WeightSwarm.Core.Cluster.Locations;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Collections;
@@ -9,7 +10,8 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// Dials the addresses that members declare, to see those that this node otherwise reaches only through a VPN, a proxy
-/// or a relay. A probe is a dial-back that belongs to no stream, so its session id is negative.
+/// or a relay, and to find those on its own LAN. A probe is a dial-back that belongs to no stream, so its session id is
+/// negative.
 /// </summary>
 internal sealed class LocationProber(SwarmComponents parts)
 {
@@ -45,10 +47,9 @@ internal sealed class LocationProber(SwarmComponents parts)
         var (members, timings) = (parts.Views.Members, parts.Records.Timings);
         _retries.RemoveWhere((_, retry) => retry.DueMs + timings.OnlineMs < now.MonotonicMs);
         foreach (var node in members.Nodes.Keys.Where(NeedsProbe).OrderBy(members.Admission.GetFirstSeenMs))
-            foreach (var address in MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0)
-                .Concat(parts.Housemates.Probes.GetValueOrDefault(node) ?? []))
+            foreach (var address in ListUnseen(node).Concat(parts.Housemates.ListLanCandidates(node)))
             {
-                if (_running.Count == MaxProbes || WasSeen(node, !IpAddressPrefix.IsPublic(address.Address))) continue;
+                if (_running.Count == MaxProbes) continue;
                 var key = (node, address.Address.ToString());
                 if (_retries.TryGetValue(key, out var retry) && retry.DueMs > now.MonotonicMs) continue;
                 // An ordinary dial gives the same evidence.
@@ -61,6 +62,11 @@ internal sealed class LocationProber(SwarmComponents parts)
             }
         DueMs = _retries.Values.Select(r => r.DueMs).Where(ms => ms > now.MonotonicMs).Append(long.MaxValue).Min();
 
+        IEnumerable<IPEndPoint> ListUnseen(NodeId node) => !NeedsSighting(node) ? []
+            : MemberLocation.GetDeclared(members.Nodes[node]).Where(end => end.Port > 0)
+                .Concat(parts.Housemates.Probes.GetValueOrDefault(node) ?? [])
+                .Where(address => !WasSeen(node, !IpAddressPrefix.IsPublic(address.Address)));
+
         bool WasSeen(NodeId node, bool isPrivate) =>
             IsFresh((node, isPrivate, false)) || IsFresh((node, isPrivate, true));
 
@@ -68,9 +74,12 @@ internal sealed class LocationProber(SwarmComponents parts)
             now.MonotonicMs - own.GetValueOrDefault(key)?.SeenMs <= timings.LeaseRenewMs;
     }
 
-    // A connected peer is probed again before its sighting expires.
     private bool NeedsProbe(NodeId node) => node != parts.Self && parts.View.GetAbsentSinceMs(node) is null
-        && (parts.Gossip.HasSessionWith(node) || parts.Housemates.Probes.ContainsKey(node)
-            || parts.Views.Members.Locations.GetValueOrDefault(node)
-                is { Observed.IsEmpty: true } or { Evidence: LocationEvidence.Witnessed });
+        && (NeedsSighting(node) || parts.Housemates.ListLanCandidates(node).Any());
+
+    // A connected peer is probed again before its sighting expires.
+    private bool NeedsSighting(NodeId node) =>
+        parts.Gossip.HasSessionWith(node) || parts.Housemates.Probes.ContainsKey(node)
+        || parts.Views.Members.Locations.GetValueOrDefault(node)
+            is { Observed.IsEmpty: true } or { Evidence: LocationEvidence.Witnessed };
 }

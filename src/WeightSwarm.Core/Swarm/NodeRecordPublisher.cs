@@ -133,6 +133,7 @@ internal sealed class NodeRecordPublisher(
         if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(DeclineRuleCodec.EncodeWithinLimits(self.Declines));
         node.Endpoints.AddRange(endpoints.Select(self));
+        node.LanAddresses.AddRange(self.LanAddresses.Take(LanAddress.Max).Select(lan => lan.Write()));
         node.Housemates.AddRange(Housemate.WriteAll(_housemates));
         return node;
     }

@@ -211,6 +211,7 @@ public sealed class SwarmCore
     {
         _parts.Node.SetDescription(self);
         _parts.Housemates.LanPort = self.LanEndpoints.FirstOrDefault().GossipPort;
+        _parts.Housemates.LanAddresses = self.LanAddresses;
         var port = self.GetGossipPort(IPAddress.Any);
         if (port != _parts.Gossip.Handshake.GossipPort) _parts.Gossip.Reachability.OnPortChanged(now);
         _parts.Gossip.Handshake.GossipPort = port;

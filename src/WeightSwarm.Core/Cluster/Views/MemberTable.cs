@@ -147,7 +147,8 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         if (known?.Equals(node) == true) return false;
         CountBuckets(known, node);
         if (known is null || !known.Endpoints.Equals(node.Endpoints) || !known.Housemates.Equals(node.Housemates)
-            || known.Operator != node.Operator || known.Site != node.Site)
+            || !known.LanAddresses.Equals(node.LanAddresses) || known.Operator != node.Operator
+            || known.Site != node.Site)
             LocationVersion++;
         if (known is not null) _views = _views.Remove(author);
         _changed.Add(author);

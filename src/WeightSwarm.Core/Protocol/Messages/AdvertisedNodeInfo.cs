@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
@@ -22,12 +23,15 @@ public sealed record AdvertisedNodeInfo(
 
     /// <summary>
     /// Rules that match the models this node declines to store. Peers learn only those within the limits of
-    /// <see cref="Records.DeclineRuleCodec"/>.
+    /// <see cref="DeclineRuleCodec"/>.
     /// </summary>
     public ImmutableArray<ModelDeclineRule> Declines { get; init; } = [];
 
     /// <summary>The machine's private addresses, with the ports on which the node listens there.</summary>
     public ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> LanEndpoints { get; init; } = [];
+
+    /// <summary>Those of <see cref="LanEndpoints"/> at which the other nodes of a home can find this one.</summary>
+    public ImmutableArray<LanAddress> LanAddresses { get; init; } = [];
 
     /// <summary>The addresses in <see cref="Endpoints"/> that the owner configured as the announced host.</summary>
     public ImmutableArray<IPAddress> AnnouncedAddresses { get; init; } = [];

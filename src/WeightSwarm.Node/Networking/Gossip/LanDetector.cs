@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -15,6 +16,22 @@ internal static class LanDetector
 
     /// <summary>Returns null unless a connection's remote address is on the LAN.</summary>
     public static LanContact? Find(IPAddress remote) => Find(remote, LocalNetworkInterface.ReadAll);
+
+    /// <summary>
+    /// Returns those of the node's private endpoints that are on a LAN. A link without a router is included, because a
+    /// VPN may have replaced its routes.
+    /// </summary>
+    public static IEnumerable<LanAddress> ListOwn(
+        IEnumerable<IPEndPoint> endpoints, IReadOnlyList<LocalNetworkInterface> interfaces) =>
+        from end in endpoints
+        where end.AddressFamily == AddressFamily.InterNetwork && !_carrier.Contains(end.Address)
+        from link in interfaces
+        from own in link.Addresses
+        where link.IsEthernet && own.Ip.Equals(end.Address)
+        select new LanAddress(end, LanAddress.HashRouter(link.ReadRouterHardwareAddress()))
+        {
+            Subnet = link.Gateways.Count > 0 ? new IPNetwork(own.Ip, own.PrefixLength) : null,
+        };
 
     internal static LanContact? Find(IPAddress remote, Func<IReadOnlyList<LocalNetworkInterface>> readInterfaces)
     {

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Gossip;
@@ -43,14 +44,17 @@ public sealed class NodeDescriptionPublisher(
 
     internal AdvertisedNodeInfo Build()
     {
-        var labels = store.Values.Labels.Get();
+        var (labels, lan) = (store.Values.Labels.Get(), endpoints.Lan);
+        var lanAddresses = LanDetector.ListOwn(
+            lan.Select(own => new IPEndPoint(own.Ip, own.GossipPort)), LocalNetworkInterface.ReadAll());
         return new AdvertisedNodeInfo(
             endpoints.Current, labels.Operator, labels.Site, store.Values.Drain.Get() is not null, DaemonVersion.Text,
             _startedMs)
         {
             Declines = [.. store.Declines.Load().Select(kept => kept.Rule).Where(r => !r.IsEmpty), .. DeclinedModels],
             Name = store.Values.Name.Get() ?? "",
-            LanEndpoints = endpoints.Lan,
+            LanEndpoints = lan,
+            LanAddresses = [.. lanAddresses],
             AnnouncedAddresses = [.. endpoints.AnnouncedAddresses],
             HostName = endpoints.AnnouncedName?.ToString() ?? "",
             Asn = labels.Asn,

@@ -11,6 +11,10 @@ public sealed class HousemateTests
 {
     private const string Home = "45.11.1.2", Friend = "45.12.1.2", Cafe = "45.13.1.2", Lan = "192.168.1.3";
     private const int Self = 0;
+    private const uint OwnRouter = 9;
+
+    private static readonly LanAddress _ownLan =
+        new(IPEndPoint.Parse("192.168.1.2:6890"), OwnRouter) { Subnet = IPNetwork.Parse("192.168.1.0/24") };
 
     private readonly MemberRig _net = new();
 
@@ -106,6 +110,47 @@ public sealed class HousemateTests
     }
 
     [Theory]
+    [InlineData(true, true, 1)]
+    [InlineData(true, false, 0)]
+    [InlineData(false, true, 0)]
+    public void MemberBehindVpn_IsRemembered_OnlyIfItAnswersOnTheLan(bool answers, bool isLan, uint round)
+    {
+        Start(_net);
+        // A sighting on an overlay network must not stand in for the probe.
+        _net.Connect(2, "100.64.0.3");
+        var lan = new LanAddress(IPEndPoint.Parse($"{Lan}:7000"), OwnRouter);
+        JoinFromCafe(lan);
+
+        var probe = Assert.Single(_net.TickAfter(1000).OfType<CoreOutput.DialBackRequest>());
+        _net.Rig.Handle(new CoreInput.DialBackEnded(probe.Session, answers, isLan ? new(7, IsRouter: false) : null));
+
+        Assert.Equal((MemberRig.Key(2).Id, $"{Lan}:7000"), (probe.Peer, $"{probe.Address}"));
+        Assert.Equal(round, GetPublished(_net, 2).Round);
+        _net.TickAfter(150_000);
+        JoinFromCafe(lan);
+        Assert.Equal(round == 0, _net.TickAfter(31_000).OfType<CoreOutput.DialBackRequest>().Any());
+    }
+
+    [Theory]
+    [InlineData($"{Lan}:6890", OwnRouter, true)]
+    [InlineData($"{Lan}:6890", 0, true)]
+    [InlineData($"{Lan}:6890", OwnRouter + 1, false)]
+    [InlineData($"{Lan}:22", OwnRouter, false)]
+    [InlineData("192.168.1.2:6890", OwnRouter, false)]
+    [InlineData("192.168.2.3:6890", OwnRouter, false)]
+    [InlineData("127.0.0.1:6890", OwnRouter, false)]
+    [InlineData("[fd00::3]:6890", OwnRouter, false)]
+    public void LanAddress_IsProbed_OnlyIfItMayBeOnThisLan(string address, uint router, bool isProbed)
+    {
+        Start(_net);
+        JoinFromCafe(new LanAddress(IPEndPoint.Parse(address), router));
+
+        Assert.Equal(isProbed, _net.TickAfter(1000).OfType<CoreOutput.DialBackRequest>().Any());
+        Assert.Equal(0U, GetPublished(_net, 2).Round);
+        Assert.Equal([_ownLan with { Subnet = null }], LanAddress.ReadAll(_net.Core.Nodes[_net.Core.Self]));
+    }
+
+    [Theory]
     [InlineData(7, 1, 1)]
     [InlineData(8, 1, 0)]
     [InlineData(7, 0, 0)]
@@ -151,6 +196,7 @@ public sealed class HousemateTests
             new AdvertisedNodeInfo([(IPAddress.Parse(Home), 6890, 6891)], "", "", false, "test", 0)
             {
                 LanEndpoints = [(IPAddress.Parse("192.168.1.2"), 6890, 6891)],
+                LanAddresses = [_ownLan],
             }));
         net.TickAfter(1000);
     }
@@ -174,6 +220,14 @@ public sealed class HousemateTests
                     .Select(mate => new V1.Sighting { Node = mate.Node, Prefix = ByteString.CopyFrom(45, 11, 1) }),
             },
         }));
+
+    private void JoinFromCafe(LanAddress lan)
+    {
+        Join(2, Cafe);
+        var body = _net.Core.Nodes[MemberRig.Key(2).Id].Clone();
+        body.LanAddresses.Add(lan.Write());
+        _net.Receive(_net.Sign(MemberRig.Key(2), RecordKind.Node, [], body));
+    }
 
     private void Join(int member, string address, params Housemate[] mates)
     {

@@ -30,6 +30,18 @@ public sealed class LanDetectorTests
     public void OnlyNeighboursBehindTheSameRouter_AreOnTheLan(string remote, bool? isRouter) =>
         Assert.Equal(isRouter, LanDetector.Find(IPAddress.Parse(remote), () => _interfaces)?.IsRouter);
 
+    [Fact]
+    public void OwnAddresses_LeaveOutTunnels_AndHaveASubnetOnlyBehindARouter()
+    {
+        string[] own = ["192.168.9.2:7000", "100.64.0.2:7000", "192.168.1.2:7000", "10.147.0.2:7000"];
+
+        var listed = LanDetector.ListOwn(own.Select(IPEndPoint.Parse), _interfaces);
+
+        Assert.Equal(
+            ["192.168.1.2:7000 in 192.168.0.0/16", "10.147.0.2:7000 in "],
+            listed.Select(lan => $"{lan.EndPoint} in {lan.Subnet}"));
+    }
+
     private static LocalNetworkInterface Create(string address, int bits, params string[] gateways) =>
         new("test", 1, [new InterfaceAddress(IPAddress.Parse(address), bits)])
         {
