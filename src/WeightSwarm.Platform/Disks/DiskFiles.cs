@@ -125,6 +125,10 @@ public static class DiskFiles
     public static void TryWriteProtect(string path) =>
         Disk.Access(path, DiskAccess.Metadata, () => FileWriteProtection.TrySet(path));
 
+    /// <inheritdoc cref="SecretFiles.Close"/>
+    public static void CloseToOthers(string path) =>
+        Disk.Access(path, DiskAccess.Metadata, () => SecretFiles.Close(path));
+
     /// <inheritdoc cref="FileWriteProtection.TryClear"/>
     public static void TryMakeWritable(string path) =>
         Disk.Access(path, DiskAccess.Metadata, () => FileWriteProtection.TryClear(path));

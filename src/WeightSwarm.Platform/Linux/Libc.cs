@@ -90,6 +90,9 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "setgroups", SetLastError = true)]
     internal static extern int SetGroups(nint count, uint[] groups);
 
+    [DllImport("libc", EntryPoint = "getgrgid")]
+    internal static extern IntPtr GetGroup(uint id);
+
     [DllImport("libc", EntryPoint = "getgrouplist")]
     internal static extern int GetGroupList(IntPtr name, uint group, [Out] uint[] groups, ref int count);
 

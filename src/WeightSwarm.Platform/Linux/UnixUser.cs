@@ -8,7 +8,7 @@ public sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
     private const uint NobodyId = 65534;
     private const int MaxGroups = 65536;
 
-    // getpwuid(3) and getpwnam(3) return a static buffer.
+    // getpwuid(3), getpwnam(3) and getgrgid(3) return a static buffer.
     private static readonly Lock _accounts = new();
 
     /// <summary>The unprivileged account <c>nobody</c>.</summary>
@@ -30,6 +30,13 @@ public sealed record UnixUser(uint Id, ImmutableArray<uint> Groups)
     public static UnixUser? Find(string name)
     {
         lock (_accounts) return FromAccount(Libc.GetAccount(name));
+    }
+
+    /// <summary>Returns a group's name; null if it has none.</summary>
+    public static string? FindGroupName(uint id)
+    {
+        lock (_accounts)
+            return Libc.GetGroup(id) is var group and not 0 ? Marshal.PtrToStringUTF8(Marshal.ReadIntPtr(group)) : null;
     }
 
     /// <summary>Whether the mode and POSIX ACL of a file let this user read it. Its folders are not checked.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using WeightSwarm.Web.Http;
 
 namespace WeightSwarm.Web.Dashboard;
@@ -9,7 +10,7 @@ namespace WeightSwarm.Web.Dashboard;
 /// <summary>Serves the embedded style sheets, script and images under /assets/.</summary>
 internal sealed class DashboardAssets : IHttpRouteProvider
 {
-    private const string Folder = "Assets/";
+    private const string Folder = "Assets/", Route = "/assets/{name}";
 
     private static readonly FrozenDictionary<string, Asset> _assets = typeof(DashboardAssets).Assembly
         .GetManifestResourceNames().Where(name => name.StartsWith(Folder, StringComparison.Ordinal))
@@ -22,7 +23,11 @@ internal sealed class DashboardAssets : IHttpRouteProvider
 
     public static byte[] GetBytes(string name) => _assets[name].Bytes;
 
-    public void Map(WebApplication app) => app.MapGet("/assets/{name}", context =>
+    /// <summary>Whether routing has chosen an asset. A path is not enough, as a model's may start alike.</summary>
+    public static bool IsRequested(HttpRequest request) =>
+        request.HttpContext.GetEndpoint() is RouteEndpoint { RoutePattern.RawText: Route };
+
+    public void Map(WebApplication app) => app.MapGet(Route, context =>
     {
         if (context.Request.RouteValues["name"] is not string name || !_assets.TryGetValue(name, out var asset))
         {

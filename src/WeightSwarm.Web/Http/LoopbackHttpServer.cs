@@ -13,7 +13,7 @@ namespace WeightSwarm.Web.Http;
 /// </summary>
 internal sealed class LoopbackHttpServer(
     DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HubApiEndpoint endpoint,
-    LiveSettings settings, HttpServerProblems problems)
+    LocalUserGuard guard, LiveSettings settings, HttpServerProblems problems)
     : OptionalHttpServer("local HTTP", SettingTable.HttpPort, settings, problems)
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];
@@ -54,6 +54,7 @@ internal sealed class LoopbackHttpServer(
             : DashboardRoutes.RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
                 "this server accepts requests only for 127.0.0.1 and localhost"));
+        app.Use(guard.HandleAsync);
         app.Use((context, next) => context.GetEndpoint() is null ? endpoint.HandleAsync(context) : next(context));
         routes.Map(app);
     }

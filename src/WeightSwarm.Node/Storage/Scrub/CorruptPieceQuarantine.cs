@@ -40,6 +40,7 @@ internal sealed partial class CorruptPieceQuarantine(
         var kept = Path.Combine(folder, string.Create(
             CultureInfo.InvariantCulture, $"{stamp:D14}-{model.Key.Model.ToString()[..16]}-{bad.Piece:D7}"));
         DiskFiles.CreateFolder(folder);
+        DiskFiles.CloseToOthers(folder);
         if (bad.Fault == PieceFault.NotAFile)
         {
             if (DiskFiles.Exists(path) || DiskFiles.ReadLink(path) is not null) DiskFiles.Rename(path, kept);

@@ -149,6 +149,8 @@ internal sealed partial class ModelTorrentManager(
         // A model on a hung disk is added all the same. It is then unloaded, and reported as away instead of lost.
         var first = replica.Folders[0];
         foreach (var folder in replica.Folders.Where(folder => folder.IsWritable)) CreateIfMissing(folder);
+        if (replica.IsPrivate)
+            foreach (var folder in replica.Folders) CloseToOthers(folder);
         var hasSaveFolder = first is { Donation: not null, IsWritable: true }
             || first.Disk.RunOr(true, () => DiskFiles.FolderExists(first.SaveFolder));
         replica.Content = replica.Content.Detach(store.Content);
@@ -177,6 +179,21 @@ internal sealed partial class ModelTorrentManager(
     }
 
     /// <summary>Recreates a deleted model folder, but not on a disk that has taken the donated one's place.</summary>
+    // The service's umask does this too, but a container's or a user's usually does not.
+    private void CloseToOthers(ReplicaFolder folder)
+    {
+        if (folder.Donation is not { } id || ledger.GetStatus(id) is not { } status || !folder.Matches(status)) return;
+        try
+        {
+            foreach (var path in DonationStructure.ListDataFolders(status.Donation.Path))
+                folder.Disk.Run(() => DiskFiles.CloseToOthers(path));
+        }
+        catch (Exception e) when (Disk.IsError(e))
+        {
+            // The model is loaded again when its disk is back.
+        }
+    }
+
     private void CreateIfMissing(ReplicaFolder folder)
     {
         if (folder.Donation is not { } donation
