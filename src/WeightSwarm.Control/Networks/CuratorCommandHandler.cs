@@ -79,7 +79,8 @@ internal sealed class CuratorCommandHandler(
         var own = snapshot.Curation.Accounts.GetValueOrDefault(founder, _emptyAccount);
         yield return new CuratorInfo
         {
-            NodeId = founder.ToString(),
+            // The network is named after the founder's key.
+            NodeId = snapshot.Network.Show(swarm.IsPrivate),
             Founder = true,
             Self = isFounder,
             Entries = (uint)own.Entries,

@@ -38,6 +38,9 @@ public sealed class JoinNetworkHandler(
             var listed = await sites.ReadAsync(link, cancellation);
             (invite, at) = ($"{listed.Invite}", [.. at.Union(listed.At)]);
         }
+        // An address alone is meant for the current network, whose invite the owner may no longer have.
+        if (invite.Length == 0 && at.Count > 0 && store.Membership.Get() is { } current)
+            invite = $"{new NetworkInvite(current.Network, [])}";
         var (changed, targets) = await membership.JoinAsync(
             invite, at, request.LeaveCurrent, request.Offer, cancellation);
         var outcome = await probe.RunAsync(targets, cancellation);

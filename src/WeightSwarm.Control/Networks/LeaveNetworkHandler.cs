@@ -37,7 +37,7 @@ public sealed class LeaveNetworkHandler(
         var withdrawals = await swarm.QueryNetworkAsync(core => core.ListWithdrawals(), cancellation);
         return new LeavePreview
         {
-            NetworkId = snapshot.Network.ToString(),
+            NetworkId = snapshot.Network.Show(swarm.IsPrivate),
             Name = snapshot.Charter?.Name ?? "",
             LastCopies = { lastCopies.Select(one => one.ShortName).Order(StringComparer.Ordinal) },
             Warnings = { GetNetworkWarnings(snapshot), GetLocalWarnings() },
@@ -45,7 +45,7 @@ public sealed class LeaveNetworkHandler(
             CaughtUp = snapshot.HasReconciled || (network.IsFounder && !KnowsOthers(snapshot)),
             Inherited = { DescribeInherited(snapshot, withdrawals) },
             Donations = { ListDonationsWithCopies(snapshot) },
-            Private = snapshot.Charter?.Policy.IsPrivate ?? false,
+            Private = swarm.IsPrivate,
             Invite = (await invites.CreateAsync(cancellation)).Invite.ToString(),
         };
     }

@@ -140,7 +140,7 @@ public sealed class NetworkCommandHandler(
         var charter = (await swarm.GetSnapshotAsync(cancellation))?.Charter;
         var info = new NetworkInfo
         {
-            NetworkId = id.ToString(),
+            NetworkId = id.Show(isPrivate: charter?.Policy.IsPrivate ?? true),
             Founder = network.IsFounder,
             Curator = network.IsFounder || (charter is not null && IsCurator(charter)),
             CharterKnown = charter is not null,

@@ -211,7 +211,7 @@ internal static class NetworkCommand
             text.Notes([.. reply.Join?.Advice ?? [], .. reply.Notes]);
         });
         if (left is null || session.Json) return ExitCode.Ok;
-        session.PrintMessage("To return to the previous network:");
+        session.PrintMessage($"To return to the previous network{(left.Private ? " (keep this secret)" : "")}:");
         session.Terminal.CreateErrorOutput().Unwrapped($"  weightswarm network join {left.Invite}");
         return ExitCode.Ok;
     }

@@ -24,8 +24,7 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         if (current is not null)
         {
             RequireSame(options, current);
-            return options.At.Count > 0 && NetworkId.TryParse(current.NetworkId, out var id)
-                ? await JoinAsync($"{new NetworkInvite(id, [])}", options.At, current) : null;
+            return options.At.Count > 0 ? await AddAddressesAsync(options.At) : null;
         }
         if (options is { Create: null, Private: false } && await AskToJoinAsync(options.At) is { } outcome)
             return outcome;
@@ -73,8 +72,9 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
 
     private async Task<JoinOutcome?> JoinAsync(string text, IReadOnlyList<string> at, NetworkInfo? current)
     {
-        var invite = NetworkInvite.FindSiteLink(text) ?? NetworkInvite.Parse(text, out var problem)?.ToString()
-            ?? throw new CommandException(ErrorCode.BadInvite, problem);
+        var link = NetworkInvite.FindSiteLink(text);
+        if (link is null && NetworkInvite.Parse(text, out var problem) is null)
+            throw new CommandException(ErrorCode.BadInvite, problem);
         using var daemon = await session.ConnectAsync();
         var request = new JoinNetworkRequest { Invite = text, At = { at, NetworkInvite.FindAtOptions(text) } };
         NetworkReply reply;
@@ -84,12 +84,19 @@ internal sealed class NetworkStep(CliSession session, SetupPrompt prompt)
         }
         catch (RpcException e) when (current is not null && DaemonErrorMapper.From(e).Code == ErrorCode.HasNetwork)
         {
+            // The invite is not repeated, because it may be a private network's.
             throw CreateHasNetworkError(
-                current, $"to switch, run `weightswarm network join {ShellQuoting.Quote(invite)}`");
+                current, $"to switch, run `weightswarm network join {ShellQuoting.Quote(link ?? "INVITE")}`");
         }
         if (reply.HasLocalModels && current is null)
             await OfferModelsCommand.FollowUpAsync(daemon, session, mayAsk: false);
         return reply.Join;
+    }
+
+    private async Task<JoinOutcome?> AddAddressesAsync(IReadOnlyList<string> at)
+    {
+        using var daemon = await session.ConnectAsync();
+        return (await daemon.Client.JoinNetworkAsync(new JoinNetworkRequest { At = { at } }, daemon.Streaming())).Join;
     }
 
     private async Task CreateAsync(string name, bool isPrivate)

@@ -13,6 +13,12 @@ public readonly record struct NetworkId(Hash256 Hash)
         return parsed;
     }
 
+    /// <summary>
+    /// Returns the id for output that people may pass on. A private network's id is its only secret, so this returns
+    /// just the first ten characters, which tell networks apart but let nobody in.
+    /// </summary>
+    public string Show(bool isPrivate) => isPrivate ? new NodeId(Hash).ShortId : ToString();
+
     /// <summary>Returns 52 lower-case base32 characters.</summary>
     public override string ToString() => Base32.Encode(Hash.ToArray());
 }

@@ -165,8 +165,8 @@ public sealed class NetworkMembershipManager(
         return (view.Policy, CrossNetworkCatalogueCopier.Draft(core));
     }
 
-    private static CommandException CreateHasNetworkError(NetworkId current, string remedy) => new(
+    private CommandException CreateHasNetworkError(NetworkId current, string remedy) => new(
         ErrorCode.HasNetwork,
-        $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
-        "--state to be in both");
+        $"this node already belongs to the network {current.Show(swarm.IsPrivate)}; {remedy}, or run a second " +
+        "daemon with a different --state to be in both");
 }

@@ -34,7 +34,7 @@ public static class StateFolderCheck
                     $"Restrict access: `{ContainerEnvironment.Sudo}chmod 600 {ShellQuoting.Quote(key)}`{AclAdvice}");
         var open = StateFolder.ListDatabaseFiles(folder)
             .Where(file => SecretFiles.IsOpen(file) && SecretFiles.IsOpen(folder, UnixFileMode.OtherExecute))
-            .Concat(StateFolder.ListRevealingKeys(folder).Any() ? [folder] : []).ToList();
+            .Concat(SecretFiles.IsOpen(folder) && StateFolder.ListRevealingKeys(folder).Any() ? [folder] : []).ToList();
         if (open.Count > 0)
             yield return new Diagnostic(
                 DiagnosticKinds.SecretsReadable, folder,

@@ -71,7 +71,7 @@ public sealed class NetworkMembershipStore(Database database, TimeProvider time)
         {
             var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
             if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
-                throw new InvalidOperationException($"this node belongs to a network other than {network}");
+                throw new InvalidOperationException("this node belongs to another network");
             Insert(session, network, charter, peers);
         });
 

@@ -36,15 +36,15 @@ public sealed class StateFolder : IDisposable
     public string ControlSocketPath => Path.Combine(FolderPath, "control.sock");
 
     /// <summary>
-    /// Returns the path of the founder's private key for a network that this node created. The name contains the
-    /// network's id, which may be secret, or a hash of it if every user can list the folder.
+    /// Returns the path of the founder's private key for a network that this node created. The name contains a hash
+    /// of the network's id, because the id may be secret and messages name the file. Older versions used the id itself.
     /// </summary>
     public string GetFounderKeyPath(NetworkId network) => GetFounderKeyPath(FolderPath, network);
 
     internal static string GetFounderKeyPath(string folder, NetworkId network)
     {
-        var (plain, hashed) = (Path.Combine(folder, $"{FounderPrefix}{network}.key"), GetHashedPath(folder, network));
-        return !File.Exists(plain) && (File.Exists(hashed) || SecretFiles.IsOpen(folder)) ? hashed : plain;
+        var plain = Path.Combine(folder, $"{FounderPrefix}{network}.key");
+        return File.Exists(plain) ? plain : GetHashedPath(folder, network);
     }
 
     /// <summary>Returns the path of an imported founder's key that may not sign yet. No signer reads it.</summary>
@@ -58,10 +58,10 @@ public sealed class StateFolder : IDisposable
     internal static string[] ListDatabaseFiles(string folder) =>
         Directory.GetFiles(folder, NodeStore.DatabaseName + "*");
 
-    /// <summary>Lists the founder's keys whose names reveal their network's id to every user.</summary>
+    /// <summary>Lists the founder's keys whose names reveal their network's id.</summary>
     internal static IEnumerable<(string Path, NetworkId Network)> ListRevealingKeys(string folder)
     {
-        foreach (var key in SecretFiles.IsOpen(folder) ? Directory.GetFiles(folder, $"{FounderPrefix}*.key") : [])
+        foreach (var key in Directory.GetFiles(folder, $"{FounderPrefix}*.key"))
             if (NetworkId.TryParse(Path.GetFileNameWithoutExtension(key)[FounderPrefix.Length..], out var network))
                 yield return (key, network);
     }

@@ -77,15 +77,11 @@ internal sealed class MembershipActions(
         return DashboardActionResult.Show(NetworkChangePages.RenderLeft(preview));
     }
 
-    private JoinNetworkRequest CreateRequest(FormValues form)
+    private static JoinNetworkRequest CreateRequest(FormValues form)
     {
         var invite = form["invite"];
         var request = new JoinNetworkRequest { Invite = invite, At = { NetworkInvite.FindAtOptions(invite) } };
-        if (form["at"].Length == 0) return request;
-        request.At.Add(InvitePage.ParseAddress(form["at"]).ToString());
-        // An address alone is meant for the current network, whose invite the owner may no longer have.
-        if (invite.Length == 0 && swarm.Network is { } current)
-            request.Invite = new NetworkInvite(current, []).ToString();
+        if (form["at"].Length > 0) request.At.Add(InvitePage.ParseAddress(form["at"]).ToString());
         return request;
     }
 }

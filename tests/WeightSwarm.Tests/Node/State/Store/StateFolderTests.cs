@@ -30,7 +30,7 @@ public sealed class StateFolderTests : IDisposable
 
         Assert.Equal(after, Convert.ToString((int)File.GetUnixFileMode(_folder.Root), 8));
         Assert.DoesNotContain(StateFolder.ListDatabaseFiles(_folder.Root), file => SecretFiles.IsOpen(file));
-        Assert.Equal(after == "750", File.Exists(_folder.At($"founder-{network}.key")));
+        Assert.False(File.Exists(_folder.At($"founder-{network}.key")));
         Assert.Equal([7], File.ReadAllBytes(state.GetFounderKeyPath(network)));
     }
 
@@ -43,7 +43,7 @@ public sealed class StateFolderTests : IDisposable
         Assert.Equal(_folder.At("a", "state", "control.sock"), state.ControlSocketPath);
         Assert.Equal(_folder.At("a", "state", "node.key"), state.NodeKeyPath);
         var network = new NetworkId(Hash256.Compute("n"u8));
-        Assert.Equal(_folder.At("a", "state", $"founder-{network}.key"), state.GetFounderKeyPath(network));
+        Assert.Matches("/a/state/founder-[0-9a-f]{16}.key$", state.GetFounderKeyPath(network));
     }
 
     [Fact]
