@@ -78,7 +78,7 @@ public static class WebServices
         .Add<LanAddressClassifier>()
         .Add<ExternalUrlFinder>()
         .Add<DashboardAuthenticator>()
-        .Add<LocalUserGuard>()
+        .AddSingleton<ILocalUserGuard, LocalUserGuard>()
         .AddSingleton<IRemoteSignIn, RemoteSignInEndpoint>()
         .Add<HttpServerProblems>()
         .AddSingleton<IDiagnosticSource>(provider => provider.GetRequiredService<HttpServerProblems>())

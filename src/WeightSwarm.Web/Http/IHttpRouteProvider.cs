@@ -14,6 +14,13 @@ internal interface IHttpRouteProvider
     void Map(WebApplication app);
 }
 
+/// <summary>The middleware that decides which of this machine's users may reach the local server's routes.</summary>
+internal interface ILocalUserGuard
+{
+    /// <summary>Passes the request on if its user is admitted; otherwise sends status 403.</summary>
+    Task HandleAsync(HttpContext context, RequestDelegate next);
+}
+
 /// <summary>The middleware that requires remote users to sign in before they reach any route.</summary>
 internal interface IRemoteSignIn
 {

@@ -13,7 +13,7 @@ namespace WeightSwarm.Web.Http;
 /// </summary>
 internal sealed class LoopbackHttpServer(
     DaemonOptions options, HttpServerPorts ports, DashboardRoutes routes, HubApiEndpoint endpoint,
-    LocalUserGuard guard, LiveSettings settings, HttpServerProblems problems)
+    ILocalUserGuard guard, LiveSettings settings, HttpServerProblems problems)
     : OptionalHttpServer("local HTTP", SettingTable.HttpPort, settings, problems)
 {
     private static readonly string[] _loopbackNames = ["127.0.0.1", "localhost", "[::1]"];

@@ -5,15 +5,15 @@ using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Web.Dashboard;
+using WeightSwarm.Web.Http;
 
-namespace WeightSwarm.Web.Http;
+namespace WeightSwarm.Web.Dashboard;
 
 /// <summary>
 /// Unless the network is public, admits to the local HTTP server only root, the daemon's user and group, and those who
 /// have signed in. The dashboard's pages are covered too, because a model's ID is enough to fetch it by BitTorrent.
 /// </summary>
-internal sealed class LocalUserGuard(SwarmHandle swarm, DashboardAuthenticator authenticator)
+internal sealed class LocalUserGuard(SwarmHandle swarm, DashboardAuthenticator authenticator) : ILocalUserGuard
 {
     private const string Rule = "outside a public network, only the node's own user and group may use this port";
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Platform.Linux;
-using WeightSwarm.Web.Http;
+using WeightSwarm.Web.Dashboard;
 
-namespace WeightSwarm.Tests.Web.Http;
+namespace WeightSwarm.Tests.Web.Dashboard;
 
 public sealed class LocalUserGuardTests
 {
