@@ -40,6 +40,7 @@ public static class ImportServices
             .AddSingleton<ModelAdder>()
             .AddSingleton<LinkFolderSharer>()
             .AddSingleton<ModelVisibilityChecker>()
+            .AddSingleton<PublicModelLookup>()
             .AddSingleton<LocalModelCatalogueMatcher>()
             .AddSingleton<LocalSliceSeeder>()
             .AddSingleton<DiscoveredModelSharer>()

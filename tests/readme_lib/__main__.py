@@ -34,7 +34,7 @@ def check_next_steps(terminal: Terminal) -> None:
     link = check(terminal, "weightswarm open", r"(?m)^http://127\.0\.0\.1:6892/\S+$")
     if not failures:
         follow_link(link)
-    check(terminal, "sudo weightswarm adopt", r"Added example/cached@")
+    check(terminal, "sudo weightswarm adopt example/cached", r"Added example/cached@")
     check(terminal, "weightswarm acknowledge single-copy", r"no longer reported")
     check(terminal, "weightswarm follow ORG --budget 2TB", r"1 preserved")
     check(terminal, "sudo weightswarm publish /var/www/html/archive --keep", r"Published 3 models")

@@ -13,7 +13,7 @@ namespace WeightSwarm.Control.Adding;
 /// <summary>Describes what an <c>add</c> would do.</summary>
 public static class AddModelPreviewMapper
 {
-    private const int MaxFiles = 100, MaxLeftOut = 1000;
+    private const int MaxLeftOut = 1000;
 
     /// <summary>Describes a planned download from a hub.</summary>
     public static PreviewInfo Map(HubAddPlan plan) => new()
@@ -25,14 +25,15 @@ public static class AddModelPreviewMapper
         Files = (uint)plan.Model.Files.Length,
         Bytes = (ulong)plan.Model.Bytes,
         Alike = plan.Known is { } known ? $"{known.Model}@{known.Revision}" : "",
-        Largest = { MapLargest(plan.Model.Files.Select(file => (file.Path, file.Bytes))) },
+        Lines = { PreviewFileList.Create(plan.Model.Files.Select(file => (file.Path, file.Bytes))) },
         Notes = { plan.Notes },
         LeftOut = { Map(plan.Skipped) },
     };
 
-    internal static PreviewInfo Map(TorrentAddPlan plan)
+    internal static PreviewInfo Map(TorrentAddPlan plan, IReadOnlyCollection<string> include)
     {
-        var (files, skipped) = ModelFolderScanner.Select(plan.Files.Select(file => (file.Path, file.Bytes)));
+        var (files, skipped) = ModelFolderScanner.Select(
+            plan.Files.Select(file => (file.Path, file.Bytes)), AddModelPlan.CreateFilter(include, []));
         var inspection = ModelInspectionResult.Combine(
             [.. files.Select(file => ModelInspector.InspectRemote(file.Path, file.Bytes))]);
         // An index cannot be read before the download, and it overrides the numbers in the shards' names.
@@ -45,7 +46,7 @@ public static class AddModelPreviewMapper
             Files = (uint)files.Length,
             Bytes = (ulong)files.Sum(file => file.Bytes),
             Alike = plan.Preserved is { } known ? $"{known.Model}@{known.Revision}" : "",
-            Largest = { MapLargest(files) },
+            Lines = { PreviewFileList.Create(files) },
             LeftOut = { Map(skipped) },
             Notes =
             {
@@ -57,10 +58,6 @@ public static class AddModelPreviewMapper
 
     private static IEnumerable<LeftOutInfo> Map(ImmutableArray<SkippedPath> skipped) => skipped.Take(MaxLeftOut)
         .Select(item => new LeftOutInfo { Path = item.Path, Reason = item.Kind.ToString().ToLowerInvariant() });
-
-    private static IEnumerable<PreviewFile> MapLargest(IEnumerable<(string Path, long Bytes)> files) =>
-        files.OrderByDescending(file => file.Bytes).Take(MaxFiles)
-            .Select(file => new PreviewFile { Path = file.Path, Bytes = (ulong)file.Bytes });
 
     internal static PreviewInfo Map(AddModelPreview preview)
     {
@@ -85,12 +82,13 @@ public static class AddModelPreviewMapper
     private static void Fill(PreviewInfo info, AddModelPlan plan)
     {
         info.Name = plan.Name?.ToString() ?? "";
+        info.Unnamed = plan.IsUnnamed;
         info.Revision = plan.Revision;
         info.Licence = plan.Licence;
         info.Files = (uint)plan.Scan.Files.Length;
         info.Bytes = (ulong)plan.Scan.Bytes;
         var files = plan.Scan.Files.Select(file => (file.Path, file.Bytes)).ToList();
-        info.Largest.AddRange(MapLargest(files));
+        info.Lines.AddRange(PreviewFileList.Create(files));
         info.Notes.AddRange(ExcludedFileMessages.Format(plan.Scan.SkippedPaths));
         info.Notes.AddRange(plan.Notes);
         info.LeftOut.AddRange(Map(plan.Scan.SkippedPaths));
@@ -111,6 +109,7 @@ public static class AddModelPreviewMapper
             Files = (uint)plan.Files,
             Bytes = (ulong)plan.Bytes,
             Alike = plan.Known is null ? "" : $"{plan.Model}@{plan.Revision}",
+            Lines = { PreviewFileList.Create(plan.Listed.Select(file => (file.Path, file.Bytes))) },
         };
         if (plan.Files == 0) info.Notes.Add("no holder is online; the download in `weightswarm jobs` is continued");
         if (plan.Shortfall is not { } shortfall) return info;

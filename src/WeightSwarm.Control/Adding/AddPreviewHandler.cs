@@ -117,7 +117,7 @@ public sealed class AddPreviewHandler(
         if (request.FromTorrent is { } link)
         {
             var torrent = await torrents.PlanAsync(link, options, sites.FindAsync, cancellation);
-            return (AddModelPreviewMapper.Map(torrent), null);
+            return (AddModelPreviewMapper.Map(torrent, options.Include), null);
         }
         var (plan, related) = await hubs.PreviewAsync(AddRequestMapper.ToHubRequest(request, rules), cancellation);
         return (AddModelPreviewMapper.Map(plan), related);

@@ -24,6 +24,7 @@ public static class AddRequestMapper
             Endpoint = source.Endpoint,
             Files = source.Files,
             Token = source.Token,
+            SkipsGated = source.SkipGated,
             Proxy = source.Proxy is { } proxy
                 ? new ProxyEnvironmentVariables(proxy.Https, proxy.Http, proxy.NoProxy)
                 : ProxyEnvironmentVariables.None,
@@ -33,9 +34,10 @@ public static class AddRequestMapper
     /// <summary>Converts a request for a folder or file.</summary>
     public static AddModelRequest ToPathRequest(AddRequest request) => new(request.Path, ToOptions(request))
     {
-        Include = request.Include,
         Origin = request.Origin,
         IsNameUnconfirmed = request.NameUnconfirmed,
+        IsUnnamed = request.Unnamed,
+        Hub = request.Hub,
     };
 
     /// <summary>Creates the request that adds all files of a dependency, under its name as written.</summary>
@@ -74,6 +76,7 @@ public static class AddRequestMapper
         Revision = request.Revision,
         Copies = (int)request.Copies,
         Force = request.Force,
+        Include = request.Include,
         Exclude = request.Exclude,
     };
 }

@@ -37,9 +37,9 @@ internal sealed class AdoptLocalModelsHandler(
         foreach (var (model, status) in request.Models.Zip(statuses))
             if (model.OllamaSetup is { } setup && status.Sharing is SharingStatus.Shared or SharingStatus.Proposed)
                 SavedOllamaSettings.Save(state, setup);
-        var access = await visibility.CheckAsync(
-            [.. models.Zip(statuses, (model, status) => status.Entry is null ? model : null)], NeedsLicence,
-            request, cancellation);
+        var queries = models.Select((model, i) => new VisibilityQuery(
+            model, request.Models[i].Named, IsCatalogued: statuses[i].Entry is not null, NeedsLicence(model)));
+        var access = await visibility.PredictAsync([.. queries], request.Hub, cancellation);
         var sandbox = ServiceSandbox.Detect();
         var reply = new SurveyReply { PrivateNetwork = swarm.IsPrivate };
         reply.Models.AddRange(
@@ -71,7 +71,7 @@ internal sealed class AdoptLocalModelsHandler(
             responseStream,
             async progress =>
             {
-                var adoption = new Adoption(model, request.Licence, caller, MayUseOrigin: request.Hub is not null);
+                var adoption = new Adoption(model, request.Licence, caller, request.Model.Named, request.Hub);
                 var result = await sharer.AdoptAsync(adoption, progress, cancellation);
                 if (request.Model.OllamaSetup is { } setup) SavedOllamaSettings.Save(state, setup);
                 return proofHubs.OnAdopted(result, request);
@@ -101,6 +101,7 @@ internal sealed class AdoptLocalModelsHandler(
             Store = new ToolCacheFolder("", model.Store),
             Name = model.Name,
             IsNameGuessed = model.CheckName,
+            PrivateReason = model.PrivateReason,
             Revision = model.Revision,
             Licence = model.Licence,
             OllamaName = model.Source,
@@ -118,9 +119,10 @@ internal sealed class AdoptLocalModelsHandler(
     }
 
     private static StandingInfo MapStatus(
-        DiscoveredModelStatus status, string? unreadable, ModelVisibilityAndLicence access) =>
+        DiscoveredModelStatus status, string? unreadable, ModelVisibility access) =>
         new()
         {
+            IsPublic = access.IsPublic,
             PrivateReason = access.PrivateReason,
             Licence = access.Licence,
             NameConfirmed = access.Exists,

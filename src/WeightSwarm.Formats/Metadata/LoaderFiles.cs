@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 
@@ -54,6 +55,10 @@ public static partial class LoaderFiles
         return isDocument || isConfig || isTokenizer || isNamedTemplate || _templates.Contains(name);
     }
 
+    /// <summary>Whether a path is a configuration, a tokenizer, a template or the code of a model.</summary>
+    public static bool MayBeLoaded(string path) => (IsKnownName(path) && !CompanionFileFinder.IsDocument(path))
+        || CodeRegex().IsMatch(ModelPath.GetFileName(path));
+
     /// <summary>Whether a path is of the kind that "auto_map" can name.</summary>
     public static bool IsPython(string path) => path.EndsWith(".py", StringComparison.Ordinal);
 
@@ -98,6 +103,9 @@ public static partial class LoaderFiles
 
     [GeneratedRegex(@"^(tokenizer\.model\.v\w+|[\w.-]+\.tiktoken)$")]
     private static partial Regex TokenizerRegex();
+
+    [GeneratedRegex(@"^(modeling|configuration|tokenization|(image_)?processing)\w*\.py$")]
+    private static partial Regex CodeRegex();
 
     [GeneratedRegex(@"^(?<module>\w+)\.\w+$")]
     private static partial Regex ClassRegex();

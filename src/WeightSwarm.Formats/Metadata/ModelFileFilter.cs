@@ -32,12 +32,6 @@ public sealed record ModelFileFilter
         _excluded = ParseGlobs(exclude);
     }
 
-    /// <summary>
-    /// Whether the files were downloaded from a model hub such as Hugging Face. If so, they are kept even if they
-    /// seem to contain a secret, because omitting one would protect nothing.
-    /// </summary>
-    public bool IsPublished { get; init; }
-
     /// <summary>Whether the daemon made the folder's symbolic links itself, so that they may lead anywhere.</summary>
     public bool FollowsAllLinks { get; init; }
 

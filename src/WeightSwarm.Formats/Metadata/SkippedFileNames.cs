@@ -80,9 +80,12 @@ internal static class SkippedFileNames
         || EndsWithAny(name, [".pem"])
         || (HasPrefix(name, "id_") && (!name.Contains('.') || EndsWithAny(name, [".pub", ".bak", ".old"])));
 
+    /// <summary>Whether a file has the extension of a binary or encrypted container for keys.</summary>
+    public static bool IsKeyStore(string name) => EndsWithAny(name, _keyStoreSuffixes);
+
     private static bool IsSecret(string name, long? bytes) =>
         _secrets.Contains(name) || _secretPrefixes.Any(prefix => HasPrefix(name, prefix))
-        || (bytes is not null && EndsWithAny(name, _keyStoreSuffixes))
+        || (bytes is not null && IsKeyStore(name))
         || (bytes <= MaxKeyBytes && EndsWithAny(name, [".key"]))
         // Settings such as .netrc, .npmrc and .bashrc often hold a token.
         || (name is ['.', not '_', ..] && name.Split('.', '_', '-') is var words

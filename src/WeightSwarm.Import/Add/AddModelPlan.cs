@@ -52,6 +52,9 @@ public sealed record AddModelPlan(
     /// <summary>Whether the organisation is only the name of the parent folder, so it needs confirmation.</summary>
     public bool IsNameGuessed { get; init; }
 
+    /// <inheritdoc cref="AddModelRequest.IsUnnamed"/>
+    public bool IsUnnamed { get; init; }
+
     /// <summary>The files of an older entry that lacks only this folder's hidden files; usually null.</summary>
     internal Manifest? Completes { get; init; }
 
@@ -79,9 +82,8 @@ public sealed record AddModelPlan(
         var source = sources[0];
         var provenance = request.Provenance;
         var publisher = provenance.Publisher ?? PublisherFiles.Read(source.Path);
-        var filter = publisher.ApplyTo(CreateFilter(request.Include, request.Options.Exclude)) with
+        var filter = publisher.ApplyTo(CreateFilter(request.Options.Include, request.Options.Exclude)) with
         {
-            IsPublished = provenance.IsPublished,
             FollowsAllLinks = provenance.FollowsAllLinks,
         };
         var scan = ModelFolderScanner.Run(source.Path, filter, cancellation);
@@ -90,7 +92,6 @@ public sealed record AddModelPlan(
             ?? (source.IsNameGuessed && request.IsNameUnconfirmed ? null : ModelName.Parse(source.Name, out _));
         List<string> notes =
             [.. FileFilterPatternCheck.Run(request, scan), .. WarnOfMalformedConfigs(scan)];
-        notes.AddRange(ExcludedFileMessages.WarnOfKeptSecrets(scan));
         if (!provenance.WasReviewed) notes.AddRange(ExcludedFileMessages.ListUnexpected(scan));
         if (provenance.IsWrittenByOthers) notes.AddRange(IncompleteModelFileCheck.Run(scan, request.Options.Force));
         var found = LicenceDetector.Detect(scan, cancellation);
@@ -115,6 +116,7 @@ public sealed record AddModelPlan(
             Filter = filter,
             Declared = found,
             PartialName = source.Name,
+            IsUnnamed = request.IsUnnamed || (source.IsInWholeCache && request.Options.Name.Length == 0),
             IsNameGuessed = request.Options.Name.Length == 0 && source.IsNameGuessed,
         };
     }
@@ -175,7 +177,7 @@ public sealed record AddModelPlan(
         var sources = ModelLocation.FindAll(request.Path, request.Options.Revision);
         if (sources.Length == 1) return [request];
         return request.Options.Name.Length == 0
-            ? [.. sources.Select(source => request with { Path = source.Path })]
+            ? [.. sources.Select(source => request with { Path = source.Path, IsUnnamed = true })]
             : throw CreateSeveralModelsError(request.Path, sources);
     }
 
@@ -208,8 +210,9 @@ public sealed record AddModelPlan(
             : scan.HasAll(paths) ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection);
     }
 
+    /// <summary>Creates the filter for the user's patterns.</summary>
     /// <exception cref="CommandException">A pattern is invalid.</exception>
-    internal static ModelFileFilter CreateFilter(
+    public static ModelFileFilter CreateFilter(
         IReadOnlyCollection<string> include, IReadOnlyCollection<string> exclude)
     {
         try

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Files;
+using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Swarm;
@@ -17,7 +18,7 @@ namespace WeightSwarm.Import.Add;
 /// </summary>
 public sealed class AddModelPlanner(
     SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions, SigningKeySelector keys,
-    OriginRegistry origins, LicenceInheritance licences, Clock clock)
+    OriginRegistry origins, LicenceInheritance licences, ModelVisibilityChecker visibility, Clock clock)
 {
     /// <summary>Plans the <c>add</c> of one model.</summary>
     /// <exception cref="CommandException">The request or the folder is invalid, or the node has no network.</exception>
@@ -74,7 +75,9 @@ public sealed class AddModelPlanner(
                 previews.Add(new AddModelPreview(one.Path, null, e));
             }
         }
-        return previews;
+        var errors = await visibility.PredictErrorsAsync(
+            previews.ConvertAll(preview => preview.Plan), request.Hub, cancellation);
+        return [.. previews.Zip(errors, (one, error) => error is null ? one : new(one.Path, null, error))];
 
         async Task<CommandException?> FindObstacleAsync(PendingModelAdd add)
         {
@@ -109,7 +112,7 @@ public sealed class AddModelPlanner(
     private Charter Validate(AddModelRequest request)
     {
         request.Options.Validate();
-        _ = AddModelPlan.CreateFilter(request.Include, request.Options.Exclude);
+        _ = AddModelPlan.CreateFilter(request.Options.Include, request.Options.Exclude);
         return swarm.RequireCharter();
     }
 

@@ -9,11 +9,17 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
     /// <summary>Base URL from which the files can be downloaded by path; may be empty.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>Patterns of files to include that would otherwise be left out.</summary>
-    public IReadOnlyCollection<string> Include { get; init; } = [];
-
     /// <summary>Whether a name that is guessed from the path must be ignored, because nobody confirmed it.</summary>
     public bool IsNameUnconfirmed { get; init; }
+
+    /// <summary>Whether the user did not name this model, so that it is published only if it is public.</summary>
+    public bool IsUnnamed { get; init; }
+
+    /// <summary>Where to look up an unnamed model; null if no server may be asked.</summary>
+    public V1.HubEnvironment? Hub { get; init; }
+
+    /// <inheritdoc cref="Adopt.DiscoveredModel.PrivateReason"/>
+    internal string PrivateReason { get; init; } = "";
 
     /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>
     public UnixUser? Caller { get; init; }

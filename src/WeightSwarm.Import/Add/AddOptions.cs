@@ -39,6 +39,9 @@ public sealed record AddOptions
     /// <summary>Whether to accept structurally broken weight files.</summary>
     public bool Force { get; init; }
 
+    /// <summary>Patterns of files to include that would otherwise be left out.</summary>
+    public IReadOnlyCollection<string> Include { get; init; } = [];
+
     /// <summary>Patterns of files to leave out.</summary>
     public IReadOnlyCollection<string> Exclude { get; init; } = [];
 

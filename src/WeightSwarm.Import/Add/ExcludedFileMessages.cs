@@ -9,6 +9,7 @@ namespace WeightSwarm.Import.Add;
 public static class ExcludedFileMessages
 {
     private const int MaxListed = 6, MaxSecretsListed = 30;
+    private const string SecretsWarning = "warning: left out because they look like keys or access tokens: ";
 
     /// <summary>
     /// Returns one line for each reason for leaving files out: they look like keys or tokens, they match
@@ -20,8 +21,9 @@ public static class ExcludedFileMessages
         var excluded = leftOut.Where(item => item.Kind == FileSkipReason.Excluded).ToList();
         var junk = leftOut.Where(item => item.Kind == FileSkipReason.Junk).ToList();
         if (secrets.Count > 0)
-            yield return "warning: left out because they look like keys or access tokens: " +
-                $"{FormatNames(secrets, MaxSecretsListed)}; use --include GLOB to add them";
+            yield return $"{SecretsWarning}{FormatNames(secrets, MaxSecretsListed)}; " +
+                (secrets.Find(item => LoaderFiles.MayBeLoaded(item.Path)) is { } needed
+                    ? $"the model may not load without '{needed.Path}'; " : "") + "use --include PATH to add one";
         if (excluded.Count > 0) yield return $"left out by --exclude: {FormatNames(excluded, MaxListed)}";
         if (junk.Count > 0)
             yield return $"left out: {FormatNames(junk, MaxListed)}; use --include GLOB to add them";
@@ -36,15 +38,9 @@ public static class ExcludedFileMessages
                 $"access tokens: {FormatNames(secrets, MaxSecretsListed)}; revoke them, because others have copies";
     }
 
-    /// <summary>Warns of downloaded files that were kept although they appear to contain a secret.</summary>
-    internal static IEnumerable<string> WarnOfKeptSecrets(FolderScanResult scan)
-    {
-        var secrets = scan.Files.Where(file => file.PublishedSecret is not null)
-            .Select(file => new SkippedPath(file.Path, FileSkipReason.Secret, file.PublishedSecret!)).ToList();
-        if (secrets.Count > 0)
-            yield return "warning: kept files that appear to contain secrets, because Hugging Face has already " +
-                $"published them: {FormatNames(secrets, MaxSecretsListed)}; ask the model's author to revoke them";
-    }
+    /// <summary>Finds the warning of <see cref="Format"/> about secrets among a result's notes, or null.</summary>
+    internal static string? FindSecretsWarning(IEnumerable<string> notes) =>
+        notes.FirstOrDefault(note => note.StartsWith(SecretsWarning, StringComparison.Ordinal));
 
     /// <summary>Names the published files that the owner may not expect, because they are easy to overlook.</summary>
     internal static IEnumerable<string> ListUnexpected(FolderScanResult scan)

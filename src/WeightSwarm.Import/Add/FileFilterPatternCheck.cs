@@ -21,7 +21,7 @@ internal static class FileFilterPatternCheck
     public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)
     {
         foreach (var warning in WarnOfUnused(request.Options.Exclude, scan.SkippedPaths)) yield return warning;
-        foreach (var pattern in request.Include)
+        foreach (var pattern in request.Options.Include)
         {
             var filter = new ModelFileFilter([pattern], []);
             if (scan.Files.Any(file => file.IsIncluded && filter.IsIncluded(file.Path))

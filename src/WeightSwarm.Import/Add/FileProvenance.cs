@@ -42,9 +42,6 @@ internal sealed record FileProvenance
     /// <summary>The publisher's files, if they cannot be read from the folder itself; otherwise null.</summary>
     public PublisherFiles? Publisher { get; init; }
 
-    /// <summary>Whether a hub or other nodes hand out every one of these files, so that none is a secret.</summary>
-    public bool IsPublished { get; init; }
-
     /// <summary>Whether the files match their publisher's hashes, so that a broken one was published so.</summary>
     public bool MatchesPublisher { get; init; }
 

@@ -5,6 +5,7 @@ using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
+using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
@@ -28,7 +29,8 @@ namespace WeightSwarm.Import.Add;
 /// </remarks>
 public sealed class ModelAdder(
     AddModelPlanner planner, CatalogueMatcher matcher, ModelCopyAdder copies, FolderCommitAttacher attacher,
-    NewModelPublisher publisher, SigningKeySelector keys, CatalogueService catalogue, NodeStore store, Clock clock)
+    NewModelPublisher publisher, SigningKeySelector keys, CatalogueService catalogue,
+    ModelVisibilityChecker visibility, NodeStore store, Clock clock)
 {
     /// <summary>What becomes of files that turn out to match no catalogued model.</summary>
     private enum IfUnmatched
@@ -70,7 +72,8 @@ public sealed class ModelAdder(
         if (await matcher.FindExactAsync(add, model, cancellation) is { } existing)
             return await copies.AddAsync(add, existing, inspection, model, cancellation);
 
-        // 6. Attach a commit.
+        // 6. Attach a commit. From here on, files are published.
+        await visibility.RequirePublicAsync(add, model, cancellation);
         if (mayAttach)
         {
             RecordedChecksums.Check(inspection, model, add.Options.Force);

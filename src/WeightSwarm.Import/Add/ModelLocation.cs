@@ -12,6 +12,9 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
     /// <summary>Whether the path named no commit, so one was chosen from the Hugging Face cache.</summary>
     public bool IsChosen { get; init; }
 
+    /// <summary>Whether the path was that of a whole cache, and so named no model.</summary>
+    public bool IsInWholeCache { get; init; }
+
     /// <summary>Whether the organisation is only the name of the parent folder.</summary>
     public bool IsNameGuessed { get; init; }
 
@@ -27,7 +30,8 @@ internal sealed record ModelLocation(string Path, string Name, string Commit)
         var repositories = HubCache.ListRepositories(real);
         return repositories.IsEmpty
             ? [Detect(real, path)]
-            : [.. repositories.Select(repository => HubCache.Find(repository, revision)!)];
+            : [.. repositories.Select(
+                repository => HubCache.Find(repository, revision)! with { IsInWholeCache = true })];
     }
 
     /// <summary>

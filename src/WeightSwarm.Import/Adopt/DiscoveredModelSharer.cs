@@ -10,8 +10,22 @@ namespace WeightSwarm.Import.Adopt;
 /// <param name="Model">The model.</param>
 /// <param name="Licence">Overrides the model's own licence, unless it is empty.</param>
 /// <param name="Caller">The user who asks, and who must be able to read the files.</param>
-/// <param name="MayUseOrigin">Whether missing small files may be fetched from the model's origin.</param>
-public sealed record Adoption(DiscoveredModel Model, string Licence, UnixUser Caller, bool MayUseOrigin);
+/// <param name="IsNamed">Whether the user named the model. Any other is published only if it is public.</param>
+/// <param name="Hub">How to reach Hugging Face; null if no server may be asked.</param>
+public sealed record Adoption(
+    DiscoveredModel Model, string Licence, UnixUser Caller, bool IsNamed, V1.HubEnvironment? Hub)
+{
+    /// <summary>Whether missing small files may be fetched from the model's origin.</summary>
+    internal bool MayUseOrigin => Hub is not null;
+
+    internal AddModelRequest CreateRequest(AddOptions options) => new(Model.Path, options)
+    {
+        Caller = Caller,
+        IsUnnamed = !IsNamed,
+        Hub = Hub,
+        PrivateReason = Model.PrivateReason,
+    };
+}
 
 /// <summary>
 /// Starts sharing a model from another program's model folder, under the matching catalogue entry or a new one. The
@@ -56,8 +70,7 @@ public sealed class DiscoveredModelSharer(
         if (MatchesCataloguedLayout(coverage, model))
             return await AddAsync(adoption, FileProvenance.OwnFolder, progress, cancellation);
         var options = new AddOptions { Name = entry.Model, Revision = entry.Revision };
-        return await AddViaLinksAsync(
-            MapPaths(coverage), new(model.Path, options) { Caller = adoption.Caller }, progress, cancellation);
+        return await AddViaLinksAsync(MapPaths(coverage), adoption.CreateRequest(options), progress, cancellation);
     }
 
     /// <summary>Returns at most one: the entry that has the files, or one that is lost with its manifest.</summary>
@@ -107,7 +120,7 @@ public sealed class DiscoveredModelSharer(
             CreateRequest(new() { Name = model.Name, Licence = licence, Revision = revision }), progress, cancellation);
 
         AddModelRequest CreateRequest(AddOptions options) =>
-            new(model.Path, options) { Caller = adoption.Caller, Provenance = provenance };
+            adoption.CreateRequest(options) with { Provenance = provenance };
     }
 
     private static string ComputeRevisionSuffix(DiscoveredModel model) =>

@@ -14,13 +14,14 @@ internal sealed record DownloadJobFile(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] AddTrigger Trigger,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ModelId,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Anywhere,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] StoredCommitSearch? Search)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] StoredCommitSearch? Search,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyCollection<string>? Include)
 {
     public static DownloadJobFile From(StoredDownloadJob job) => new(
         job.Number, job.Model, job.Revision, job.Url, job.Licence, job.Copies, job.Force, job.Donation, job.Bytes,
         job.StartedMs, job.EndedMs, job.Problem, job.CodeName, job.Exit, (job as HubJob)?.Proxy,
         (job as HubLookupJob)?.Lookup, job.Trigger, (job as CataloguedTorrentJob)?.ModelId, job is FoundCommitJob,
-        (job as FoundCommitJob)?.Search);
+        (job as FoundCommitJob)?.Search, job.Include);
 
     /// <exception cref="JsonException">A required field is missing.</exception>
     public StoredDownloadJob ToJob() => CreateKind() with
@@ -31,6 +32,7 @@ internal sealed record DownloadJobFile(
         Licence = Licence,
         Copies = Copies,
         Force = Force,
+        Include = Include,
         Trigger = Trigger,
         Donation = Donation,
         Bytes = Bytes,

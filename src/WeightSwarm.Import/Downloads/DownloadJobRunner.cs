@@ -10,9 +10,9 @@ namespace WeightSwarm.Import.Downloads;
 /// Runs or resumes a download job: waits for its donated folder, reserves space there, has an
 /// <see cref="IDownloader"/> fetch the files, and adds the model to the network.
 /// </summary>
-public sealed class DownloadJobRunner(
+public sealed partial class DownloadJobRunner(
     IEnumerable<IDownloader> downloaders, DownloadSpace space, DownloadScheduler scheduler, DownloadCleaner cleaner,
-    ModelAdder adder, HistoryRequests history, WorkPauseGate gate, Clock clock)
+    ModelAdder adder, HistoryRequests history, WorkPauseGate gate, Clock clock, ILogger<DownloadJobRunner> log)
 {
     private const int MaxChangedRetries = 3;
 
@@ -91,6 +91,8 @@ public sealed class DownloadJobRunner(
             }
             if (await scheduler.RunAsync(downloader, attempt, cancellation) is not { } request) return null;
             var result = await AddAsync(downloader, attempt, request, cancellation);
+            if (ExcludedFileMessages.FindSecretsWarning(result.Notes) is { } warning)
+                LogSecrets(result.Commit.ShortName, warning);
             foreach (var reservation in attempt.Reservations) reservation.Complete();
             await cleaner.CleanUpAsync(job.Stored, result.Commit.ModelId);
             history.Changed.Set();
@@ -142,4 +144,7 @@ public sealed class DownloadJobRunner(
             await Task.Delay(space.RetryInterval, clock.Time, cancellation);
         }
     }
+
+    [LoggerMessage(2343, LogLevel.Warning, "{Model}: {Warning}")]
+    private partial void LogSecrets(string model, string warning);
 }

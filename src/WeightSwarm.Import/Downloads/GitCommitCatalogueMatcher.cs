@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -39,6 +40,21 @@ public sealed class GitCommitCatalogueMatcher(
                 ErrorCode.NameTaken,
                 $"{model.Name} is not the repository that was catalogued under this name, and may have a new owner; " +
                 $"only if you trust it, run `weightswarm add {ShellQuoting.Quote(request.Model)} --force{hub}`");
+    }
+
+    /// <summary>Lists the paths that an entry of the plan's revision lacks, if they are all small files.</summary>
+    internal async Task<HashSet<string>> ListOmittedAsync(HubAddPlan plan, CancellationToken cancellation)
+    {
+        HashSet<string> omitted = [];
+        foreach (var entry in await swarm.ListEntriesAsync(cancellation))
+        {
+            if (entry.Model != $"{plan.Name}" || entry.Revision != plan.Revision
+                || (await contents.GetAsync(entry, cancellation)).Content is not { } content) continue;
+            var lacking = AttachmentRule.ListChanged(plan.Commit.Files, content.Manifest.Files);
+            if (lacking.TrueForAll(file => file.Bytes <= SecretScanner.MaxSearchedBytes && !file.IsWeights))
+                omitted.UnionWith(lacking.Select(file => file.Path));
+        }
+        return omitted;
     }
 
     /// <summary>
@@ -91,7 +107,7 @@ public sealed class GitCommitCatalogueMatcher(
         foreach (var entry in plan.Partial) await RecordAsync(entry, ModelFileSetCompleteness.Selection, cancellation);
         if (plan is { IsPreserved: true, Known: { IsAttached: false, Entry: var known } }
             && (known.Completeness is ModelFileSetCompleteness.Unknown or ModelFileSetCompleteness.Unconfirmed
-                || (known.Completeness == ModelFileSetCompleteness.Commit && plan.IsCompleteCommit)))
+                || plan.IsCompleteCommit))
         {
             var extent = plan.IsCompleteCommit ? ModelFileSetCompleteness.Commit : ModelFileSetCompleteness.Selection;
             plan = plan with { Known = (await RecordAsync(known, extent, cancellation)).FirstCommit };

@@ -86,6 +86,21 @@ public sealed record HubAddPlan(
     /// <summary>The selected files that are not downloaded.</summary>
     public ImmutableArray<SkippedPath> Skipped { get; init; } = [];
 
+    /// <summary>Whether the user has asked for a file even if it contains a secret.</summary>
+    internal bool Includes(string path) => AddModelPlan.CreateFilter(Options.Include, []).IsIncluded(path);
+
+    /// <summary>Leaves out files that contain secrets. As in a cache, the rest still counts as the revision.</summary>
+    internal HubAddPlan WithoutSecrets(IReadOnlyCollection<SkippedPath> secrets)
+    {
+        var paths = secrets.Select(secret => secret.Path).ToHashSet();
+        return this with
+        {
+            Model = Model with { Files = Model.Files.RemoveAll(file => paths.Contains(file.Path)) },
+            Skipped = Skipped.AddRange(secrets),
+            Notes = Notes.AddRange(ExcludedFileMessages.Format(secrets)),
+        };
+    }
+
     /// <summary>
     /// Selects the files and determines the name and licence. <paramref name="required"/> lists the files without which
     /// the file in the URL does not load.

@@ -69,6 +69,10 @@ public sealed class HubAddPlanner(
         using var refsClient = clients.CreateQuick(choice, access, waitForRateLimit);
         var reader = new HubModelReader(client, choice, access.Token.Length > 0) { RefsClient = refsClient };
         var model = await reader.ReadAsync(cancellation);
+        if (model.IsGated && request.SkipsGated)
+            throw new CommandException(
+                ErrorCode.Gated,
+                "it is gated; if its terms allow redistribution, add it by name, or use --gated with --with-needed");
         await swarm.CheckNotSubstituteAsync(model.Name, model.Commit, cancellation);
         if (model.IsGated && !isPreview) store.Values.GatedRepository(model.Name).SaveIfChanged(true);
         if (model.IsGated && client.IsTokenRejected)
@@ -81,6 +85,11 @@ public sealed class HubAddPlanner(
             await inspector.CheckHasWeightsAsync(reader, cancellation);
         if (model.IsGated) await CheckAccessAsync(client, plan, cancellation);
         await matcher.CheckOwnerAsync(request, plan, cancellation);
+        // The download scans every file. These are scanned now, to preview them and to recognise an earlier download.
+        var omitted = await matcher.ListOmittedAsync(plan, cancellation);
+        bool IsSuspect(HubFile file) =>
+            omitted.Contains(file.Path) || (isPreview && ModelFileFilter.IsSecret(file.Path, file.Bytes));
+        plan = plan.WithoutSecrets(await inspector.FindSecretsAsync(plan, IsSuspect, cancellation));
         plan = await matcher.CompareAsync(plan, model.Files, cancellation);
         if (request.Confirm is { } confirm) await confirm(plan);
         if (client.IsTokenRejected)
@@ -88,6 +97,8 @@ public sealed class HubAddPlanner(
             plan = plan with { Notes = plan.Notes.Add(HubErrors.FormatRejectedTokenNote(access.Hub)) };
             access = access with { Token = "" };
         }
+        if (client.IsTokenWithheld && !model.IsGated && !await AsksForTokenAsync(refsClient, plan, cancellation))
+            access = access with { Token = "" };
         plan = plan with { Access = access };
         if (plan.SharedWeights is not null && !isPreview) plan = await attacher.AttachAsync(plan, client, cancellation);
         if (plan.SharedWeights is { } shared)
@@ -132,12 +143,26 @@ public sealed class HubAddPlanner(
     {
         yield return CommitAttacher.FormatNote(shared.Entry);
         if (!isPreview || plan.Known is not null) yield break;
-        // A preview lists only the largest files, and these are the ones that history would have left out.
+        // A preview's list of files does not show which ones are new.
         var others = AttachmentRule.ListChanged(plan.Commit.Files, shared.Manifest.Files).Select(file => file.Path)
             .Where(path => !LoaderFiles.IsKnownName(path)).ToList();
         if (others.Count > 0)
             yield return "besides cards, licences, configurations, tokenizers and templates, it differs in " +
                 SentenceFormatter.JoinFirst(others, MaxNamedFiles);
+    }
+
+    /// <summary>Whether a server that has described a model to anyone wants a token for its files.</summary>
+    private static async Task<bool> AsksForTokenAsync(HubClient client, HubAddPlan plan, CancellationToken cancellation)
+    {
+        try
+        {
+            await CheckAccessAsync(client, plan, cancellation);
+        }
+        catch (CommandException)
+        {
+            // The download will report why the file is unavailable.
+        }
+        return !client.IsTokenWithheld;
     }
 
     /// <summary>

@@ -21,6 +21,9 @@ public sealed record HubAddRequest(string Model, AddOptions Options)
     /// <summary>Access token for gated models; never stored. May be empty.</summary>
     public string Token { get; init; } = "";
 
+    /// <summary>Whether to reject a gated model that the token can read, because the user has not named it.</summary>
+    public bool SkipsGated { get; init; }
+
     /// <summary>The proxy environment variables (such as HTTPS_PROXY) of the user's <c>add</c> command.</summary>
     public ProxyEnvironmentVariables Proxy { get; init; } = ProxyEnvironmentVariables.None;
 

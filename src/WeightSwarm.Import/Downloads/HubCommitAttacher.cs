@@ -2,7 +2,9 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Content.Weights;
+using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Pausing;
@@ -16,9 +18,9 @@ using WeightSwarm.Platform.Threading;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>Downloads the small files in which a hub's commit differs from an entry, and attaches them.</summary>
-public sealed class HubCommitAttacher(
+public sealed partial class HubCommitAttacher(
     CommitAttacher attacher, ContentAddressedStore store, IStoredModelSource storedModels, CommitFetcher commits,
-    AttachedFileGate gate)
+    AttachedFileGate gate, ILogger<HubCommitAttacher> log)
 {
     /// <summary>
     /// Attaches the commit of a plan that has <see cref="HubAddPlan.SharedWeights"/>, and returns the plan as
@@ -31,14 +33,19 @@ public sealed class HubCommitAttacher(
     {
         var torrent = plan.SharedWeights!;
         var download = plan with { SharedWeights = null, Known = null };
-        if (await FetchFilesAsync(plan, client, CommitAttachment.MaxTotalBytes, (_, _) => true, cancellation)
-            is not { } manifest) return download;
+        if (await FetchAsync(plan, client, CommitAttachment.MaxTotalBytes, (_, _) => true, cancellation)
+            is not var (manifest, secrets)) return download;
         var known = torrent.Entry.FindCommit($"{plan.Name}", plan.Revision);
         if (known is not null && known.ManifestHash != manifest.Hash) return download;
 
+        plan = plan.WithoutSecrets(secrets);
+        // The name must not move from a commit that loads to one that may not.
+        if (secrets.Exists(secret => LoaderFiles.MayBeLoaded(secret.Path)))
+            plan = plan with { Model = plan.Model with { Aliases = plan.Model.Aliases?.WithoutMain() } };
         var (proof, note) = known?.ProofHash is { } hash && store.GetSize(hash) is not null ? (hash, "")
             : await FetchProofAsync(plan, manifest, cancellation);
         if (attacher.Describe(torrent, plan.Commit, manifest, proof) is not { } attachment) return download;
+        foreach (var warning in ExcludedFileMessages.Format(secrets)) LogSecrets($"{plan.Name}", warning);
         return plan with
         {
             Known = await attacher.PublishAsync(torrent.Entry, attachment, plan.Options.Trigger, cancellation),
@@ -49,10 +56,16 @@ public sealed class HubCommitAttacher(
     }
 
     /// <summary>
-    /// Stores the files that the torrent lacks, and lists all. Returns null if they are not small after all, need more
-    /// than <paramref name="maxBytes"/>, or <paramref name="mayStore"/> rejects a path and its content.
+    /// Stores the files that the torrent lacks, and lists all, except new ones that contain secrets. Returns null if
+    /// they are not small after all, need more than <paramref name="maxBytes"/>, or <paramref name="mayStore"/> rejects
+    /// a path and its content.
     /// </summary>
     internal async Task<Manifest?> FetchFilesAsync(
+        HubAddPlan plan, HubClient client, long maxBytes, Func<string, byte[], bool> mayStore,
+        CancellationToken cancellation) =>
+        (await FetchAsync(plan, client, maxBytes, mayStore, cancellation))?.Manifest;
+
+    private async Task<(Manifest Manifest, List<SkippedPath> Secrets)?> FetchAsync(
         HubAddPlan plan, HubClient client, long maxBytes, Func<string, byte[], bool> mayStore,
         CancellationToken cancellation)
     {
@@ -69,6 +82,7 @@ public sealed class HubCommitAttacher(
             || OriginUrl.Parse(plan.Choice.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin)
             return null;
 
+        Dictionary<SkippedPath, byte[]> secrets = [];
         foreach (var file in missing)
         {
             gate.CheckDownloads();
@@ -78,9 +92,19 @@ public sealed class HubCommitAttacher(
             var verified = files[file] = Verify(file, bytes);
             if (torrent.Manifest.Files.Contains(verified)) continue;
             if (WeightFiles.IsWeights(file.Path, file.Bytes) || !mayStore(file.Path, bytes)) return null;
-            store.PutAttached(bytes);
+            if (!plan.Includes(file.Path) && SecretScanner.Find(file.Path, bytes) is { } found)
+                secrets[new(file.Path, FileSkipReason.Secret, found)] = bytes;
+            else store.PutAttached(bytes);
         }
-        return Manifest.FromFiles(files.Values.OfType<ManifestFile>());
+        var all = Manifest.FromFiles(files.Values.OfType<ManifestFile>());
+        if (torrent.Entry.FindCommit($"{plan.Name}", plan.Revision)?.ManifestHash != all.Hash)
+        {
+            var kept = all.Files.ExceptBy(secrets.Keys.Select(secret => secret.Path), file => file.Path);
+            return (Manifest.FromFiles(kept), [.. secrets.Keys]);
+        }
+        // The commit has been published with these files.
+        foreach (var bytes in secrets.Values) store.PutAttached(bytes);
+        return (all, []);
     }
 
     private static ManifestFile Verify(HubFile file, byte[] bytes)
@@ -128,4 +152,7 @@ public sealed class HubCommitAttacher(
             file => !file.IsPointer && file.Id != ids.GetValueOrDefault(file.File.Path));
         return other is null ? null : $"'{other.File.Path}' differs from the file in the commit";
     }
+
+    [LoggerMessage(2344, LogLevel.Warning, "{Model}: {Warning}")]
+    private partial void LogSecrets(string model, string warning);
 }

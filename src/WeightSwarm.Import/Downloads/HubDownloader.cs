@@ -59,7 +59,6 @@ internal sealed class HubDownloader(
             // The only links are this node's own, to files in its other donated folders.
             FollowsAllLinks = !isMoved,
             Publisher = new(model.Files.Select(file => new PublisherFile(file.Path, model.Commit, GetChecksum(file)))),
-            IsPublished = true,
             MatchesPublisher = model.Files.All(file => file.Sha256.Length > 0 || file.GitId.Length > 0),
             WasReviewed = true,
             IsGateKnown = true,

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add.Formats;
+using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Linux;
@@ -61,6 +62,22 @@ internal sealed class HubModelInspector(
             cancellation);
         return files.Where(file => file.Path == path || file.Shards.Any(shard => shard.File == path)).SelectMany(file =>
             file.Shards.Select(shard => shard.File).Concat(file.RequiredFiles.Select(f => f.Path)).Append(file.Path));
+    }
+
+    /// <summary>Scans the first few small files that are suspect, except those that the user has included.</summary>
+    public async Task<List<SkippedPath>> FindSecretsAsync(
+        HubAddPlan plan, Func<HubFile, bool> isSuspect, CancellationToken cancellation)
+    {
+        List<SkippedPath> secrets = [];
+        if (OriginUrl.Parse(choice.Hub.GetFilesUrl(model.Name, model.Commit), out _) is not { } origin) return secrets;
+        var small = plan.Model.Files.Where(file => file.Bytes is > 0 and <= SecretScanner.MaxSearchedBytes);
+        foreach (var file in small.Where(file => isSuspect(file) && !plan.Includes(file.Path)).Take(MaxFetchedFiles))
+        {
+            var content = await client.ReadFileAsync(origin, file, cancellation);
+            if (SecretScanner.Find(file.Path, content.Span) is { } found)
+                secrets.Add(new(file.Path, FileSkipReason.Secret, found));
+        }
+        return secrets;
     }
 
     /// <summary>Predicts the missing files that <c>add</c> reports, except those that weight headers reveal.</summary>

@@ -93,6 +93,10 @@ internal sealed class HubDownloadSource(HubConnection access) : JobSource
         if (job.IsFollowed && finished.Code != ErrorCode.Unwanted) _earlierProblem = finished.Problem;
     }
 
+    // Nobody reads the result of a rule's download, so the list of jobs shows what was left out.
+    public override StoredDownloadJob Complete(StoredDownloadJob job, AddModelResult added) =>
+        job with { Problem = ExcludedFileMessages.FindSecretsWarning(added.Notes) ?? "" };
+
     /// <summary>Switches to the later command's server, token and proxy.</summary>
     public override RepeatEffect Repeat(StoredDownloadJob job, DownloadPlan plan, Action<StoredDownloadJob> save)
     {

@@ -39,6 +39,9 @@ public abstract record StoredDownloadJob(string Url)
     /// <summary>Whether to accept structurally broken weight files.</summary>
     internal bool Force { get; init; }
 
+    /// <summary>Patterns of files to keep although they look like secrets; null if there are none.</summary>
+    internal IReadOnlyCollection<string>? Include { get; init; }
+
     /// <summary>What started the job.</summary>
     internal AddTrigger Trigger { get; init; }
 
@@ -54,7 +57,7 @@ public abstract record StoredDownloadJob(string Url)
     /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
     public long EndedMs { get; init; }
 
-    /// <summary>The error of a failed job, or the files that a successful one did not find.</summary>
+    /// <summary>The error of a failed job, or the files that a successful one did not find or left out.</summary>
     public string Problem { get; init; } = "";
 
     /// <summary>The stable error code, for scripts.</summary>
@@ -135,6 +138,7 @@ public abstract record StoredDownloadJob(string Url)
         Licence = options.Licence,
         Copies = options.Copies,
         Force = options.Force,
+        Include = options.Include.Count > 0 ? [.. options.Include] : null,
         Trigger = options.Trigger,
     };
 
@@ -145,6 +149,7 @@ public abstract record StoredDownloadJob(string Url)
         Licence = Licence,
         Copies = Copies,
         Force = Force,
+        Include = Include ?? [],
         Trigger = Trigger,
     };
 

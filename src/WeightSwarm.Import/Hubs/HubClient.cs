@@ -56,6 +56,9 @@ public sealed class HubClient(
     /// <summary>Awaited before each attempt, outside its timeout.</summary>
     internal Func<CancellationToken, Task>? Pace { get; init; }
 
+    /// <summary>Whether there is a token that the server must ask for, and it has not done so yet.</summary>
+    internal bool IsTokenWithheld { get; private set; } = target.MustAskForToken && accessToken.Length > 0;
+
     /// <summary>Whether the server has rejected the access token, so that requests are now anonymous.</summary>
     internal bool IsTokenRejected { get; private set; }
 
@@ -235,7 +238,13 @@ public sealed class HubClient(
         for (var hops = 0; ; hops++)
         {
             var token = !isAnonymous && url.GetLeftPart(UriPartial.Authority) == target.Hub.Server ? accessToken : "";
-            var response = await http.GetAsync(url, range, token, cancellation);
+            var response = await http.GetAsync(url, range, IsTokenWithheld ? "" : token, cancellation);
+            if (token.Length > 0 && IsTokenWithheld && AsksForToken(response))
+            {
+                response.Dispose();
+                IsTokenWithheld = false;
+                response = await http.GetAsync(url, range, token, cancellation);
+            }
             if (token.Length > 0 && response.StatusCode == HttpStatusCode.Unauthorized)
             {
                 using var rejection = response;
@@ -257,6 +266,10 @@ public sealed class HubClient(
             url = next;
         }
     }
+
+    private static bool AsksForToken(HttpResponseMessage response) =>
+        response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+        || HttpRangeResponseValidator.IsGated(response);
 
     private static async Task<ReadOnlyMemory<byte>> ReadAsync(
         HttpResponseMessage response, CancellationToken cancellation)

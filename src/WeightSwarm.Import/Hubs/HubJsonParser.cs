@@ -51,7 +51,7 @@ public static class HubJsonParser
                 $"{name} is private, and adding it would let anyone copy it; publish it on {target.Hub} first");
         if (GetValue(root, "disabled").ValueKind == JsonValueKind.True) throw HubErrors.Disabled(target);
         // The value is "auto", "manual" or false.
-        var isGated = GetValue(root, "gated").ValueKind == JsonValueKind.String;
+        var isGated = GetValue(root, "gated").ValueKind is JsonValueKind.String or JsonValueKind.True;
         if (isGated && !hasToken) throw HubErrors.Gated(target, hasToken);
         var card = GetValue(root, "cardData");
         var (licences, licenceName) = (ReadLicences(card, root), ReadString(card, "license_name"));

@@ -37,6 +37,12 @@ public sealed record HubModelReference(HubServerUrl Hub, string Model, string Re
     /// </summary>
     internal bool IsTrusted { get; init; } = true;
 
+    /// <summary>
+    /// Whether the server gets the token only once it has asked for one: true if only --hub names it, because the token
+    /// is probably for Hugging Face.
+    /// </summary>
+    internal bool MustAskForToken { get; init; }
+
     /// <summary>Parses a model name or URL and selects the server to download it from.</summary>
     /// <param name="model">[ORG/]MODEL[@REVISION][:QUANTISATION], with or without "hf:", or a page's URL.</param>
     /// <param name="hubOption">The value of --hub; may be empty.</param>
@@ -85,13 +91,14 @@ public sealed record HubModelReference(HubServerUrl Hub, string Model, string Re
                 ErrorCode.StaysOnLoopback,
                 $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
                 "start it without --listen, or specify a server on this machine with --hub URL");
+        var isUsual = hub == HubServerUrl.Public || OriginUrl.Parse(endpoint, out _)?.Server == hub.Server;
         return new HubModelReference(hub, address.Name, address.Revision)
         {
             Path = address.Path,
             Tag = tag,
             MayBePath = mayBePath,
-            IsTrusted = hubOption.Length > 0 || hub == HubServerUrl.Public
-                || OriginUrl.Parse(endpoint, out _)?.Server == hub.Server,
+            IsTrusted = hubOption.Length > 0 || isUsual,
+            MustAskForToken = !isUsual,
         };
     }
 

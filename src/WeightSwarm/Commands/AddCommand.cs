@@ -92,7 +92,8 @@ internal static class AddCommand
         var withNeeded = Syntax.Flag(
             "--with-needed", "Also add, from Hugging Face, any required models that the network does not have");
         var limits = new FollowCommand.Limits();
-        var gated = Syntax.Flag("--gated", "Also publish the gated models that your token can read");
+        var gated = Syntax.Flag(
+            "--gated", "Also publish the gated models that your token can read; also applies to --with-needed");
         var anywhere = StandaloneSession.CreateAnywhereOption(
             "Get ORG/MODEL@COMMIT from any public node instead of Hugging Face");
         var command = new GuidedCommand("add", "Add a model from Hugging Face, a folder or a torrent", Guide)
@@ -101,12 +102,12 @@ internal static class AddCommand
         };
         command.AddGroup("Options for Hugging Face", from, hub, files, anywhere);
         command.AddGroup("Options for a pattern or collection", limits.Budget, limits.MaxSize, limits.MinLikes, gated);
-        command.AddGroup("Options for a folder", name, include, origin);
-        command.AddGroup("Options for Hugging Face or a folder", exclude, withNeeded);
+        command.AddGroup("Options for a folder", name, origin);
+        command.AddGroup("Options for Hugging Face or a folder", include, exclude, withNeeded);
         command.Validators.Add(result =>
         {
             bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
-            Option[] others = [name, revision, hub, origin, include, exclude, withNeeded];
+            Option[] others = [name, revision, hub, origin, exclude, withNeeded];
             if (IsGiven(anywhere) && others.FirstOrDefault(IsGiven) is { } other)
                 result.AddError($"--anywhere cannot be used with {other.Name}");
         });
@@ -157,9 +158,11 @@ internal static class AddCommand
                 StandaloneSession.ReadOptions(session.Terminal), session);
         if (!options.Anywhere && options.Models.Any(model => FollowSource.IsGroup(model, options.Hub)))
             return await FollowCommand.AddOnceAsync(options, session);
-        if (options.Group.Gated || options.Group.Options.CalculateSize() > 0)
+        if (options.Group.Options.CalculateSize() > 0)
             throw CommandException.Usage(
-                "--budget, --max-size, --min-likes and --gated apply only to 'ORG/GLOB' or a collection's URL");
+                "--budget, --max-size and --min-likes apply only to 'ORG/GLOB' or a collection's URL");
+        if (options.Group.Gated && !options.WithNeeded)
+            throw CommandException.Usage("--gated applies only to 'ORG/GLOB', a collection's URL or --with-needed");
         if (PublicOriginRunner.Applies(options)) return await PublicOriginRunner.RunAsync(options, session);
         if (options.Models.Length > 0) return await HubAddRunner.RunAsync(options, session);
         if ((options.Hub.Length > 0 && !options.WithNeeded) || options.Files.Length > 0)
@@ -191,6 +194,7 @@ internal static class AddCommand
     private static async Task<ExitCode> AddPathAsync(Options options, CliSession session)
     {
         using var daemon = await session.ConnectAsync();
+        if (options.Request.Name.Length == 0) options.Request.Hub = LocalModelSurvey.ReadHubEnvironment(session);
         var shouldConfirm = ShouldConfirm(options, session);
         // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
         var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Request.Name.Length == 0
@@ -220,7 +224,12 @@ internal static class AddCommand
                     throw CommandException.FromDaemon((ExitCode)problem.ExitCode, problem.Code, problem.Message);
                 var isConfirmed = !model.NameGuessed || shouldConfirm
                     || await LocalModelSurvey.IsNameKnownAsync(daemon, session, model);
-                var request = new AddRequest(options.Request) { Path = model.Path, NameUnconfirmed = !isConfirmed };
+                var request = new AddRequest(options.Request)
+                {
+                    Path = model.Path,
+                    NameUnconfirmed = !isConfirmed,
+                    Unnamed = model.Unnamed,
+                };
                 results.Add(await AddAsync(daemon, session, request));
             }
             catch (Exception e) when (preview.Models.Count > 1

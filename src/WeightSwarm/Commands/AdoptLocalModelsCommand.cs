@@ -37,7 +37,7 @@ internal static class AdoptLocalModelsCommand
         var scan = Syntax.Flag("--scan", "List the models on this machine without changing anything");
         var yes = Syntax.Flag(
             "--yes", "Share without asking for confirmation; if no MODEL is given, share every model that needs " +
-            "more copies, except private ones", alias: "-y");
+            "more copies and is known to be public", alias: "-y");
         var licence = new Option<string>("--licence", "--license")
         {
             Description = "Licence to use if neither the model card nor the files specify one",
@@ -69,9 +69,13 @@ internal static class AdoptLocalModelsCommand
             session.PrintHint($"{store.Path} cannot be read ({problem}): try again with sudo");
         var skipped = new SkippedModelList(session);
         var isIncomplete = SkipUnshareable(rows, isNamed: options.Models.Length > 0, skipped, session);
-        var closed = rows.RemoveAll(
-            row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
-        foreach (var row in closed) skipped.Add(row, row.PrivateReason, row.SkipNotice);
+        var closed = rows.RemoveAll(row => !row.CanBeShared || row.Status.IsPublic || selection.IsNamed(row.Model));
+        foreach (var row in closed)
+        {
+            // A model without a name cannot be looked up, and naming its path would not help.
+            if (row.HasNoName) skipped.Add(row, "has no known name", row.UnknownNotice);
+            else skipped.Add(row, row.SkipReason, row.SkipNotice);
+        }
         var granter = new FolderAccessGranter(session, machine, options.Yes);
         var (wanted, skipCode) = SelectModels(
             rows.RemoveRange(closed), options, survey.PrivateNetwork, granter.CanAsk, skipped, session);
@@ -82,7 +86,7 @@ internal static class AdoptLocalModelsCommand
             RejectIfAllUnknown(wanted, options);
             await granter.AskToGrantReadAsync(ListUnreadable(wanted));
         }
-        var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
+        var (results, code) = await AdoptAsync(daemon!, wanted, selection, options, skipped, session);
         AddedModelsReport.PrintAdopted(session, results, skipped.Models);
         return code == ExitCode.Ok ? skipCode : code;
     }
@@ -128,17 +132,17 @@ internal static class AdoptLocalModelsCommand
     private static async Task<SurveyReply> SurveyAsync(
         DaemonConnection daemon, DiscoveredModelSelection selection, Options options, CliSession session)
     {
-        var request = LocalModelSurvey.CreateRequest(session, selection.Models.Select(ToMessage));
-        var mayAskHub = !options.Scan && LocalModelSurvey.MayAskHub(session);
-        request.WantsLicences = mayAskHub && options.Licence.Length == 0;
+        var request = new SurveyRequest
+        {
+            Models = { selection.Models.Select(model => ToMessage(model, selection)) },
+            Hub = options.Scan ? null : LocalModelSurvey.ReadHubEnvironment(session),
+        };
+        request.WantsLicences = request.Hub is not null && options.Licence.Length == 0;
         foreach (var (model, found) in request.Models.Zip(selection.Models))
         {
-            model.CheckName = mayAskHub && found.IsNameGuessed;
+            model.CheckName = found.IsNameGuessed;
             if (options.Scan) model.OllamaSetup = null;
         }
-        // A token makes the daemon send new models' names to Hugging Face; only models not named by the user need that.
-        if (!options.Scan && !selection.Models.All(selection.IsNamed))
-            request.Token = HubTokenFinder.Find(session, isOtherHub: false);
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
 
@@ -184,7 +188,8 @@ internal static class AdoptLocalModelsCommand
     }
 
     private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
-        DaemonConnection daemon, ImmutableArray<DiscoveredModelRow> rows, Options options, CliSession session)
+        DaemonConnection daemon, ImmutableArray<DiscoveredModelRow> rows, DiscoveredModelSelection selection,
+        Options options, SkippedModelList skipped, CliSession session)
     {
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
@@ -194,12 +199,18 @@ internal static class AdoptLocalModelsCommand
             {
                 var request = new AdoptRequest
                 {
-                    Model = ToMessage(row.Model),
+                    Model = ToMessage(row.Model, selection),
                     Licence = options.Licence.Length > 0 ? options.Licence : row.Status.Licence,
-                    Hub = LocalModelSurvey.MayAskHub(session) ? LocalModelSurvey.ReadHubEnvironment(session) : null,
+                    Hub = LocalModelSurvey.ReadHubEnvironment(session),
                 };
                 results.Add(await AddCommand.FollowAsync(
                     session, () => daemon.Client.Adopt(request, daemon.Streaming())));
+            }
+            catch (RpcException e) when (DaemonErrorMapper.From(e).Code == ErrorCode.Private)
+            {
+                // The survey could compare only the sizes of some files.
+                const string Reason = "could not be shown to be public when its files were hashed";
+                skipped.Add(row, Reason, row.FormatSkipNotice(Reason));
             }
             catch (RpcException e) when (!session.Cancellation.IsCancellationRequested && rows.Length > 1)
             {
@@ -223,8 +234,10 @@ internal static class AdoptLocalModelsCommand
         return !broken.IsEmpty;
     }
 
-    private static FoundModelInfo ToMessage(DiscoveredModel model) => new()
+    private static FoundModelInfo ToMessage(DiscoveredModel model, DiscoveredModelSelection selection) => new()
     {
+        Named = selection.IsNamed(model),
+        PrivateReason = model.PrivateReason,
         Name = model.Name,
         Revision = model.Revision,
         Licence = model.Licence,

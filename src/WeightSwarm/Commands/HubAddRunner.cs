@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Linux;
@@ -244,6 +245,11 @@ internal static class HubAddRunner
     private static AddRequest CreateRequest(
         AddCommand.Options options, string model, CliSession session)
     {
+        // In Hugging Face's client, --include selects files, and a user who expects that would publish all of them.
+        if (options.Request.Include.Any(path => path.AsSpan().ContainsAny("*?") || ModelFileNames.IsWeightsName(path)))
+            throw CommandException.Usage(
+                $"for a download such as '{model}', --include takes only the path of a file that was left out as a " +
+                "secret: use --files to select files");
         if (options.Anywhere)
             return new AddRequest(options.Request)
             {
@@ -258,7 +264,7 @@ internal static class HubAddRunner
         var isTorrent = TorrentArgument.IsTorrent(model);
         var request = options.Request;
         var unsupported = request.Origin.Length > 0 ? "--origin"
-            : request.Include.Count > 0 ? "--include" : isTorrent && request.Exclude.Count > 0 ? "--exclude"
+            : isTorrent && request.Exclude.Count > 0 ? "--exclude"
             : isTorrent && options.WithNeeded ? "--with-needed"
             : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
         if (unsupported is not null)

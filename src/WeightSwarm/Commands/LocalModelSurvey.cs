@@ -10,14 +10,10 @@ internal static class LocalModelSurvey
     public static bool MayAskHub(CliSession session) =>
         session.CallerEnvironment("HF_HUB_OFFLINE")?.ToUpperInvariant() is not ("1" or "ON" or "YES" or "TRUE");
 
-    public static SurveyRequest CreateRequest(CliSession session, IEnumerable<FoundModelInfo> models)
+    /// <summary>Returns how the user's tools reach Hugging Face; null if they are told to stay offline.</summary>
+    public static HubEnvironment? ReadHubEnvironment(CliSession session)
     {
-        var hub = ReadHubEnvironment(session);
-        return new SurveyRequest { Models = { models }, Endpoint = hub.Endpoint, Proxy = hub.Proxy };
-    }
-
-    public static HubEnvironment ReadHubEnvironment(CliSession session)
-    {
+        if (!MayAskHub(session)) return null;
         var proxy = ProxyEnvironmentVariables.FromEnvironment(session.CallerEnvironment);
         return new HubEnvironment
         {
@@ -30,8 +26,9 @@ internal static class LocalModelSurvey
     public static async Task<bool> IsNameKnownAsync(DaemonConnection daemon, CliSession session, PreviewInfo model)
     {
         var found = new FoundModelInfo { Name = model.Name, Revision = model.Revision, Path = model.Path };
-        found.CheckName = MayAskHub(session);
-        var survey = await daemon.Client.SurveyAsync(CreateRequest(session, [found]), daemon.Streaming());
+        (found.Named, found.CheckName) = (true, true);
+        var request = new SurveyRequest { Models = { found }, Hub = ReadHubEnvironment(session) };
+        var survey = await daemon.Client.SurveyAsync(request, daemon.Streaming());
         return survey.Models[0].NameConfirmed;
     }
 }

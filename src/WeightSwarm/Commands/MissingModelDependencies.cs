@@ -13,9 +13,10 @@ internal static class MissingModelDependencies
     /// <summary>Makes a preview include them, if <c>--with-needed</c> is given or the user can be asked.</summary>
     public static AddRequest Include(AddRequest request, AddCommand.Options options, CliSession session)
     {
-        var mayAsk = AddCommand.ShouldConfirm(options, session) && !options.DryRun;
+        var mayAsk = AddCommand.ShouldConfirm(options, session) && !options.DryRun
+            && LocalModelSurvey.MayAskHub(session);
         if (!options.WithNeeded && !mayAsk) return request;
-        return new AddRequest(request) { NeededFrom = HubAddRunner.CreateSource("", options.Hub, session) };
+        return new AddRequest(request) { NeededFrom = CreateSource(options, session) };
     }
 
     /// <summary>Returns those that can be added, from one or more merged previews, and warns about the rest.</summary>
@@ -36,7 +37,7 @@ internal static class MissingModelDependencies
     public static IEnumerable<AddRequest> CreateRequests(
         IEnumerable<PreviewInfo> needed, AddCommand.Options options, CliSession session) =>
         needed.Select(model => AddRequestMapper.CreateNeededRequest(
-            model.Reference, HubAddRunner.CreateSource("", options.Hub, session), options.Request.Copies));
+            model.Reference, CreateSource(options, session), options.Request.Copies));
 
     /// <summary>Previews the dependencies like any other model, and asks whether to add them; false if none.</summary>
     public static bool AskToAdd(CliSession session, PreviewReply preview, IReadOnlyList<PreviewInfo> needed)
@@ -51,4 +52,11 @@ internal static class MissingModelDependencies
         session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
         return session.Confirm(needed.Count == 1 ? "Publish that too?" : "Publish those too?");
     }
+
+    // Without --with-needed, the user is asked about each dependency, and sees there that one is gated.
+    private static HubSource CreateSource(AddCommand.Options options, CliSession session) =>
+        new(HubAddRunner.CreateSource("", options.Hub, session))
+        {
+            SkipGated = options.WithNeeded && !options.Group.Gated,
+        };
 }

@@ -7,8 +7,6 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints what <c>add</c> would publish, before anything is added.</summary>
 internal static class AddModelPreviewReport
 {
-    private const int MaxFiles = 12;
-
     /// <summary>Prints the preview and returns the exit code of the first problem.</summary>
     public static ExitCode Print(CliSession session, PreviewReply preview)
     {
@@ -83,9 +81,9 @@ internal static class AddModelPreviewReport
                 text.Field(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
             text.Field("Licence", DisplayFormatter.OrDash(model.Licence));
             text.Field("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
-            foreach (var file in model.Largest.Take(MaxFiles))
-                text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
-            if (model.Files > MaxFiles) text.Line($"  and {Plural.Format(model.Files - MaxFiles, "smaller file")}");
+            foreach (var line in model.Lines) text.Hanging($"  {ByteSize.FormatCompact(line.Bytes),10}  ", line.Path);
+            var rest = model.Files - model.Lines.Sum(line => line.OtherFiles + 1L);
+            if (model.Lines.Count > 0 && rest > 0) text.Line($"  and {Plural.Format(rest, "other file")}");
             foreach (var needed in model.Needed)
                 text.Field("Needs",
                     $"{ModelDependencyFormatter.FormatName(needed)}: {ModelDependencyFormatter.FormatState(needed)}");

@@ -39,18 +39,19 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
         : $"The licence of {Title} is unknown: share it with `weightswarm adopt {ShellQuoting.Quote(Title)} " +
             "--licence SPDX`";
 
-    /// <summary>
-    /// Why the model may be private, as a phrase to follow its name; empty if there is no such sign. Such a model is
-    /// shared only if the user names it. A model whose file hashes are already catalogued is not private.
-    /// </summary>
-    public string PrivateReason =>
-        Status.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""
-        : Model.PrivateReason.Length > 0 ? Model.PrivateReason : Status.PrivateReason;
+    /// <summary>Why the model may be private, as a phrase to follow its name; empty if there is no such sign.</summary>
+    public string PrivateReason => Status.PrivateReason;
+
+    /// <summary>Why a model that is not known to be public is skipped, as a phrase to follow its name.</summary>
+    public string SkipReason => PrivateReason.Length > 0 ? PrivateReason : ModelVisibility.Unchecked;
 
     /// <summary>Message that explains why the model is skipped and how to share it anyway.</summary>
-    public string SkipNotice => $"{Title} {PrivateReason}, so it is shared only if you name it: `weightswarm adopt "
-        + ShellQuoting.Quote(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
-            : Model.Revision.Length > 0 ? $"{Model.Name}@{Model.Revision}" : Model.Name) + "`";
+    public string SkipNotice => FormatSkipNotice(SkipReason);
+
+    /// <summary>Formats <see cref="SkipNotice"/> with another reason.</summary>
+    public string FormatSkipNotice(string reason) => ModelVisibilityChecker.FormatNotice(
+        Title, reason, "adopt " + ShellQuoting.Quote(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
+            : Model.Revision.Length > 0 ? $"{Model.Name}@{Model.Revision}" : Model.Name));
 
     /// <summary>Why the model cannot be shared, as a phrase to follow its name; empty if it can.</summary>
     public string Reason =>

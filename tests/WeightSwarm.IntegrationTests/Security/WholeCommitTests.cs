@@ -39,7 +39,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var repository = CreateRepository("part", seed: 20);
         await using var hub = await HubUnderTest.StartAsync(repository);
         CreateCache(repository, First, Card);
-        var adopted = (await AdoptAsync("part", "--yes")).GetProperty("models")[0];
+        var adopted = (await AdoptAsync("part", "org/part")).GetProperty("models")[0];
         Assert.Equal((2, "unconfirmed"), Describe(adopted));
         var health = await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "health", "org/part"]);
         Assert.Contains("Git commit may be missing", health.Output, StringComparison.Ordinal);
@@ -65,9 +65,9 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var repository = CreateRepository("grown", seed: 30);
         await using var hub = await HubUnderTest.StartAsync(repository);
         CreateCache(repository, First, Card);
-        await AdoptAsync("grown", "--yes");
+        await AdoptAsync("grown", "grown");
         CreateCache(repository, Second);
-        Assert.Equal((3, "unconfirmed"), Describe((await AdoptAsync("grown", "--yes")).GetProperty("models")[0]));
+        Assert.Equal((3, "unconfirmed"), Describe((await AdoptAsync("grown", "grown")).GetProperty("models")[0]));
 
         var added = await _swarm[0].AskAsync("add", "org/grown", "--hub", hub.Url);
 
@@ -84,7 +84,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
             ToolStores.Hub(_swarm.At("cache-later"), "org/later", new string(commit, 40), [
                 (First, weights), ("config.json", System.Text.Encoding.ASCII.GetBytes(settings)),
                 (Card, "---\nlicense: mit\n---\n"u8.ToArray())]);
-            var adopted = Assert.Single((await AdoptAsync("later", "--yes")).GetProperty("models").EnumerateArray());
+            var adopted = Assert.Single((await AdoptAsync("later", "later")).GetProperty("models").EnumerateArray());
             Assert.Equal(new string(commit, 40), adopted.GetProperty("model").GetProperty("revision").GetString());
             Assert.Equal((3, "commit"), Describe(adopted));
         }

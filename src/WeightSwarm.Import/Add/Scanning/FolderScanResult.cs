@@ -20,12 +20,6 @@ public sealed record ScannedFile(string Path, string FullPath, FileChangeStamp S
     /// <summary>The checksums to verify while the file is hashed.</summary>
     internal ImmutableArray<FileChecksum> Checksums { get; init; } = [];
 
-    /// <summary>
-    /// A description of a credential found in this file; usually null. Such a file stays in the model only if a hub
-    /// has already published it.
-    /// </summary>
-    internal string? PublishedSecret { get; init; }
-
     /// <summary>The file's size when it was scanned.</summary>
     public long Bytes => Stamp.Bytes;
 
@@ -58,14 +52,10 @@ public sealed record FolderScanResult(
     /// <summary>The symbolic links that were followed only because the user named them, with their targets.</summary>
     internal ImmutableArray<(string Path, string Target)> NamedLinks { get; init; } = [];
 
-    /// <summary>
-    /// Whether the scan found all the given files. A file that was skipped for containing credentials counts as found,
-    /// unless the model needs it.
-    /// </summary>
+    /// <summary>Whether the scan found all the given files. One that contains a secret counts as found.</summary>
     internal bool HasAll(IEnumerable<string> paths) => SkippedPaths
         .Where(item => item is { Kind: FileSkipReason.Secret, Content.Length: > 0 }).Select(item => item.Path)
-        .Where(path => !SecretScanner.IsEssential(path)).Concat(Files.Select(file => file.Path)).ToHashSet()
-        .IsSupersetOf(paths);
+        .Concat(Files.Select(file => file.Path)).ToHashSet().IsSupersetOf(paths);
 
     /// <summary>Returns a copy of the scan that selects only the given paths, where they exist.</summary>
     internal FolderScanResult WithFiles(IReadOnlySet<string> paths)

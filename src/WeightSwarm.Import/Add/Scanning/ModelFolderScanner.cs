@@ -180,8 +180,6 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
             try
             {
                 var secret = FindSecret(file);
-                if (secret is not null && filter.IsPublished)
-                    (file, secret) = (file with { PublishedSecret = secret }, null);
                 var isIncluded = filter.IsIncluded(file.Path);
                 if (secret is null || isIncluded)
                 {
@@ -206,7 +204,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
         // Open even a file that is not searched, to find permission errors early.
         using var bytes = FileRangeReader.Open((file.FullPath, file.Bytes));
         if (file.Bytes is 0 or > SecretScanner.MaxSearchedBytes) return null;
-        return SecretScanner.Find(bytes.Read(0, (int)file.Bytes));
+        return SecretScanner.Find(file.Path, bytes.Read(0, (int)file.Bytes));
     }
 
     private FolderScanResult BuildResult(CancellationToken cancellation)

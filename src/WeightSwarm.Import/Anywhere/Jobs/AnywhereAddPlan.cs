@@ -19,6 +19,9 @@ public sealed record AnywhereAddPlan(string Model, string Revision, string Licen
     /// <summary>Null if every wanted file was found.</summary>
     public CommitShortfall? Shortfall { get; private init; }
 
+    /// <summary>The files that were found; empty if the commit is known or its holders are offline.</summary>
+    public ImmutableArray<ManifestFile> Listed { get; private init; } = [];
+
     internal List<FoundCopy> Copies { get; private init; } = [];
 
     /// <summary>The wanted files that this node stores.</summary>
@@ -50,6 +53,7 @@ public sealed record AnywhereAddPlan(string Model, string Revision, string Licen
         return new(model, revision, journal.Licence, all.Files.Length, Math.Max(bytes, all.ProvedBytes))
         {
             Shortfall = FindShortfall(query, all),
+            Listed = all.Files,
             Copies = copies,
             Held = [.. held.SelectMany(part => part.Files).DistinctBy(file => file.Path)],
             ProvedBytes = all.ProvedBytes,

@@ -128,7 +128,6 @@ internal sealed class FoundCommitDownloader(
             Publisher = new(collected.Files.Select(file =>
                 new PublisherFile(file.Path, query.Commit, FileChecksum.FromEtag($"{file.Sha256}", "its commit")))),
             // Strangers hand out only public commits, and every file has matched the commit's proof.
-            IsPublished = true,
             MatchesPublisher = true,
             IsGateKnown = true,
             WasPublic = true,

@@ -20,7 +20,7 @@ public sealed class AdoptTests
 
         Assert.Equal("missing", (await ScanAsync(swarm, 0)).GetProperty("standing").GetString());
         Assert.Equal(0, await Swarm.CountSlicesAsync(swarm[0]));
-        var model = (await AdoptAsync(swarm, 0, "adopt", "--yes")).GetProperty("models")[0].GetProperty("model");
+        var model = (await AdoptAsync(swarm, 0, "adopt", "org/m")).GetProperty("models")[0].GetProperty("model");
         Assert.Equal("org/m", model.GetProperty("name").GetString());
         Assert.Equal(Commit, model.GetProperty("revision").GetString());
         Assert.Equal("shared", (await ScanAsync(swarm, 0)).GetProperty("standing").GetString());

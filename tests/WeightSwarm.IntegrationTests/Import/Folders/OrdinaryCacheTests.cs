@@ -57,7 +57,8 @@ public sealed class OrdinaryCacheTests
         Assert.Equal("missing", await ScanAsync(swarm, 0));
         Assert.Contains("no copy left", (await RunAsync(swarm, 0, "adopt", "--scan")).Output, StringComparison.Ordinal);
 
-        var added = GetId(await AdoptAsync(swarm, 0));
+        // Without the file list, nothing shows that the catalogue had these files.
+        var added = GetId(await AdoptAsync(swarm, 0, hasProofAndFileList ? "--yes" : Model));
 
         Assert.NotEqual(id, added);
         Assert.Equal("shared", await ScanAsync(swarm, 0));
@@ -232,8 +233,8 @@ public sealed class OrdinaryCacheTests
         (await RunAsync(swarm, node, "--json", "adopt", "--scan")).Succeeded().Json.GetProperty("models")[0]
         .GetProperty("standing").GetString()!;
 
-    private static async Task<JsonElement> AdoptAsync(Swarm swarm, int node) =>
-        (await RunAsync(swarm, node, "--json", "adopt", "--yes")).Succeeded().Json.GetProperty("models")[0];
+    private static async Task<JsonElement> AdoptAsync(Swarm swarm, int node, string argument = "--yes") =>
+        (await RunAsync(swarm, node, "--json", "adopt", argument)).Succeeded().Json.GetProperty("models")[0];
 
     private static Task<RunResult> RunAsync(Swarm swarm, int node, params string[] command) =>
         CommandLineUnderTest.RunAsync(

@@ -157,7 +157,7 @@ public sealed class FollowOutcomeTests
     }
 
     [Fact]
-    public async Task PublicCommit_IsPreservedAsReleased_AlsoAsADataset()
+    public async Task PublicCommit_IsPreservedAsReleased_ButASecretOnlyOnRequest()
     {
         await using var swarm = await StartAsync();
         var folder = swarm.At("blemished");
@@ -170,15 +170,17 @@ public sealed class FollowOutcomeTests
         await using var hub = await HubUnderTest.StartAsync(model, model with { Name = "datasets/lab/m" });
 
         await FollowAsync(swarm, 0, hub, models: 1);
-        await swarm[0].AskAsync("add", $"{hub.Url}/datasets/lab/m");
+        await swarm[0].AskAsync("add", $"{hub.Url}/datasets/lab/m", "--include", "samples.jsonl");
 
-        await AssertRestoresAsync(swarm, "lab/m", folder);
+        await swarm[0].WaitForLogAsync("'samples.jsonl' (contains a Hugging Face access token)");
         await AssertRestoresAsync(swarm, "datasets/lab/m", folder);
         using var http = new HttpClient();
         Assert.Equal(
             model.Read("samples.jsonl"),
             await http.GetByteArrayAsync(
                 new Uri($"http://127.0.0.1:{swarm[0].HttpPort}/datasets/lab/m/resolve/main/samples.jsonl")));
+        File.Delete(Path.Combine(folder, "samples.jsonl"));
+        await AssertRestoresAsync(swarm, "lab/m", folder);
     }
 
     [Fact]

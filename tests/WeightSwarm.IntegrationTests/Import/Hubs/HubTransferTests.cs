@@ -186,7 +186,7 @@ public sealed class HubTransferTests(LoneDonor donor) : IClassFixture<LoneDonor>
 
     private Task<RunResult> AddWithTokenAsync(HubRepository model, HubUnderTest hub) => CommandLineUnderTest.RunAsync(
         ["--state", Node.State, "--json", "add", model.Name, "--hub", hub.Url],
-        name => name == "HF_TOKEN" ? "hf_other" : null);
+        name => name switch { "HF_TOKEN" => "hf_other", "HF_ENDPOINT" => hub.Url, _ => null });
 
     private async Task<List<JsonElement>> ListJobsAsync(HubRepository model) =>
     [

@@ -112,7 +112,8 @@ public sealed class ModelAliasTests
         await using var hub = await HubUnderTest.StartAsync(new HubRepository(Model, swarm.At("hub")));
         await swarm.DonateAsync(0, "100MB");
         await swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--files", "a.bin");
-        await swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--files", "b.bin", "--files", "config.json");
+        await swarm[0].AskAsync(
+            "add", Model, "--hub", hub.Url, "--files", "b.bin", "--files", "config.json", "--include", "config.json");
 
         await swarm[0].AskAsync("restore", Model, swarm.At("out"), "--files", "a.bin");
         await swarm[0].AskAsync("restore", Model, swarm.At("out"), "--files", "*.json");

@@ -15,7 +15,7 @@ public class AddTests
         Licence = "MIT",
         Files = 1,
         Bytes = 5,
-        Largest = { new PreviewFile { Path = "w.bin", Bytes = 5 } },
+        Lines = { new PreviewFile { Path = "w.bin", Bytes = 5 } },
         Notes = { "warning: left out, since they look like keys or access tokens: '.env'" },
     };
 

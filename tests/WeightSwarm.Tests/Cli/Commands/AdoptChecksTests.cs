@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public sealed class AdoptChecksTests : IDisposable
 {
     private readonly TempFolder _folder = new();
-    private readonly StandingInfo _status = new() { Standing = "missing" };
+    private readonly StandingInfo _status = new() { Standing = "missing", IsPublic = true };
 
     public AdoptChecksTests() => ToolStores.Hub(
         _folder.Path("hub"), "org/bare", new string('a', 40), [("model.safetensors", WeightBytes.SmallSafetensors())]);
@@ -41,8 +41,17 @@ public sealed class AdoptChecksTests : IDisposable
     }
 
     [Fact]
-    public async Task Scan_DoesNotAskTheHub() => Assert.False(
-        Assert.IsType<SurveyRequest>(Assert.Single((await RunAsync("adopt", "--scan")).Requests)).WantsLicences);
+    public async Task Scan_DoesNotAskTheHub() => Assert.Null(
+        Assert.IsType<SurveyRequest>(Assert.Single((await RunAsync("adopt", "--scan")).Requests)).Hub);
+
+    [Fact]
+    public async Task ModelThatIsNotShownToBePublic_IsNotOffered()
+    {
+        _status.IsPublic = false;
+        var (result, requests) = await RunAsync("adopt", "--licence", "MIT");
+        Assert.Contains("org/bare was not looked up", result.Error, StringComparison.Ordinal);
+        Assert.IsType<SurveyRequest>(Assert.Single(requests));
+    }
 
     [Fact]
     public async Task UnreadableModel_IsReportedInsteadOfOffered()

@@ -115,12 +115,13 @@ public sealed class AdoptTests : IDisposable
     private async Task<(CliResult Result, List<IMessage> Requests)> RunAsync(string? answers, params string[] args)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        daemon.Control.GetStatus = model => model.Name switch
+        daemon.Control.GetStatus = model => new(model.Name switch
         {
             "org/few" => new StandingInfo { Standing = "few", Copies = 1, TargetCopies = 3, Model = "org/few" },
             "org/safe" => new StandingInfo { Standing = "safe", Copies = 3, TargetCopies = 3, Model = "org/safe" },
             _ => new StandingInfo { Standing = "missing" },
-        };
+        })
+        { IsPublic = true };
         daemon.ReplyWith(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
         var run = new CliRun
         {

@@ -69,7 +69,7 @@ public class DependencyQuestionTests
         Licence = "MIT",
         Bytes = 600,
         Files = 1,
-        Largest = { new PreviewFile { Path = "pytorch_model.bin", Bytes = 600 } },
+        Lines = { new PreviewFile { Path = "pytorch_model.bin", Bytes = 600 } },
         Notes = { Terms, "warning: a shard is missing" },
     };
 }

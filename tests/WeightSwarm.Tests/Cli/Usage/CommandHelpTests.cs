@@ -60,7 +60,7 @@ public sealed class CommandHelpTests
 
         Assert.Contains("publishing is permanent", help, StringComparison.Ordinal);
         Assert.Matches(@"\nOptions for Hugging Face:\n(  .*\n)*  --files ", help);
-        Assert.Matches(@"\nOptions for a folder:\n(  .*\n)*  --include ", help);
+        Assert.Matches(@"\nOptions for a folder:\n(  .*\n)*  --origin ", help);
     }
 
     [Fact]

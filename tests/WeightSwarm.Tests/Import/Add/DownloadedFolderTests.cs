@@ -9,23 +9,23 @@ namespace WeightSwarm.Tests.Import.Add;
 public sealed class DownloadedFolderTests
 {
     [Theory]
-    [InlineData("config.json")]
-    [InlineData("README.md")]
-    [InlineData("training_args.json")]
-    [InlineData("data/test.jsonl")]
-    public void PublishedSecret_IsKeptWithAWarning(string path)
+    [InlineData("config.json", true)]
+    [InlineData("modeling_m.py", true)]
+    [InlineData("README.md", false)]
+    [InlineData(".env", false)]
+    [InlineData("data/test.jsonl", false)]
+    public void PublishersSecret_IsLeftOutWithAWarning(string path, bool isLoaded)
     {
         using var temp = new TempFolder();
         temp.Write("model.bin", [1]);
         temp.Write(path, Encoding.ASCII.GetBytes($"\"hf_{new string('k', 34)}\""));
 
-        var scan = ModelFolderScanner.Run(temp.Root, new ModelFileFilter([], []) { IsPublished = true });
+        var scan = ModelFolderScanner.Run(temp.Root, ModelFileFilter.Default.WithPublisherFiles([path]));
 
-        Assert.Contains(scan.Files, file => file.Path == path);
-        var warning = Assert.Single(
-            ExcludedFileMessages.WarnOfKeptSecrets(scan).Concat(ExcludedFileMessages.Format(scan.SkippedPaths)));
-        Assert.StartsWith("warning: kept", warning, StringComparison.Ordinal);
+        Assert.Equal("model.bin", Assert.Single(scan.Files).Path);
+        var warning = ExcludedFileMessages.FindSecretsWarning(ExcludedFileMessages.Format(scan.SkippedPaths))!;
         Assert.Contains($"'{path}'", warning, StringComparison.Ordinal);
+        Assert.Equal(isLoaded, warning.Contains("may not load", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -37,7 +37,7 @@ public sealed class FileFilterPatternCheckTests : IDisposable
 
     private string[] Run(string[] include, string[] exclude)
     {
-        var request = new AddModelRequest(_folder.Root, new() { Exclude = exclude }) { Include = include };
+        var request = new AddModelRequest(_folder.Root, new() { Exclude = exclude, Include = include });
         return [.. FileFilterPatternCheck.Run(
             request, ModelFolderScanner.Run(_folder.Root, new ModelFileFilter(include, exclude)))];
     }

@@ -97,5 +97,5 @@ public sealed class ModelLinkPolicyTests : IDisposable
         Assert.Equal("outside-link", Assert.Throws<CommandException>(() => Plan(model, include)).Code.ToName());
 
     private AddModelPlan Plan(string model, string[]? include = null, string[]? exclude = null) => AddModelPlan.Create(
-        new(_folder.Path(model), new() { Exclude = exclude ?? [] }) { Include = include ?? [] }, default);
+        new(_folder.Path(model), new() { Exclude = exclude ?? [], Include = include ?? [] }), default);
 }
