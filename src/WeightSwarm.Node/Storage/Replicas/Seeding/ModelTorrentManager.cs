@@ -178,7 +178,6 @@ internal sealed partial class ModelTorrentManager(
         return true;
     }
 
-    /// <summary>Recreates a deleted model folder, but not on a disk that has taken the donated one's place.</summary>
     // The service's umask does this too, but a container's or a user's usually does not.
     private void CloseToOthers(ReplicaFolder folder)
     {
@@ -194,6 +193,7 @@ internal sealed partial class ModelTorrentManager(
         }
     }
 
+    /// <summary>Recreates a deleted model folder, but not on a disk that has taken the donated one's place.</summary>
     private void CreateIfMissing(ReplicaFolder folder)
     {
         if (folder.Donation is not { } donation
