@@ -1,4 +1,3 @@
-using WeightSwarm.Control.Restoring;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;

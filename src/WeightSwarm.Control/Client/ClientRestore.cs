@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Control.Restoring;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Export.Offline;

@@ -1,4 +1,3 @@
-using WeightSwarm.Control.Restoring;
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;

@@ -3,7 +3,6 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Exporting;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
-using WeightSwarm.Control.Replies;
 using WeightSwarm.Export.ToolCaches;
 using WeightSwarm.Import.Adopt;
 using WeightSwarm.Import.Follow;

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
