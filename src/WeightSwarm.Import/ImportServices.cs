@@ -40,6 +40,7 @@ public static class ImportServices
             .AddSingleton<ModelAdder>()
             .AddSingleton<LinkFolderSharer>()
             .AddSingleton<ModelVisibilityChecker>()
+            .AddSingleton<IPublicModelGuard>(provider => provider.GetRequiredService<ModelVisibilityChecker>())
             .AddSingleton<PublicModelLookup>()
             .AddSingleton<LocalModelCatalogueMatcher>()
             .AddSingleton<LocalSliceSeeder>()

@@ -4,7 +4,6 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Formats.Files;
-using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Swarm;
@@ -18,7 +17,7 @@ namespace WeightSwarm.Import.Add;
 /// </summary>
 public sealed class AddModelPlanner(
     SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions, SigningKeySelector keys,
-    OriginRegistry origins, LicenceInheritance licences, ModelVisibilityChecker visibility, Clock clock)
+    OriginRegistry origins, LicenceInheritance licences, IPublicModelGuard visibility, Clock clock)
 {
     /// <summary>Plans the <c>add</c> of one model.</summary>
     /// <exception cref="CommandException">The request or the folder is invalid, or the node has no network.</exception>

@@ -18,7 +18,7 @@ public sealed record AddModelRequest(string Path, AddOptions Options)
     /// <summary>Where to look up an unnamed model; null if no server may be asked.</summary>
     public V1.HubEnvironment? Hub { get; init; }
 
-    /// <inheritdoc cref="Adopt.DiscoveredModel.PrivateReason"/>
+    /// <summary>A local sign that the model is private, as a phrase to follow its name; may be empty.</summary>
     internal string PrivateReason { get; init; } = "";
 
     /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>

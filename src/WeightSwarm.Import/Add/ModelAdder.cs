@@ -5,7 +5,6 @@ using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
-using WeightSwarm.Import.Adopt;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.State.Store;
@@ -30,7 +29,7 @@ namespace WeightSwarm.Import.Add;
 public sealed class ModelAdder(
     AddModelPlanner planner, CatalogueMatcher matcher, ModelCopyAdder copies, FolderCommitAttacher attacher,
     NewModelPublisher publisher, SigningKeySelector keys, CatalogueService catalogue,
-    ModelVisibilityChecker visibility, NodeStore store, Clock clock)
+    IPublicModelGuard visibility, NodeStore store, Clock clock)
 {
     /// <summary>What becomes of files that turn out to match no catalogued model.</summary>
     private enum IfUnmatched

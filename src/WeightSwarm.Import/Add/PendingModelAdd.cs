@@ -6,7 +6,6 @@ using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
-using WeightSwarm.Import.Downloads;
 using WeightSwarm.Node.Catalogue.Provenance;
 
 namespace WeightSwarm.Import.Add;
@@ -62,7 +61,7 @@ public sealed record PendingModelAdd(
     private Task<GitCommitProof> ReadProofFromClone(
         string commit, IReadOnlyList<string> paths, CancellationToken cancellation) =>
         GitCloneReader.FindObjectsFolder(Scan.Root) is { } objects
-            ? Task.Run(() => CommitFetcher.CheckMessage(GitCommitFetcher.Read(objects, commit, paths)), cancellation)
+            ? Task.Run(() => CommitMessageCheck.Run(GitCommitFetcher.Read(objects, commit, paths)), cancellation)
             : throw new GitException("the folder is not a git clone, so there is no commit to verify against");
 }
 

@@ -40,6 +40,7 @@ public sealed record VisibilityQuery(
 /// <remarks>A null <see cref="HubEnvironment"/> means that no server may be asked.</remarks>
 public sealed class ModelVisibilityChecker(
     NodeStore store, SwarmHandle swarm, ModelContentProvider contents, PublicModelLookup lookup, Clock clock)
+    : IPublicModelGuard
 {
     private const int MaxParallel = 8, MaxCompared = 16;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
@@ -49,8 +50,7 @@ public sealed class ModelVisibilityChecker(
         IReadOnlyList<VisibilityQuery> queries, HubEnvironment? hub, CancellationToken cancellation) =>
         CheckAsync(queries, hub, isHashed: false, cancellation);
 
-    /// <summary>Predicts the error of each planned <c>add</c>; null for one that is allowed.</summary>
-    internal async Task<IEnumerable<CommandException?>> PredictErrorsAsync(
+    async Task<IEnumerable<CommandException?>> IPublicModelGuard.PredictErrorsAsync(
         IReadOnlyList<AddModelPlan?> plans, HubEnvironment? hub, CancellationToken cancellation)
     {
         var unnamed = plans.OfType<AddModelPlan>()
@@ -62,9 +62,8 @@ public sealed class ModelVisibilityChecker(
             ? CreateError(one.First, one.Second) : null);
     }
 
-    /// <summary>Makes the decision, once the files are hashed and before any of them is published.</summary>
-    /// <exception cref="CommandException">The user has not named the model, and it may be private.</exception>
-    internal async Task RequirePublicAsync(PendingModelAdd add, HashedModel hashed, CancellationToken cancellation)
+    async Task IPublicModelGuard.RequirePublicAsync(
+        PendingModelAdd add, HashedModel hashed, CancellationToken cancellation)
     {
         if (!add.Plan.IsUnnamed || await AreCataloguedAsync(add, hashed.Manifest, cancellation)) return;
         var files = hashed.Files.Zip(

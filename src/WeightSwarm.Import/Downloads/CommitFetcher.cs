@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Formats.Metadata;
+using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Origins;
@@ -43,14 +43,8 @@ public sealed class CommitFetcher(DaemonOptions options, OriginRegistry origins,
         Action<string> onRetry, CancellationToken cancellation) => RetryAsync(
         access, model,
         async remote =>
-            CheckMessage(await _source.FetchAsync(remote, commit, paths, folder, StallTimeout, cancellation)),
+            CommitMessageCheck.Run(await _source.FetchAsync(remote, commit, paths, folder, StallTimeout, cancellation)),
         onRetry, cancellation);
-
-    /// <summary>Returns a proof that may be published. A proof includes its commit's message.</summary>
-    /// <exception cref="GitException">The message contains a secret.</exception>
-    internal static GitCommitProof CheckMessage(GitCommitProof proof) =>
-        SecretScanner.Find(proof.Commit.Span) is { } found
-            ? throw new GitException($"the commit's message {found}") { IsFinal = true } : proof;
 
     /// <summary>Like <see cref="FetchAsync"/>, for a commit and its ancestors up to a depth, in one request.</summary>
     internal Task<FetchedCommits> FetchHistoryAsync(
