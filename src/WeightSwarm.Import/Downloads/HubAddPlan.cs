@@ -188,7 +188,7 @@ public sealed record HubAddPlan(
         // A leading slash marks a literal path, since a name may contain wildcards or recur in a subfolder.
         var literal = files.Select(file => $"/{file.Path}").Intersect(request.Files).ToHashSet();
         var globs = request.Files.Except(literal).Select(ParseGlob).ToList();
-        if (FileGlob.FindUnmatched(globs, files.Select(file => file.Path)) is { } unmatched)
+        if (FileGlob.ListUnmatched(globs, files.Select(file => file.Path)) is [var unmatched, ..])
             throw new CommandException(
                 ExitCode.Usage, ErrorCode.NoSuchFile,
                 $"--files '{unmatched.Argument}' matches no file of {request.Model}, which has {FormatNames(files)}");

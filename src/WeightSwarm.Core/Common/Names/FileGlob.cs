@@ -48,9 +48,9 @@ public sealed class FileGlob
     public static string ToArgument(string pattern) =>
         pattern.Contains('/', StringComparison.Ordinal) ? pattern : $"/{pattern}";
 
-    /// <summary>Returns the first pattern that <see cref="IsRequired"/> and matches no path, or null.</summary>
-    public static FileGlob? FindUnmatched(IEnumerable<FileGlob> globs, IEnumerable<string> paths) =>
-        globs.FirstOrDefault(glob => glob.IsRequired && !paths.Any(glob.Matches));
+    /// <summary>Lists each pattern that <see cref="IsRequired"/> and matches no path.</summary>
+    public static List<FileGlob> ListUnmatched(IEnumerable<FileGlob> globs, IEnumerable<string> paths) =>
+        [.. globs.Where(glob => glob.IsRequired && !paths.Any(glob.Matches))];
 
     /// <summary>Whether the pattern matches the entire path.</summary>
     public bool Matches(string path)

@@ -31,9 +31,9 @@ public static class FilePatterns
         string hint)
     {
         var selected = files.Where(file => globs.IsEmpty || globs.Any(glob => glob.Matches(getPath(file)))).ToList();
-        var unmatched = selected.Count == 0 ? globs.FirstOrDefault()
-            : FileGlob.FindUnmatched(globs, selected.Select(getPath));
-        return unmatched is null ? selected : throw new CommandException(
-            ErrorCode.NoSuchFile, $"no file of {model} matches '{unmatched.Argument}'; {hint}");
+        var unmatched = selected.Count == 0 ? [.. globs] : FileGlob.ListUnmatched(globs, selected.Select(getPath));
+        if (unmatched.Count == 0) return selected;
+        var patterns = string.Join(" or ", unmatched.Select(glob => $"'{glob.Argument}'"));
+        throw new CommandException(ErrorCode.NoSuchFile, $"no file of {model} matches {patterns}; {hint}");
     }
 }

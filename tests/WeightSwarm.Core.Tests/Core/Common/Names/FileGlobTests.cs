@@ -67,12 +67,12 @@ public class FileGlobTests
     }
 
     [Fact]
-    public void FindUnmatched_ReportsOnlyTheUsersPatterns()
+    public void ListUnmatched_ReportsOnlyTheUsersPatterns()
     {
         FileGlob[] globs = [new("README.md"), FileGlob.ParseArgument("*.json")!, FileGlob.ParseArgument("*.bin")!];
 
-        Assert.Equal("*.bin", FileGlob.FindUnmatched(globs, ["vae/a.json"])?.Argument);
-        Assert.Null(FileGlob.FindUnmatched(globs, ["vae/a.json", "vae/a.bin"]));
+        Assert.Equal("*.bin", Assert.Single(FileGlob.ListUnmatched(globs, ["vae/a.json"])).Argument);
+        Assert.Empty(FileGlob.ListUnmatched(globs, ["vae/a.json", "vae/a.bin"]));
     }
 
     [Fact]
