@@ -51,7 +51,7 @@ public sealed class LastCopyTests
         Assert.Equal(ModelFolder.ComputeSha256(original), ModelFolder.ComputeSha256(stored));
         var remedy = (await ListProblemsAsync(swarm[1])).Single(text => text.Contains("--now`", Ordinal));
         Assert.Contains($"last copy of {Model}@", remedy, Ordinal);
-        await swarm[1].AskAsync(remedy.Split('`')[1].Split(' ')[1..]);
+        await swarm[1].AskAsync([.. remedy.Split('`')[1].Split(' ')[1..], "--yes"]);
         await swarm.UntilAsync(
             async () => !(await ListProblemsAsync(swarm[1])).Contains("disk-full"), "the problem to clear");
     }
