@@ -38,7 +38,11 @@ public sealed record AnywhereAddPlan(string Model, string Revision, string Licen
     {
         var offered = copies.SelectMany(copy => copy.Coverage.Files).Select(file => file.Path).ToHashSet();
         if (own.Find(copy => offered.IsSubsetOf(copy.Coverage.Paths)) is { } known)
-            return FromKnown(known.Commit) with { Shortfall = FindShortfall(query, known.Coverage) };
+        {
+            // The strangers' proofs may show that a folder which this network lacks has no wanted file.
+            var proved = CommitCoverage.Combine(query, [known.Coverage, .. copies.Select(copy => copy.Coverage)]);
+            return FromKnown(known.Commit) with { Shortfall = FindShortfall(query, proved) };
+        }
 
         var held = own.Where(copy => copy.IsHeld).Select(copy => copy.Coverage).ToList();
         var parts = held.Concat(copies.Select(copy => copy.Coverage)).ToList();
