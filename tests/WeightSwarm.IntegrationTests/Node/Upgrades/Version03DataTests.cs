@@ -64,8 +64,9 @@ public sealed class Version03DataTests : IDisposable
         await RunWithoutDaemonAsync("keys", "restore", _work.At("backup.key"));
 
         Assert.Equal(2, keys.Length);
-        foreach (var key in keys)
-            Assert.Equal(File.ReadAllText(key), File.ReadAllText(_work.At("empty", Path.GetFileName(key))));
+        Assert.Equivalent(
+            keys.Select(File.ReadAllText), Directory.GetFiles(_work.At("empty"), "*.key").Select(File.ReadAllText),
+            strict: true);
     }
 
     [Fact]
