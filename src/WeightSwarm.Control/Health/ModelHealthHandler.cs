@@ -103,7 +103,6 @@ public sealed class ModelHealthHandler(
         {
             Basis = Basis,
             Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
-            WatchedByOthers = view.WatchesAll ? 0 : (uint)requested.Models.Count(m => !m.IsWatched),
         };
         var audits = report.Audits.CreateEvaluator();
         var sharesSubnet = SharedSubnetCheck.Check(view, now, isFounder: false) is not null;
@@ -115,7 +114,7 @@ public sealed class ModelHealthHandler(
         var next = new NextReplicaTimeEstimator(view, now);
         var loss = isEstimated ? new ModelDurabilityEstimator(view, now, lifetime.Days, reach.Connectivity) : null;
         var ratings = ModelHealthReport.Enumerate(reach.WithView(requested), named);
-        foreach (var (model, health) in requested.Watched.Zip(ratings))
+        foreach (var (model, health) in requested.Models.Zip(ratings))
         {
             var verdict = verdicts.Decide(model, health);
             var info = Map(health, verdict, view, withChoices: only is not null);
@@ -170,7 +169,7 @@ public sealed class ModelHealthHandler(
     /// <summary>Lists the models for which nodes have announced deletions of hosted models, rescues aside.</summary>
     private static HashSet<Hash256?> ListBeneficiariesOfHostedModels(SwarmView view) =>
     [
-        .. view.Watched.Where(model => view.Policy.RebalancesWhenFull && model.Origin.IsHosted)
+        .. view.Models.Where(model => view.Policy.RebalancesWhenFull && model.Origin.IsHosted)
             .SelectMany(model => model.Intents.Where(intent => view.Policy.RebalanceFloor <= model.Holders.Count(
                 holder => holder.Node != intent.Ticket.Node && holder.Verified.Contains(intent.Slice))))
             .Select(intent => intent.Beneficiary),

@@ -64,16 +64,15 @@ public sealed class ReplicationPlanHandler(
             Model = ModelReplyMapper.MapCatalogued(report!.Swarm, name.Commit!),
             Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
-            NotWatched = report.Untracked ?? "",
             AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(entry.ModelId),
             CommitNotes = { CommitMessages.Explain(report.Reach, model, name.NamedCommits) },
         };
         ModelReplyMapper.AddOthers(reply.Model, name);
-        if (report.Untracked is null) reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
+        reply.Slices.AddRange(ExplainSlices(report.Swarm, model, clock.Now));
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         ExplainObstacles(report.Reach, model, reply);
         var context = new AdviceContext(network.IsFounder, ports.Text, AdviceContext.Curates(report.Swarm, clock.Now));
-        if (report.Untracked is null) reply.Verdict = FindVerdict(report.Reach, model, context, reply.AwaitsHolders);
+        reply.Verdict = FindVerdict(report.Reach, model, context, reply.AwaitsHolders);
         foreach (var slice in reply.Slices.Where(HasOwnAction))
         {
             slice.OwnReason = slice.Next;

@@ -11,11 +11,10 @@ namespace WeightSwarm.Control.Lookup;
 
 /// <summary>
 /// A copy of the network's state, from which <c>health</c>, <c>show</c> and <c>why</c> are computed off the core's
-/// thread. <c>Untracked</c> says why this node does not know the requested model's health; null if it does.
+/// thread.
 /// </summary>
 internal sealed record ModelReportSnapshot(
-    SwarmSnapshot Swarm, PeerReachability Reach, AuditSnapshot Audits, IReadOnlyList<CatalogueProposal> Proposals,
-    string? Untracked)
+    SwarmSnapshot Swarm, PeerReachability Reach, AuditSnapshot Audits, IReadOnlyList<CatalogueProposal> Proposals)
 {
     public SwarmView View => Reach.View;
 }
@@ -29,8 +28,7 @@ public sealed class ModelReportReader(SwarmHandle swarm, DownloadJobManager jobs
     /// </summary>
     internal Task<ModelReportSnapshot?> ReadAsync(Hash256? model, CancellationToken cancellation) => swarm.QueryAsync(
         core => core?.GetReachability(clock.Now) is not { } reach ? null : new ModelReportSnapshot(
-            new SwarmSnapshot(core) { View = reach.View }, reach, new AuditSnapshot(core, model), core.Proposals,
-            model is { } id ? core.ExplainUntracked(id) : null),
+            new SwarmSnapshot(core) { View = reach.View }, reach, new AuditSnapshot(core, model), core.Proposals),
         cancellation);
 
     internal ModelDependencyMapper FindDependencies(ModelReportSnapshot report) =>

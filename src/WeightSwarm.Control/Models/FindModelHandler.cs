@@ -84,7 +84,7 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
             .ToLookup(commit => (commit.Model, commit.Revision));
         reply.Found.AddRange(found
             .Select(item => MapFound(
-                snapshot, item.Commit, item.Files, healths.GetValueOrDefault(item.Commit.ModelId),
+                snapshot, item.Commit, item.Files, healths[item.Commit.ModelId],
                 [.. byName[(item.Commit.Model, item.Commit.Revision)]]))
             .OrderBy(item => item.Superseded).ThenByDescending(item => item.Copies)
             .ThenBy(item => item.Model.Name, StringComparer.Ordinal));
@@ -92,14 +92,13 @@ internal sealed class FindModelHandler(SwarmHandle swarm, ManifestFileSearcher f
     }
 
     private static FoundInfo MapFound(
-        SwarmSnapshot snapshot, ModelCommit commit, ImmutableArray<ManifestFile> files, ModelHealth? health,
+        SwarmSnapshot snapshot, ModelCommit commit, ImmutableArray<ManifestFile> files, ModelHealth health,
         ImmutableArray<ModelCommit> sameRevision) => new()
         {
             Model = ModelReplyMapper.MapCatalogued(snapshot, commit),
-            Copies = (uint)(health?.Counted ?? 0),
-            Online = (uint)(health?.Online ?? 0),
+            Copies = (uint)health.Counted,
+            Online = (uint)health.Online,
             Superseded = !commit.IsAttached && !CommitEntryRanking.SelectBest(sameRevision).Contains(commit),
-            Watched = health is not null,
             Files = { files.Select(ModelReplyMapper.Map) },
         };
 

@@ -60,7 +60,6 @@ internal sealed class ModelDependencyMapper(
                 .Select(RateUse).MinBy(GetRank);
         if (best is { Risk: not ModelLossRisk.Lost })
             return IsPartial(best) ? DependencyState.Partial.ToName() : best.Risk.ToName();
-        if (models.Any(model => !model.IsWatched)) return DependencyState.Unwatched.ToName();
         // A download may be of any revision, so it does not count for a pinned one.
         if (fetching.Contains(reference, StringComparer.OrdinalIgnoreCase)) return DependencyState.Fetching.ToName();
         if (Proposed.Has(reference)) return DependencyState.Proposed.ToName();

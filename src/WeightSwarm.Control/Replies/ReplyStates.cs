@@ -44,9 +44,6 @@ public enum DependencyState
     /// <summary>This node is downloading it.</summary>
     Fetching,
 
-    /// <summary>The model is catalogued, but only other nodes count its copies.</summary>
-    Unwatched,
-
     /// <summary>Only some of its files are catalogued.</summary>
     Partial,
 }

@@ -25,7 +25,7 @@ internal sealed class BlockedDrainExplainer(
         var handover = drain is null ? Handover.Drain with { Cancel = null } : Handover.Drain;
         var advice = Explain([.. ModelBlockingDrain.ListDonated(view)], [handover]).ConvertAll(each => each.Text);
         // No slice holds up the drain for these commits, but its owner may be about to retire the machine.
-        var spare = view.Watched
+        var spare = view.Models
             .Where(model => !model.Holders.Any(holder => holder.Node == view.Self && !holder.Verified.IsEmpty))
             .SelectMany(view.ListLastCommits).ToList();
         if (spare.Count > 0) advice.Add(CommitMessages.ExplainHandover(spare));

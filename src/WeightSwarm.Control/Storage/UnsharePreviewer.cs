@@ -45,7 +45,7 @@ public sealed class UnsharePreviewer(
         var size = ((uint)slices.Count, (ulong)slices.Sum(entry.GetSliceBytes));
         if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
         else (reply.SlicesLeft, reply.BytesLeft) = size;
-        if (view?.Find(entry.ModelId) is not { IsWatched: true } model
+        if (view?.Find(entry.ModelId) is not { } model
             || !LocalCatalogueEntryStore.HaveSameSlices(model.Entry, entry)) return reply;
         if (slices.Count > 0 && !hasUnknownSlices)
         {

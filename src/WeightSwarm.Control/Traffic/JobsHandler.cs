@@ -73,7 +73,7 @@ public sealed class JobsHandler(
     {
         if (snapshot?.GetReachability(clock.Now) is not { View: var view, Now: var now }) yield break;
         var next = new NextReplicaTimeEstimator(view, now);
-        foreach (var model in view.Watched.Where(model => model.Claims.Any(claim => claim.Node != view.Self)))
+        foreach (var model in view.Models.Where(model => model.Claims.Any(claim => claim.Node != view.Self)))
             if (model.Holders.Any(holder => holder.Node == view.Self)
                 && !snapshot.Fetching.ContainsKey(model.Entry.ModelId)
                 && next.Estimate(model) is { IsRunning: true } copy)

@@ -3,7 +3,6 @@ using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Dialling;
 using WeightSwarm.Core.Gossip.Exchange;
 using WeightSwarm.Core.Protocol.Messages;
@@ -32,8 +31,6 @@ internal sealed class GossipCoordinator
     private readonly PeerDialler _dialler;
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
-    private readonly BucketReconciler _bucketReconciler;
-    private readonly BucketNeighbourSelector _bucketNeighbours;
     private readonly GossipSessionSchedule _schedule;
     private long _overlayDueMs;
 
@@ -48,15 +45,12 @@ internal sealed class GossipCoordinator
         _pinger = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
         records.Census.Self = self;
         _sender = new RecordSender(records, _sessions, outbox, services.Times);
-        _broadcast = new PlumtreeBroadcaster(_sessions, records, services.Buckets, _sender, outbox);
+        _broadcast = new PlumtreeBroadcaster(_sessions, records, _sender, outbox);
         _neighbours = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
         _anchors = new AnchorPeerTracker(_sessions, Admission, outbox);
         _dialler = new PeerDialler(_sessions, Addresses, Admission, _neighbours, members, records);
         var exchange = new ReconciliationExchange(records, _sender, outbox, secret, services.TrustsPeers);
         _antiEntropy = new AntiEntropy(records, _sessions, exchange);
-        _bucketReconciler = new BucketReconciler(records, _sessions, services.Buckets, exchange);
-        _bucketNeighbours = new BucketNeighbourSelector(
-            records, _sessions, services.Buckets, _neighbours, _dialler, random);
         _schedule = new GossipSessionSchedule(_sessions, records, _pinger, members);
     }
 
@@ -101,8 +95,7 @@ internal sealed class GossipCoordinator
     {
         if (!onlyPostponed || _overlayDueMs <= now.MonotonicMs)
             _overlayDueMs = Math.Min(_neighbours.GetRequestDueMs(), _dialler.GetNextDueMs(now));
-        var due = Math.Min(_bucketReconciler.EndMs, _overlayDueMs);
-        due = Math.Min(due, _schedule.GetNextDueMs(now, onlyPostponed));
+        var due = Math.Min(_overlayDueMs, _schedule.GetNextDueMs(now, onlyPostponed));
         return Addresses.HasPeers ? Math.Min(due, _antiEntropy.RandomPeerDueMs) : due;
     }
 
@@ -179,7 +172,6 @@ internal sealed class GossipCoordinator
         UpdateBroadcast(now);
         _antiEntropy.Update(now, soon);
         ReconcileWithRandomPeer(now);
-        _bucketReconciler.ForgetScopes(now);
     }
 
     private void MarkConnectedPeersAlive(Instant now)
@@ -199,20 +191,6 @@ internal sealed class GossipCoordinator
             if (_sessions.Find(id) is { } session && Admission.CheckBrokenPromise(session, now) is { } violation)
                 Penalise(session, violation, now);
     }
-
-    /// <summary>
-    /// Synchronises the records of the buckets that this node subscribes to, and keeps it connected to their
-    /// other subscribers. Returns whether more connections are needed.
-    /// </summary>
-    public bool UpdateBuckets(Instant now)
-    {
-        if (!_records.IsSharded) return false;
-        _bucketReconciler.Update(now);
-        return _bucketNeighbours.Update(now);
-    }
-
-    /// <summary>Drops the neighbours kept only for a shared bucket, after leaving sharded mode.</summary>
-    public void UnlinkBuckets() => _bucketNeighbours.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
     public void Publish(Record record, Instant now)
@@ -248,13 +226,6 @@ internal sealed class GossipCoordinator
     /// <summary>Whether a peer is connected, and the first reconciliation with it ended by a monotonic time.</summary>
     public bool HasReconciledWith(NodeId peer, long monotonicMs) =>
         _sessions.FindByPeer(peer)?.ReconcileState.FirstCompletedMs <= monotonicMs;
-
-    /// <summary>Restarts reconciliation after the node's subscriptions to buckets change.</summary>
-    public void OnScopeChanged(Instant now)
-    {
-        foreach (var session in _sessions.All) session.ReconcileState.Reset();
-        _antiEntropy.ReconcileWithAll(now);
-    }
 
     /// <summary>Handles a protocol violation that the I/O layer detected on an open or just-closed stream.</summary>
     public void OnViolation(CoreInput.ProtocolViolationDetected input, Instant now)
@@ -296,19 +267,14 @@ internal sealed class GossipCoordinator
         {
             case V1.Frame.KindOneofCase.Hello: return OnHello(session, frame.Hello, now);
             case V1.Frame.KindOneofCase.Membership: return OnMembership(session, frame.Membership);
-            case V1.Frame.KindOneofCase.Neighbour:
-                if (_neighbours.OnNeighbour(session, frame.Neighbour, now))
-                    _bucketNeighbours.OnRequestAnswered(session);
-                break;
+            case V1.Frame.KindOneofCase.Neighbour: _neighbours.OnNeighbour(session, frame.Neighbour, now); break;
             case V1.Frame.KindOneofCase.IHave: return _broadcast.OnIHave(session, frame.IHave, now);
             case V1.Frame.KindOneofCase.Graft: return _broadcast.OnGraft(session, frame.Graft, now);
             case V1.Frame.KindOneofCase.Prune: _broadcast.OnPrune(session); break;
             case V1.Frame.KindOneofCase.Ping: _pinger.OnPing(session, frame.Ping, now); break;
             case V1.Frame.KindOneofCase.Pong: _pinger.OnPong(session, frame.Pong, now); break;
-            case V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope == _antiEntropy.MainScope:
+            case V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope == 0:
                 return _antiEntropy.OnReconcile(session, frame.Reconcile, now);
-            case V1.Frame.KindOneofCase.Reconcile:
-                return _bucketReconciler.OnReconcile(session, frame.Reconcile, now);
             case V1.Frame.KindOneofCase.Want: return _sender.OnWant(session, frame.Want, now);
             case V1.Frame.KindOneofCase.ContentGet:
             case V1.Frame.KindOneofCase.ContentPart:
@@ -370,7 +336,6 @@ internal sealed class GossipCoordinator
             Reachability.OnHandshakeCompleted(session, hello);
         }
         _neighbours.RequestIfWanted(session, now);
-        _bucketNeighbours.OnHandshakeCompleted(session, now);
         // Only the dialler initiates; one session covers both directions.
         if (session.Outbound) _antiEntropy.ReconcileInTurn(session, now);
         return null;
@@ -493,7 +458,4 @@ internal sealed record GossipServices(
     public bool TrustsPeers { get; init; }
 
     public SavedTimes Times { get; init; } = new(Outbox, []);
-
-    /// <summary>Subscriptions to buckets; null if sharding is not used.</summary>
-    public BucketSubscriberTracker? Buckets { get; init; }
 }

@@ -9,13 +9,13 @@ namespace WeightSwarm.Core.Gossip;
 /// <summary>
 /// Chooses this node's gossip neighbours: the connected peers with which it exchanges broadcasts. Both sides must agree
 /// to such a link. A node seeks six neighbours among all members, including two that it dialled itself. It accepts up
-/// to 12, or up to 24 if the requester has no neighbour at all, or up to 64 in sharded mode.
+/// to 12, or up to 24 if the requester has no neighbour at all.
 /// </summary>
 internal sealed class GossipNeighbourManager(
     GossipSessionTable sessions, PlumtreeBroadcaster broadcast, PeerAdmissionControl admission,
     GossipRecordSet records, CoreOutbox outbox, SplitMix64 random)
 {
-    private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
+    private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24;
     private const int WantedOwnChoices = 2;
 
     /// <summary>Whether this node has fewer gossip neighbours than it wants, even if all that it asked agree.</summary>
@@ -73,7 +73,7 @@ internal sealed class GossipNeighbourManager(
     {
         if (!PeriodicSchedule.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
         if (!MayLink(session, now)) return false;
-        (session.WeWantLink, session.LinkRequestedMs, session.ForBucket) = (true, now.MonotonicMs, false);
+        (session.WeWantLink, session.LinkRequestedMs) = (true, now.MonotonicMs);
         outbox.Send(session.Id, new V1.Frame
         {
             Neighbour = new V1.Neighbour { Active = true, Urgent = sessions.Links == 0 },
@@ -82,8 +82,7 @@ internal sealed class GossipNeighbourManager(
     }
 
     /// <summary>Handles a peer's message that requests, accepts, rejects or ends a neighbour link.</summary>
-    /// <returns>Whether it was a request, which this node has now granted or refused.</returns>
-    public bool OnNeighbour(GossipSession session, V1.Neighbour message, Instant now)
+    public void OnNeighbour(GossipSession session, V1.Neighbour message, Instant now)
     {
         var (before, isRequest) = (session.Active, message.Active && !session.WeWantLink);
         session.PeerWantsLink = message.Active;
@@ -97,10 +96,9 @@ internal sealed class GossipNeighbourManager(
             outbox.Send(session.Id, new V1.Frame { Neighbour = answer });
         }
         if (before && !session.Active && session.Tree.Eager) broadcast.Reroute();
-        if (before || !session.Active) return isRequest;
+        if (before || !session.Active) return;
         session.Tree.Eager = true;
         session.ReconcileState.RepeatSoon(Timings, now);
-        return isRequest;
     }
 
     /// <summary>Stops using a peer as a gossip neighbour, but keeps the stream to it open.</summary>
@@ -140,6 +138,5 @@ internal sealed class GossipNeighbourManager(
     private bool WantsLinkTo(GossipSession session) =>
         !session.IsRelayed && (WantsAnyNeighbours || (admission.IsTrustedOutbound(session) && NeedsTrustedOutbound));
 
-    private int GetMaxGranted(bool urgent) =>
-        records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
+    private static int GetMaxGranted(bool urgent) => urgent ? MaxUrgent : MaxNeighbours;
 }

@@ -67,11 +67,6 @@ internal sealed class GossipSession(
     public bool Active => IsEstablished && WeWantLink && PeerWantsLink;
     /// <summary>When this node last asked to be the peer's neighbour. After a refusal it waits a while.</summary>
     public long LinkRequestedMs { get; set; } = long.MinValue;
-    /// <summary>
-    /// Whether this link is kept to exchange the records of a bucket. Such a peer does not count as one of the
-    /// node's six general gossip neighbours.
-    /// </summary>
-    public bool ForBucket { get; set => field = neighbours.Track(field, value); }
 
     public SessionRateLimiter Budget { get; } = new();
     public BroadcastBudget Sent { get; } = new();

@@ -101,7 +101,7 @@ internal sealed class GossipNeighbourCounter
         foreach (var session in all)
         {
             if (session.Active) Active++;
-            if (session.WeWantLink && !session.ForBucket) Requested++;
+            if (session.WeWantLink) Requested++;
         }
         return this;
     }

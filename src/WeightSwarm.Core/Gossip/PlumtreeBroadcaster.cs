@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Exchange;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
@@ -14,8 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// arrive makes the announcing link eager. The eager links form a self-repairing tree.
 /// </summary>
 internal sealed class PlumtreeBroadcaster(
-    GossipSessionTable sessions, GossipRecordSet records, BucketSubscriberTracker? subscribers,
-    RecordSender sender, CoreOutbox outbox)
+    GossipSessionTable sessions, GossipRecordSet records, RecordSender sender, CoreOutbox outbox)
 {
     /// <summary>Maximum number of records, or of record ids, in one broadcast frame.</summary>
     public const int MaxIds = 1024;
@@ -48,14 +46,12 @@ internal sealed class PlumtreeBroadcaster(
     /// <summary>Forwards an accepted record. <paramref name="from"/> is null for this node's own records.</summary>
     public void Forward(Record record, SessionId? from, Instant now)
     {
-        var bucket = subscribers is { IsNeeded: true } ? subscribers.GetBucket(record) : CatalogueBucket.None;
         foreach (var session in sessions.All)
         {
             if (!session.Active || session.Id == from) continue;
             if (!session.KeepsCommits && record.Kind == RecordKind.Commit) continue;
             if (!session.KeepsCatalogue && UnexpiredRecordIndex.HasLapsed(record, records.GetLeaseCutoffMs(now)))
                 continue;
-            if (bucket != CatalogueBucket.None && !subscribers!.Wants(session.Peer, bucket)) continue;
             // Push own records to every neighbour, so that a single peer cannot censor this node. The link stays eager
             // until it is pruned, because a peer that receives the record here first prunes its other link.
             session.Tree.Eager |= from is null;

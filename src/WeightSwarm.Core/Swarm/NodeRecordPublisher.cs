@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Publishing;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Records;
@@ -8,8 +7,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Builds and publishes the node record, which describes this node to the network.</summary>
 internal sealed class NodeRecordPublisher(
-    GossipRecordSet records, OwnRecordPublisher publisher, OwnEndpointSelector endpoints,
-    LocalBucketSubscriptions subscriptions, ClonedNodeDetector clones)
+    GossipRecordSet records, OwnRecordPublisher publisher, OwnEndpointSelector endpoints, ClonedNodeDetector clones)
 {
     // Peers accept a burst of 16 node records, and the rest is left for restarts.
     private const int EarlyRecords = 3;
@@ -45,9 +43,6 @@ internal sealed class NodeRecordPublisher(
 
     /// <summary>Corrects this node's recorded start time if a wall clock change has left it in the future.</summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
-
-    /// <summary>Marks the node record as outdated after this node's bucket subscriptions change.</summary>
-    public void OnBucketsChanged() => _body = null;
 
     /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>
     public void Refute() => _mustRefute = true;
@@ -130,7 +125,6 @@ internal sealed class NodeRecordPublisher(
             FindableGateway = self.HasFindableGateway,
             UsualAbsenceS = (uint)(self.UsualAbsenceMs / 1000),
         };
-        if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(DeclineRuleCodec.EncodeWithinLimits(self.Declines));
         node.Endpoints.AddRange(endpoints.Select(self));
         node.LanAddresses.AddRange(self.LanAddresses.Take(LanAddress.Max).Select(lan => lan.Write()));

@@ -21,7 +21,7 @@ internal static class PlannerCpuThrottle
     /// that <paramref name="plan"/> took to compute, from one second up to the regular planning interval.
     /// </summary>
     public static long GetMinGapMs(SwarmView view, ReplicationPlan plan) => GetMinGapMs(
-        view, view.Watched.Sum(model => (long)model.Entry.Slices),
+        view, view.Models.Sum(model => (long)model.Entry.Slices),
         plan.Steps.Count(step => step.Action != ReplicationPlanAction.Keep));
 
     /// <inheritdoc cref="GetMinGapMs(SwarmView, ReplicationPlan)"/>

@@ -5,7 +5,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Publishing;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Reconciliation;
@@ -26,7 +25,7 @@ internal sealed class SwarmComponents
         Self = signer.Id;
         Time = new StateMachineClock(now);
         Records = new GossipRecordSet(dependencies.Network, dependencies.Verifier, dependencies.Known, salt);
-        Views = new SwarmViewBuilder(Self, salt) { BucketBits = dependencies.Buckets.Bits };
+        Views = new SwarmViewBuilder(Self, salt);
 
         Liveness = new LivenessState(Self, now.MonotonicMs, salt);
         var timeout = new PeerSilenceTimeout { ToleratedDelayMs = dependencies.ToleratedDelayMs };
@@ -36,14 +35,12 @@ internal sealed class SwarmComponents
         View = new SwarmViewProvider(Views, Liveness, Detector);
 
         var members = new GossipMembershipProvider(Self, Views.Members, Detector, Time);
-        var subscriptions = new LocalBucketSubscriptions(Self, dependencies.Buckets, now.MonotonicMs);
         var times = new SavedTimes(Outbox, dependencies.Times);
         Gossip = new GossipCoordinator(new GossipServices(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
             Times = times,
             TrustsPeers = dependencies.TrustsPeers,
-            Buckets = new BucketSubscriberTracker(subscriptions, Views),
         });
         FetchGate = new StartupFetchGate(Records, Gossip, Health);
         Updater = new SwarmViewUpdater(Records, Views, Liveness, Outbox);
@@ -65,10 +62,8 @@ internal sealed class SwarmComponents
         Progress = new DownloadProofChallenger(Outbox, Views, dependencies.Secret);
 
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
-        Node = new NodeRecordPublisher(Records, Publisher, endpoints, subscriptions, Clones);
+        Node = new NodeRecordPublisher(Records, Publisher, endpoints, Clones);
         Leases = new RecordLeaseRenewer(Records, Publisher, Node, Replication, Clones, Health);
-        Buckets = new BucketSubscriptionManager(
-            subscriptions, Records, Views, Updater, Gossip, Replication, Node, Health, View);
     }
 
     /// <summary>
@@ -117,7 +112,6 @@ internal sealed class SwarmComponents
     public OwnRecordPublisher Publisher { get; }
     public NodeRecordPublisher Node { get; }
     public RecordLeaseRenewer Leases { get; }
-    public BucketSubscriptionManager Buckets { get; }
 
     /// <summary>The model slices that this node stores, and its running fetches.</summary>
     public ReplicationState Replication { get; }

@@ -50,7 +50,6 @@ public sealed class SwarmCore
         _parts.Time.Now = now;
         var wasSet = _clock.Update(now);
         _plan.OnInput(input);
-        _parts.Buckets.OnInput(input, now);
         Dispatch(input, now);
         _parts.Locations.OnInputHandled(input, now);
         _ticks.OnInputHandled(input, now);
@@ -100,7 +99,6 @@ public sealed class SwarmCore
                 _parts.Health.OnLagged(lagged, now);
                 if (lagged.IsSleep) gossip.OnWokenUp(lagged.Ms, now);
                 break;
-            case CoreInput.WantedModelsChanged wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.BlocksChanged blocks: _parts.Views.UpdateRoster(blocks.Nodes); break;
             case CoreInput.SeparationRequested separation: _parts.Housemates.Separate(separation.Nodes); break;
             case CoreInput.PinsChanged pins: replication.SetPinned(pins.Models); break;
@@ -172,7 +170,6 @@ public sealed class SwarmCore
         if (_parts.Clones.Update(now)) _parts.Republish();
         MonitorPeers(now);
         if (Charter is null) return;
-        _parts.Buckets.Update(now);
         _parts.Node.Update(now);
         _stopNotice.Update();
         _parts.Locations.Update(now);
@@ -400,13 +397,6 @@ public sealed class SwarmCore
     public int GetPeerScore(NodeId peer) => _parts.Gossip.Admission.GetScore(peer, Now);
     /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
     public IReadOnlyDictionary<ProtocolViolation, long> Violations => _parts.Gossip.Admission.Violations;
-
-    /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
-    public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
-    /// <summary>Returns the bucket that a model belongs to.</summary>
-    public int GetBucket(Hash256 model) => _parts.Buckets.GetBucket(model);
-    /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
-    public string? ExplainUntracked(Hash256 model) => _parts.Buckets.ExplainUntracked(model);
 
     /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
     public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;

@@ -32,7 +32,4 @@ public sealed record SwarmCoreDependencies(
 
     /// <inheritdoc cref="PeerSilenceTimeout.ToleratedDelayMs"/>
     public long ToleratedDelayMs { get; init; }
-
-    /// <summary>Network size at which the catalogue is split into buckets. Must be the same on all nodes.</summary>
-    public BucketRules Buckets { get; init; } = BucketRules.Default;
 }

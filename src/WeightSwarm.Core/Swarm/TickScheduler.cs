@@ -79,12 +79,9 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         : input is CoreInput.DialFailed ? TickUrgency.Recheck
         : TickUrgency.Tick;
 
-    /// <summary>
-    /// Whether the input is a reconciliation message that may have scheduled an early reconciliation, which is possible
-    /// whenever one is pending or this node follows only some buckets.
-    /// </summary>
-    private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
-        (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);
+    /// <summary>Whether the input is a reconciliation message that may have scheduled an early one.</summary>
+    private bool ReconcilesSoon(CoreInput input) =>
+        input is CoreInput.FrameArrived { Frame.Reconcile: not null } && parts.Gossip.HasEarlyReconciliation;
 
     private static bool OnlyPostpones(CoreInput input) => input is CoreInput.BroadcastDue or CoreInput.FrameArrived
     {
@@ -105,7 +102,6 @@ internal sealed class TickScheduler(SwarmComponents parts, PlanningScheduler pla
         due = Math.Min(due, parts.Locations.NextDueMs);
         due = Math.Min(due, Math.Min(parts.OwnDiskCheck.NextDueMs, parts.DiskChecks.NextDueMs));
         due = Math.Min(due, parts.Leases.GetNextDueMs());
-        due = Math.Min(due, parts.Buckets.NextDueMs);
         due = Math.Min(due, parts.Replication.GetNextDueMs(timings, !parts.Health.HasRecovered, now));
         if (parts.Releases.IsBusy || parts.FetchGate.IsWaitingForPeers(now)) return now.MonotonicMs;
         due = Math.Min(due, parts.Audits.GetReportDueMs(timings));

@@ -32,11 +32,6 @@ internal sealed class ActiveRangeRead : IDisposable
     public SliceReadRequest Slices { get; private set; }
 
     /// <summary>
-    /// Keeps this node informed of the model's holders until the read is disposed; null if no slice is missing.
-    /// </summary>
-    public IDisposable? Interest { get; set; }
-
-    /// <summary>
     /// Records that the read has reached a piece, so that earlier model slices may be evicted from the cache. Without
     /// this, several half-finished reads could fill the donated space and deadlock.
     /// </summary>
@@ -49,9 +44,5 @@ internal sealed class ActiveRangeRead : IDisposable
         _swarm.Post(new CoreInput.SliceReadEnded(before));
     }
 
-    public void Dispose()
-    {
-        Interest?.Dispose();
-        _swarm.Post(new CoreInput.SliceReadEnded(Slices));
-    }
+    public void Dispose() => _swarm.Post(new CoreInput.SliceReadEnded(Slices));
 }

@@ -21,8 +21,7 @@ namespace WeightSwarm.Export.Endpoint;
 /// </summary>
 public sealed class OnDemandFetcher(
     ReplicaWorkQueue queue, IReadOnlyReplicaTable table, DonationLedger ledger, TorrentEngineHost host,
-    SwarmHandle swarm,
-    OriginRegistry origins, ModelSubscriptionTracker subscriptions, WorkPauseGate gate, Clock clock) : IDisposable
+    SwarmHandle swarm, OriginRegistry origins, WorkPauseGate gate, Clock clock) : IDisposable
 {
     // The engine postpones a piece whose deadline is more than a second away, so the steps are small.
     private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50),
@@ -40,7 +39,7 @@ public sealed class OnDemandFetcher(
         var read = new ActiveRangeRead(swarm, file, range);
         try
         {
-            read.Interest = await FetchAsync(read, context);
+            await FetchAsync(read, context);
             return read;
         }
         catch
@@ -108,11 +107,8 @@ public sealed class OnDemandFetcher(
     /// <inheritdoc/>
     public void Dispose() => _prioritising.Dispose();
 
-    /// <summary>
-    /// Starts fetching a read's missing slices. Returns a subscription to the model's holders; null if no slice is
-    /// missing.
-    /// </summary>
-    private async Task<IDisposable?> FetchAsync(ActiveRangeRead read, HttpContext context)
+    /// <summary>Starts fetching a read's missing slices.</summary>
+    private async Task FetchAsync(ActiveRangeRead read, HttpContext context)
     {
         var (file, entry, cancellation) = (read.File, read.Entry, context.RequestAborted);
         // The model may have been catalogued a moment ago.
@@ -120,7 +116,7 @@ public sealed class OnDemandFetcher(
         var replica = table.FindShared(entry);
         var missing = Enumerable.Range(read.Slices.FirstSlice, read.Slices.LastSlice - read.Slices.FirstSlice + 1)
             .Where(slice => replica?[slice] != SliceState.Held).ToList();
-        if (missing.Count == 0) return null;
+        if (missing.Count == 0) return;
         if (CrossSiteRequestDetector.HasUnknownSource(context.Request))
             throw new ModelEndpointException(
                 StatusCodes.Status403Forbidden, "",
@@ -130,7 +126,6 @@ public sealed class OnDemandFetcher(
         await CheckSourcesAsync(file, missing, cancellation);
         await CheckSpaceAsync(read, missing, cancellation);
         foreach (var slice in missing) RequestSlice(entry, slice);
-        return subscriptions.Subscribe(entry.ModelId);
     }
 
     // A holding that is being verified or repaired must not be requested, or it would come back as cached.

@@ -11,11 +11,11 @@ internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit,
 
     /// <summary>
     /// Opens the file, which is fetched if necessary. It has only one hash, so no byte can be read until all have
-    /// arrived. The fetch outlives the reader, which owns <paramref name="subscription"/>.
+    /// arrived. The fetch outlives the reader.
     /// </summary>
-    public IVerifiedFileReader Open(IDisposable? subscription = null) => new Reader(this, subscription);
+    public IVerifiedFileReader Open() => new Reader(this);
 
-    private sealed class Reader(ServedAttachedFile file, IDisposable? subscription) : IVerifiedFileReader
+    private sealed class Reader(ServedAttachedFile file) : IVerifiedFileReader
     {
         private static readonly TimeSpan _waitTime = TimeSpan.FromMilliseconds(250);
 
@@ -63,11 +63,7 @@ internal sealed record ServedAttachedFile(ManifestFile File, ModelCommit Commit,
             return isArriving ? pending * file.Clock.Now.Since(_waitingSince) / received : 0;
         }
 
-        public void Dispose()
-        {
-            _source?.Dispose();
-            subscription?.Dispose();
-        }
+        public void Dispose() => _source?.Dispose();
 
         private async Task FetchAsync(CancellationToken cancellation) =>
             await file.Fetcher.FetchAsync(file.Commit, dials: true, cancellation);

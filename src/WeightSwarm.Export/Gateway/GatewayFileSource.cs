@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Export.Endpoint;
-using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Streaming;
 using WeightSwarm.Platform.Runtime;
@@ -9,8 +8,7 @@ namespace WeightSwarm.Export.Gateway;
 
 /// <summary>Opens files for the gateway's visitors. Thread-safe.</summary>
 public sealed class GatewayFileSource(
-    GatewayPolicy policy, GatewayPieceBuffer buffer, HolderPieceFetcher fetcher,
-    ModelSubscriptionTracker subscriptions, Clock clock) : IModelFileSource
+    GatewayPolicy policy, GatewayPieceBuffer buffer, HolderPieceFetcher fetcher, Clock clock) : IModelFileSource
 {
     /// <inheritdoc/>
     public async Task<IVerifiedFileReader> OpenAsync(ServedModelFile file, ByteRange range, HttpContext context)
@@ -18,6 +16,6 @@ public sealed class GatewayFileSource(
         if (file.Attached is not { } attached)
             return new GatewayFileReader(file, range, Visitor.From(context), policy, buffer, fetcher, clock);
         await policy.GetModelAsync(file.Content.Entry.ModelId, context.RequestAborted);
-        return attached.Open(subscriptions.Subscribe(file.Content.Entry.ModelId));
+        return attached.Open();
     }
 }

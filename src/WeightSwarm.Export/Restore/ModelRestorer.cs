@@ -60,7 +60,7 @@ public sealed record RestoreOutcome(int Files, long Bytes)
 /// to the CLI.
 /// </summary>
 public sealed class ModelRestorer(
-    RestoreMetadataSource metadata, RestorePieceFetcher fetcher, ModelSubscriptionTracker subscriptions,
+    RestoreMetadataSource metadata, RestorePieceFetcher fetcher,
     AttachmentFetcher attachments, SwarmHandle swarm, IVolumeInspector volumes, StateFolder state,
     IHostApplicationLifetime lifetime)
 {
@@ -79,7 +79,6 @@ public sealed class ModelRestorer(
     public Task<(ModelContent Content, CommitProofResult? Proof)> DescribeAsync(
         CatalogueEntry entry, CancellationToken cancellation) => RunUntilStoppedAsync(entry.FirstCommit, async token =>
         {
-            using var subscription = subscriptions.Subscribe(entry.ModelId);
             var content = await metadata.LocateAsync(entry.FirstCommit, _ => { }, token);
             return (content, await metadata.CheckCommitProofAsync(content, token));
         }, cancellation);
@@ -93,7 +92,6 @@ public sealed class ModelRestorer(
         ModelContent content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
         RunUntilStoppedAsync(content.Commit, async token =>
         {
-            using var subscription = subscriptions.Subscribe(content.Entry.ModelId);
             return await fetcher.SendAsync(content, sender, stagingFolder, CreateBuffer, token);
 
             DownloadedPieceBuffer CreateBuffer() => new(
@@ -132,7 +130,6 @@ public sealed class ModelRestorer(
     private async Task<RestoreOutcome> RunAsync(
         RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var subscription = subscriptions.Subscribe(request.Commit.ModelId);
         var content = await metadata.LocateAsync(request.Commit, report, cancellation);
         var source = new ModelRestoreSource(
             RestoreFileSelection.Create(content, request.Files),

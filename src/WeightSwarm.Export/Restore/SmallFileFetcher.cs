@@ -15,7 +15,7 @@ namespace WeightSwarm.Export.Restore;
 
 /// <summary>Restores a few files for <c>adopt</c>, without waiting for sources that are known to be absent.</summary>
 internal sealed class SmallFileFetcher(
-    RestorePieceFetcher pieces, ModelSubscriptionTracker subscriptions, SwarmHandle swarm, OriginRegistry origins,
+    RestorePieceFetcher pieces, SwarmHandle swarm, OriginRegistry origins,
     IVolumeInspector volumes, Clock clock) : ISmallFileFetcher
 {
     private static readonly TimeSpan _originPollInterval = TimeSpan.FromMilliseconds(200);
@@ -26,7 +26,6 @@ internal sealed class SmallFileFetcher(
     {
         var entry = content.Entry;
         var offline = content.SelectFilesIn(await GetOfflineSlicesAsync(entry.ModelId, cancellation), files);
-        using var subscription = subscriptions.Subscribe(entry.ModelId);
 
         // A restore writes all of its files or none, so those that may be gone get their own.
         var problem = await TryRestoreAsync(content, files.RemoveRange(offline), folder, mayUseOrigin, cancellation);
@@ -41,7 +40,7 @@ internal sealed class SmallFileFetcher(
         // The planner of a node without peers takes nobody for offline, but reports do.
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         if (snapshot?.GetReachability(clock.Now)?.View is not { } view) return SliceSet.Empty;
-        if (view.Find(id) is not { IsWatched: true } model) return SliceSet.Empty;
+        if (view.Find(id) is not { } model) return SliceSet.Empty;
         return view.GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Fetchable)
             .Except(ModelSourceFinder.GetOwnReadableSlices(snapshot, id));
     }

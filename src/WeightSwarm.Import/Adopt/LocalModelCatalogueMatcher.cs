@@ -25,11 +25,11 @@ public sealed partial class LocalModelCatalogueMatcher(
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15), _pollInterval = TimeSpan.FromSeconds(0.5);
 
     /// <param name="Entry">A catalogued model.</param>
-    /// <param name="Health">Null if only other nodes track the model's health.</param>
+    /// <param name="Health">Its health.</param>
     /// <param name="Held">The slices that this node holds and can read.</param>
-    private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth? Health, SliceSet Held)
+    private sealed record EntryWithHealth(CatalogueEntry Entry, ModelHealth Health, SliceSet Held)
     {
-        public bool IsLost => Health?.WeightsRisk == ModelLossRisk.Lost;
+        public bool IsLost => Health.WeightsRisk == ModelLossRisk.Lost;
     }
 
     private sealed record Match(IReadOnlyList<CatalogueEntry?> Entries, LocallyAvailableModelFiles? Partial = null);
@@ -113,7 +113,7 @@ public sealed partial class LocalModelCatalogueMatcher(
         if (snapshot.View is not { } view) return [];
         var healths = ModelHealthReport.FromView(view, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
         return view.Models.Select(m => m.Entry).Where(entry => entry.Active).Select(entry => new EntryWithHealth(
-            entry, healths.GetValueOrDefault(entry.ModelId),
+            entry, healths[entry.ModelId],
             ModelSourceFinder.GetOwnReadableSlices(snapshot, entry.ModelId))).ToList();
     }
 
@@ -262,12 +262,11 @@ public sealed partial class LocalModelCatalogueMatcher(
         var isProposed = listed.IsLost && AreServed(model.Files, except: entry.ModelId);
         var status = isShared ? SharingStatus.Shared : isProposed ? SharingStatus.Proposed : GetNeed(listed.Health);
         return new DiscoveredModelStatus(
-            status, entry, listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0, part is not null, isTooSmall);
+            status, entry, listed.Health.Counted, listed.Health.Target, part is not null, isTooSmall);
     }
 
-    private static SharingStatus GetNeed(ModelHealth? health) => health switch
+    private static SharingStatus GetNeed(ModelHealth health) => health switch
     {
-        null => SharingStatus.Unknown,
         { Counted: 0 } => SharingStatus.Missing,
         // Enough copies may still count while their disks are missing.
         { WeightsRisk: ModelLossRisk.Safe } => SharingStatus.Safe,
@@ -302,8 +301,6 @@ public enum SharingStatus
     Shared,
     /// <summary>This node has proposed the model for the catalogue, but no curator has accepted it.</summary>
     Proposed,
-    /// <summary>The model is in the catalogue, but this node does not track its replicas. Other nodes do.</summary>
-    Unknown,
 }
 
 /// <summary>The replication status in the network of one model found on this machine.</summary>

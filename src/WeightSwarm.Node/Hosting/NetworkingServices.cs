@@ -46,7 +46,6 @@ internal static class NetworkingServices
         // The endpoints depend on the gossip server, which hosts the service that needs them.
         .AddSingleton<Func<AdvertisedEndpoints>>(s => s.GetRequiredService<AdvertisedEndpoints>)
         .AddSingleton<GossipDialer>()
-        .AddSingleton<ModelSubscriptionTracker>()
         .AddTunnels()
         .AddSingleton<ModelContentProvider>()
         .AddSingleton<ManifestFileSearcher>()

@@ -62,7 +62,7 @@ internal sealed record ListedModel(SiteModel Site, string Reference, bool IsAtRi
 /// <summary>Selects the facts about catalogued models that outsiders may see.</summary>
 internal static class SiteListing
 {
-    /// <summary>The health of a model whose copies this node does not track, or has yet to hear of.</summary>
+    /// <summary>The health of a model whose copies this node has yet to hear of.</summary>
     public const string Unknown = "unknown";
 
     /// <summary>Lists the catalogue by name, vanished models first, without magnet links.</summary>

@@ -130,7 +130,7 @@ internal static class FindCommand
             foreach (var warning in model.Warnings) text.Line($"  Warning: {warning}.");
             foreach (var file in found.Files)
                 text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
-            if (!found.Watched || found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");
+            if (found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");
         }
         WriteAlsoMatching(text, reply.AlsoMatching);
         if (reply.Unread > 0)
@@ -155,8 +155,7 @@ internal static class FindCommand
     };
 
     private static string FormatState(FoundInfo found) =>
-        !found.Watched ? "this node does not know how many copies exist"
-        : found.Copies == 0 ? "no complete copy is left"
+        found.Copies == 0 ? "no complete copy is left"
         : $"{(found.Copies == 1 ? "1 copy" : $"{found.Copies} copies")}, {found.Online} online now"
             + (found.Model.GetState() == ModelState.Withdrawn ? "; withdrawn, so restore it while copies remain" : "");
 

@@ -28,7 +28,6 @@ internal static class WhyCommand
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
         foreach (var warning in model.Warnings.TakeLast(model.AlsoCovers.Count)) text.Line($"Warning: {warning}.");
-        if (reply.NotWatched.Length > 0) text.Line(reply.NotWatched);
         foreach (var (first, last) in GroupRuns(reply.Slices))
         {
             text.Line();

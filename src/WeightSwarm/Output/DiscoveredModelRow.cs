@@ -73,8 +73,7 @@ internal sealed record DiscoveredModelRow(DiscoveredModel Model, StandingInfo St
             SharingStatus.Few => $"{Status.Copies} of {Status.TargetCopies} copies",
             SharingStatus.Safe => "safe",
             SharingStatus.Shared => "already shared by this node",
-            SharingStatus.Proposed => "shared, waits for a curator",
-            _ => "watched by others",
+            _ => "shared, waits for a curator",
         };
 
     /// <summary>

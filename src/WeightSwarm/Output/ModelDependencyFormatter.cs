@@ -16,7 +16,6 @@ internal static class ModelDependencyFormatter
     {
         DependencyState.None => "not in the network",
         _ when needed.GetRisk() == ModelLossRisk.Lost => "all copies are lost",
-        DependencyState.Unwatched => "tracked by other nodes",
         DependencyState.Partial => "only some of its files are in the network",
         DependencyState.Proposed => "proposed",
         DependencyState.Fetching => "being fetched",

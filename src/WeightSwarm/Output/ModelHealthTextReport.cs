@@ -57,9 +57,6 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         WriteNotes(text, [.. tested], "test restore", model => text.Line(
             $"{GetName(model)}: last test restore {DisplayFormatter.FormatAge(model.LastDrill.AtMs, now)}: "
             + TestRestoreReport.Format(model.LastDrill)));
-        if (reply.WatchedByOthers > 0)
-            text.Line($"Not shown: {Plural.Format(reply.WatchedByOthers, "model")} whose copies only other nodes " +
-                "track.");
         if (text.IsWide) WriteBasis(text);
         else if (models.Count > 1 && reply.Lifetime is { } lifetime && models.Exists(model => model.HasLossWithinAYear))
         {

@@ -15,8 +15,6 @@ public sealed class VectorCoverageTests
         ["audits/members"] = nameof(AuditVectorTests.AuditAssignments_MatchVectors),
         ["audits/model"] = nameof(AuditVectorTests.LeafDraws_MatchVectors),
         ["audits/nonce"] = nameof(AuditVectorTests.LeafDraws_MatchVectors),
-        ["buckets/duties"] = nameof(BucketVectorTests.BucketAssignments_MatchVectors),
-        ["buckets/models"] = nameof(BucketVectorTests.ModelBuckets_MatchVectors),
         ["catalogue-records/accepted"] = nameof(RecordVectorTests.AcceptedRecords_OfferedInOrder_AreStoredUnchanged),
         ["catalogue-records/now_ms"] = nameof(RecordVectorTests.AcceptedRecords_OfferedInOrder_AreStoredUnchanged),
         ["commits/files"] = nameof(CommitVectorTests.CommitProof_YieldsTheFilesInTheVector),
@@ -94,9 +92,7 @@ public sealed class VectorCoverageTests
 
     [Fact]
     public void RejectionVectors_CoverEveryVerdict() => Assert.Equal(
-        // NotSubscribed depends on the receiving node, not on the record.
-        Enum.GetNames<AddRecordResult>().Except([nameof(AddRecordResult.NotSubscribed)])
-            .Order(StringComparer.Ordinal),
+        Enum.GetNames<AddRecordResult>().Order(StringComparer.Ordinal),
         Vectors.LoadSection("refusals", "offered").EnumerateArray().Select(vector => vector.Text("verdict")).Distinct()
             .Order(StringComparer.Ordinal));
 }

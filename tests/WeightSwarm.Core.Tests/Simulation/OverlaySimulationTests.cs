@@ -57,17 +57,6 @@ public sealed class OverlaySimulationTests
         Assert.Equal(0, figures["offences"]);
     }
 
-    /// <summary>In a sharded network, a joining node receives all node records but few holdings.</summary>
-    [Fact]
-    public void Newcomer_InAShardedNetwork_ReceivesNodeRecordsAndOnlyItsBuckets()
-    {
-        var (unsharded, sharded) = (CreateFigures(), CreateFigures());
-        JoinTrial.Run(1, 1_000, false, unsharded, null);
-        JoinTrial.Run(1, 1_000, false, sharded, null, buckets: 17);
-        Assert.InRange(sharded["records"], 1_001, 1_001 + 2_000 * 40 / 1024);
-        Assert.InRange(sharded["bytes received until then"], 1, unsharded["bytes received until then"] / 2);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

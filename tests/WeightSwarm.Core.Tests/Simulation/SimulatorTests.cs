@@ -130,7 +130,6 @@ public sealed class SimulatorTests
     [InlineData("one-way", 16)]
     [InlineData("outsource", 14)]
     [InlineData("one-as", 20)]
-    [InlineData("buckets-cross", 28)]
     [Trait("takes", "long")]
     public void SlowFaultScenario_Passes(string name, int nodes) => MultiDayFaultScenario_Passes(name, nodes);
 
@@ -164,24 +163,6 @@ public sealed class SimulatorTests
 
     [Fact]
     public void TimeLimitedRun_StopsAtTheLimit_WithSameLog() => AssertSameLogUntil("five-drill", 11, 40);
-
-    /// <summary>
-    /// Runs until all buckets have their copies, a model request has succeeded and daemons have restarted.
-    /// </summary>
-    [Fact]
-    [Trait("takes", "long")]
-    public void ShardedNetwork_KeepsItsCopiesAndRecords()
-    {
-        var result = Runner.Run(GetScenario("buckets"), 1, 44, seconds: 140_000);
-        Assert.True(result.Failure is null, $"tests/simulate run buckets --nodes 44 --for 140000: {result.Failure}");
-        Assert.Contains("s until a get sees the holders", result.Figures.Keys);
-    }
-
-    /// <summary>Runs long enough for the network to become sharded.</summary>
-    [Fact]
-    [Trait("takes", "medium")]
-    public void ShardedNetwork_LiteralMode_GivesSameLog() =>
-        Assert.Contains("ms to part", AssertSameLogUntil("buckets-cross", 24, 150).Figures.Keys);
 
     /// <summary>When a reconciliation is deferred, the core must request the tick that resumes it.</summary>
     [Fact]

@@ -7,7 +7,7 @@ namespace WeightSwarm.Simulation.Overlay;
 /// <summary>
 /// Measures a new node's initial sync, from an invite that lists three of a few fully synced nodes. Each member has a
 /// node record and two holdings, written within the last day, or within the last month and renewed in the last day.
-/// Signature verification time is not included. In a sharded network, the holdings of most buckets are left out.
+/// Signature verification time is not included.
 /// </summary>
 internal static class JoinTrial
 {
@@ -19,18 +19,15 @@ internal static class JoinTrial
     /// <param name="renewed">Whether records are up to a month old and kept alive by renewals.</param>
     /// <param name="figures">Receives the results.</param>
     /// <param name="progress">Receives progress messages.</param>
-    /// <param name="buckets">Number of subscribed buckets; null if the network is not sharded.</param>
     public static void Run(
-        ulong seed, int members, bool renewed, SortedDictionary<string, long> figures, TextWriter? progress,
-        int? buckets = null)
+        ulong seed, int members, bool renewed, SortedDictionary<string, long> figures, TextWriter? progress)
     {
         var world = new OverlayWorld(seed, SyncedNodes + 1);
         var newcomer = world.Nodes[SyncedNodes];
         var charter = world.CreateCharter();
         var records = Enumerable.Range(SyncedNodes + 1, members)
-            .SelectMany(m => renewed ? CreateRenewedRecords(world, seed, m, buckets)
-                : CreateRecords(world, seed, m, Day, buckets))
-            .Where(r => buckets is null || CatalogueBucket.Compute(r, CatalogueBucket.MaxBits) < buckets).ToList();
+            .SelectMany(m => renewed ? CreateRenewedRecords(world, seed, m) : CreateRecords(world, seed, m, Day))
+            .ToList();
         var addresses = Enumerable.Range(0, SyncedNodes).Select(OverlayNet.GetAddress).ToList();
         foreach (var node in world.Nodes.Take(SyncedNodes))
         {
@@ -51,9 +48,9 @@ internal static class JoinTrial
         figures["bytes sent until then"] = world.Net.SentBy[SyncedNodes];
     }
 
-    private static IEnumerable<Record> CreateRenewedRecords(OverlayWorld world, ulong seed, int member, int? buckets)
+    private static IEnumerable<Record> CreateRenewedRecords(OverlayWorld world, ulong seed, int member)
     {
-        var kept = CreateRecords(world, seed, member, 30 * Day, buckets).ToList();
+        var kept = CreateRecords(world, seed, member, 30 * Day).ToList();
         var issuedMs = world.Now.UnixMs - world.Random.NextBelow(Day);
         var renewal = RecordEnvelopeCodec.Write(
             new WideKey(seed, member), world.Network, RecordKind.Renewal, [],
@@ -62,18 +59,13 @@ internal static class JoinTrial
         return [renewal, .. kept];
     }
 
-    private static IEnumerable<Record> CreateRecords(
-        OverlayWorld world, ulong seed, int member, long withinMs, int? buckets)
+    private static IEnumerable<Record> CreateRecords(OverlayWorld world, ulong seed, int member, long withinMs)
     {
         var key = new WideKey(seed, member);
         var issuedMs = world.Now.UnixMs - world.Random.NextBelow(withinMs);
         var holdings = Enumerable.Range(member, HoldingsPerNode)
             .Select(model => SampleRecords.CreateHolding(world.Network, key, model, (ulong)issuedMs, issuedMs))
             .ToList();
-        var named = buckets is null ? [] : holdings.Select(h => CatalogueBucket.Compute(h, CatalogueBucket.MaxBits))
-            .Append(CatalogueBucket.GetAssigned(NodeId.FromPublicKey(key.PublicKey))).Distinct().Order()
-            .Select(b => (uint)b);
-        return holdings.Prepend(
-            SampleRecords.CreateNodeRecord(world.Network, key, member, (ulong)issuedMs, issuedMs, named));
+        return holdings.Prepend(SampleRecords.CreateNodeRecord(world.Network, key, member, (ulong)issuedMs, issuedMs));
     }
 }

@@ -42,8 +42,6 @@ internal static class OverlayRun
         ("heal", (seed, figures, progress) => HealTrial.Run(seed, nodes, figures, progress)),
         ("join", (seed, figures, progress) => JoinTrial.Run(seed, nodes, false, figures, progress)),
         ("join-renewed", (seed, figures, progress) => JoinTrial.Run(seed, nodes, true, figures, progress)),
-        ("join-parted", (seed, figures, progress) =>
-            JoinTrial.Run(seed, nodes, true, figures, progress, buckets: 17)),
         ("leases", (seed, figures, progress) => LeaseTrial.Run(seed, nodes, figures, progress)),
         ("traffic", (seed, figures, progress) => TrafficTrial.Run(seed, nodes, figures, progress)),
         ("state", (seed, figures, _) => StateTrial.Run(seed, nodes, figures)),

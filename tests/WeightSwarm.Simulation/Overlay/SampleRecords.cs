@@ -10,8 +10,7 @@ namespace WeightSwarm.Simulation.Overlay;
 /// <summary>Creates realistic records for sets of any size.</summary>
 internal static class SampleRecords
 {
-    public static Record CreateNodeRecord(
-        NetworkId network, WideKey key, int node, ulong seq, long issuedMs, IEnumerable<uint>? buckets = null)
+    public static Record CreateNodeRecord(NetworkId network, WideKey key, int node, ulong seq, long issuedMs)
     {
         var address = OverlayNet.GetAddress(node);
         var body = new V1.Node
@@ -32,7 +31,6 @@ internal static class SampleRecords
                 },
             },
         };
-        body.Buckets.AddRange(buckets ?? []);
         return RecordEnvelopeCodec.Write(
             key, network, RecordKind.Node, [], body, seq, issuedMs, TimingProfile.Real.LeaseTtlMs);
     }

@@ -13,13 +13,12 @@ namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
 /// Measures the memory of one complete core, including its view and plan but not the rest of the daemon. It knows each
-/// member's node record, two holdings (written within a month) and renewal, and one entry per ten members. In a sharded
-/// network it has the holdings of 17 of the 1,024 buckets.
+/// member's node record, two holdings (written within a month) and renewal, and one entry per ten members.
 /// </summary>
 internal static class StateTrial
 {
     private const long Minute = 60_000, Day = 1_440 * Minute;
-    private const int HoldingsPerNode = 2, MembersPerModel = 10, Slices = 64, Buckets = 17, MinShardedNodes = 20_000;
+    private const int HoldingsPerNode = 2, MembersPerModel = 10, Slices = 64;
     private const long SliceBytes = 1L << 30;
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures)
@@ -77,25 +76,19 @@ internal static class StateTrial
                 GossipRecordSet.CatalogueTtlMs));
         }
         for (var member = 1; member <= nodes; member++)
-            records.AddRange(
-                CreateMemberRecords(new WideKey(seed, member), member, models, network, unixMs, random, nodes));
+            records.AddRange(CreateMemberRecords(new WideKey(seed, member), member, models, network, unixMs, random));
         return [.. records.Select(r => r.Bytes)];
     }
 
     private static IEnumerable<Record> CreateMemberRecords(
-        WideKey key, int member, int models, NetworkId network, long unixMs, SplitMix64 random, int nodes)
+        WideKey key, int member, int models, NetworkId network, long unixMs, SplitMix64 random)
     {
         var issuedMs = unixMs - random.NextBelow(30 * Day);
         var holdings = Enumerable.Range(member, HoldingsPerNode).Select(n => n % models).Distinct()
             .Select(model => SampleRecords.CreateHolding(network, key, model, (ulong)issuedMs, issuedMs)).ToList();
-        IEnumerable<uint> buckets = nodes < MinShardedNodes
-            ? [] : holdings.Select(h => CatalogueBucket.Compute(h, CatalogueBucket.MaxBits))
-            .Append(CatalogueBucket.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
-        var node = SampleRecords.CreateNodeRecord(network, key, member, (ulong)issuedMs, issuedMs, buckets);
+        var node = SampleRecords.CreateNodeRecord(network, key, member, (ulong)issuedMs, issuedMs);
         yield return node;
-        foreach (var holding in holdings)
-            if (nodes < MinShardedNodes || CatalogueBucket.Compute(holding, CatalogueBucket.MaxBits) < Buckets)
-                yield return holding;
+        foreach (var holding in holdings) yield return holding;
         var renewedMs = unixMs - random.NextBelow(Day);
         yield return RecordEnvelopeCodec.Write(
             key, network, RecordKind.Renewal, [],

@@ -6,14 +6,11 @@ namespace WeightSwarm.Simulation.Overlay;
 /// <summary>
 /// Measures a node's outgoing traffic when all nodes publish at the rates of full cores in normal operation. The rates
 /// come from `steady-4` with 100 nodes, from the second day on. The claim rate comes from its first day, scaled to the
-/// repairs needed by nodes with lifetimes of 180 and 540 days and fifty slices each. In a sharded network only the
-/// watchers of a bucket (17 of 1,024) receive its claims and holdings, so proportionally fewer are published here, to
-/// all nodes.
+/// repairs needed by nodes with lifetimes of 180 and 540 days and fifty slices each.
 /// </summary>
 internal static class TrafficTrial
 {
     private const long Second = 1_000, Minute = 60 * Second, Day = 86_400 * Second;
-    private const int ShardedFrom = 20_000, BucketsWatched = 17, Buckets = 1_024;
 
     private const string Reports = "audit reports";
 
@@ -23,30 +20,28 @@ internal static class TrafficTrial
     /// <summary>A kind of record and the rate at which a node publishes it.</summary>
     /// <param name="Name">Name used in the figures.</param>
     /// <param name="PerThousandDays">Records per node per 1,000 days.</param>
-    /// <param name="IsPerBucket">Whether only the bucket's watchers receive the record.</param>
     /// <param name="Write">Creates one record.</param>
-    private sealed record RecordRate(
-        string Name, int PerThousandDays, bool IsPerBucket, Func<OverlayWorld, int, Record> Write);
+    private sealed record RecordRate(string Name, int PerThousandDays, Func<OverlayWorld, int, Record> Write);
 
     private static readonly RecordRate[] _rates =
     [
-        new("renewals", 990, false, CreateRenewal),
-        new("node records", 100, false, static (world, node) => world.CreateNodeRecord(node)),
-        new("observations", 645, false, static (world, node) => SampleRecords.CreateObservation(
+        new("renewals", 990, CreateRenewal),
+        new("node records", 100, static (world, node) => world.CreateNodeRecord(node)),
+        new("observations", 645, static (world, node) => SampleRecords.CreateObservation(
             world.Network, world.Nodes[node].Key, world.Nodes[(node + 1) % world.Nodes.Length].Key,
             (ulong)world.Now.UnixMs, world.Now.UnixMs)),
-        new("holdings", 120, true, static (world, node) => SampleRecords.CreateHolding(
+        new("holdings", 120, static (world, node) => SampleRecords.CreateHolding(
             world.Network, world.Nodes[node].Key, node, (ulong)world.Now.UnixMs, world.Now.UnixMs)),
-        new("claims", 830, true, static (world, node) => SampleRecords.CreateClaim(
+        new("claims", 830, static (world, node) => SampleRecords.CreateClaim(
             world.Network, world.Nodes[node].Key, node, (ulong)world.Now.UnixMs, world.Now.UnixMs)),
-        new(Reports, 3_640, false, static (world, node) => SampleRecords.CreateAuditReport(
+        new(Reports, 3_640, static (world, node) => SampleRecords.CreateAuditReport(
             world.Network, world.Nodes[node].Key, AuditedCopies, (ulong)world.Now.UnixMs, world.Now.UnixMs)),
     ];
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures, TextWriter? progress)
     {
         var world = new OverlayWorld(seed, nodes);
-        world.StartAll(nodes <= 256 ? nodes : nodes <= ShardedFrom ? 48 : 24, monitors: 8);
+        world.StartAll(nodes <= 256 ? nodes : nodes <= 20_000 ? 48 : 24, monitors: 8);
         world.RunFor(7 * Minute);
         progress?.WriteLine($"settled: {world.Events} events, {GC.GetTotalMemory(false) >> 20} MiB");
         // Keep the number of broadcasts constant: a larger network needs a shorter window.
@@ -74,7 +69,6 @@ internal static class TrafficTrial
     private static void ScheduleRecords(OverlayWorld world, RecordRate rate, long windowMs)
     {
         var times = (Int128)world.Nodes.Length * rate.PerThousandDays * windowMs / (1_000 * Day);
-        if (rate.IsPerBucket && world.Nodes.Length >= ShardedFrom) times = times * BucketsWatched / Buckets;
         for (var i = 0; i < times; i++)
             world.In(world.Random.NextBelow(windowMs), () =>
             {

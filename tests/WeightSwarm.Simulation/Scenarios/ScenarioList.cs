@@ -18,7 +18,6 @@ internal static class ScenarioList
         new Replay("replay", 90), new Replay("replay-10", 10), new LeaseRenewals(), new GarbageFlood(),
         new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new ClonedNode(),
         new Squatters("squatters", lies: false), new Squatters("squatters-lie", lies: true),
-        new Sharded("buckets", 40, 24), new Sharded("buckets-none", 20_000, 16_000), new ShardingThreshold(),
         new OldBackup("old-backup", 30), new OldBackup("backup-5", 5),
         new AbsenceDetection("detect-loss", 5, 50, 0), new AbsenceDetection("detect-starved", 5, 50, 10),
         new KillPoints("kill-points", 500), new KillPoints("kill-40", 40), new PowerCuts(), new Blackout(),
@@ -35,7 +34,7 @@ internal static class ScenarioList
     private static readonly string[] _gossip =
     [
         "split-day", "flap-4", "one-way", "swizzle-clog", "clock-faults", "backup-5", "clone", "replay-10",
-        "garbage", "sybil-16", "sybil-2k", "eclipse", "stolen-key", "buckets", "buckets-cross",
+        "garbage", "sybil-16", "sybil-2k", "eclipse", "stolen-key",
     ];
 
     // Node, power and disk faults, shrinking donations, and nodes that lie about their holdings.

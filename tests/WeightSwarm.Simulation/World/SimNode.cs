@@ -101,7 +101,6 @@ internal sealed class SimNode
         {
             Known = _world.RecordCache,
             TrustsPeers = !_world.SerialiseFrames,
-            Buckets = _world.Buckets,
             SurplusTimers = Disk.SurplusTimers,
         };
         _core = new SwarmCore(dependencies, Now);

@@ -62,8 +62,6 @@ internal sealed class SimWorld : IDisposable
     public int PieceBytes { get; init; } = 1 << 20;
     /// <summary>Interval between core ticks.</summary>
     public long TickMs { get; init; }
-    /// <summary>Thresholds for sharding the network into buckets.</summary>
-    public BucketRules Buckets { get; init; } = BucketRules.Default;
     /// <summary>Time at which the run stops, even if the scenario has not finished.</summary>
     public long EndMs { get; set; } = long.MaxValue;
     /// <summary>Whether cores are ticked at every interval, not only when they have work due.</summary>

@@ -27,6 +27,4 @@ internal sealed class GossipedModelRecords
     public SortedDictionary<NodeId, OriginCheckResult> OriginReports { get; } = [];
     /// <summary>The cached snapshot of the model's replication state; null if a change has made it stale.</summary>
     public ModelView? View { get; set; }
-    /// <summary>The bucket that contains the model, computed on first use.</summary>
-    public int? Bucket { get; set; }
 }

@@ -59,9 +59,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// </summary>
     public IReadOnlyList<MemberArrival> Arrivals => _arrivals;
 
-    /// <summary>Number of members in sharded mode, which follow only some buckets of the catalogue.</summary>
-    internal int ShardedCount { get; private set; }
-
     /// <summary>The members that the latest <see cref="GetViews"/> left out.</summary>
     internal ImmutableSortedDictionary<NodeId, NodeView> OverLimit { get; private set; } =
         ImmutableSortedDictionary<NodeId, NodeView>.Empty;
@@ -145,7 +142,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         Admission.OnNodeRecord(author, [.. node.Endpoints.Select(e => new IPAddress(e.Ip.Span))], now);
         var known = _known.Find(author).Body;
         if (known?.Equals(node) == true) return false;
-        CountBuckets(known, node);
         if (known is null || !known.Endpoints.Equals(node.Endpoints) || !known.Housemates.Equals(node.Housemates)
             || !known.LanAddresses.Equals(node.LanAddresses) || known.Operator != node.Operator
             || known.Site != node.Site)
@@ -168,7 +164,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
     /// <summary>Removes a member whose node record expired.</summary>
     internal void Remove(NodeId node)
     {
-        CountBuckets(FindBody(node), null);
         LocationVersion++;
         _nodes.Remove(node);
         _known.Remove(node);
@@ -234,9 +229,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         return standing == MemberStanding.Counted ? view : view with { Standing = standing, AcceptsNothingNew = true };
     }
 
-    private void CountBuckets(V1.Node? before, V1.Node? after) =>
-        ShardedCount += (after?.Buckets.Count > 0 ? 1 : 0) - (before?.Buckets.Count > 0 ? 1 : 0);
-
     private void RecordDeparture()
     {
         Version++;
@@ -274,7 +266,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         Subnets = MemberLocation.FormatSubnets(MemberLocation.GetDeclared(node).Select(end => end.Address)),
         Draining = node.Draining,
         AcceptsNothingNew = node.AcceptsNothingNew,
-        Buckets = [.. node.Buckets.Select(b => (int)b)],
         Declines = DeclineRuleCodec.Decode(node),
         StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
         UsualAbsenceMs = Math.Min(node.UsualAbsenceS * 1000L, TimingProfile.Real.GraceMs),

@@ -47,16 +47,6 @@ public sealed record SwarmView
     internal bool IsSmall => Nodes.Count <= 16;
     /// <summary>The models currently in the catalogue, ordered by model id.</summary>
     public required ImmutableArray<ModelView> Models { get; init; }
-    /// <summary>The catalogue is divided into 2^BucketBits buckets.</summary>
-    public int BucketBits { get; init; } = CatalogueBucket.MaxBits;
-    /// <summary>Whether this node tracks all models, as it does when the network is not sharded.</summary>
-    public bool WatchesAll { get; init; } = true;
-    /// <summary>
-    /// The models for which this node tracks who stores them. In a sharded network, other nodes track the remaining
-    /// models, and this node's replica counts for those are meaningless.
-    /// </summary>
-    public ImmutableArray<ModelView> Watched =>
-        WatchesAll ? Models : [.. Models.Where(m => m.IsWatched)];
     /// <summary>
     /// Replicas that do not count because they failed this node's audits. Each value is the time of the failure, in
     /// Unix milliseconds.
@@ -158,8 +148,6 @@ public sealed record NodeView
     public bool AcceptsNothingNew { get; init; }
     /// <summary>The rules that select the models which the node declines to store.</summary>
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
-    /// <summary>The buckets that the node subscribes to, in ascending order; empty means all.</summary>
-    public ImmutableArray<int> Buckets { get; init; } = [];
     /// <summary>The daemon's start time in Unix milliseconds, by its own clock; 0 if unknown.</summary>
     public long StartedMs { get; init; }
     /// <summary>When the member went offline, on the local monotonic clock; null while it is online.</summary>
@@ -211,8 +199,6 @@ public sealed record ModelView(
     public bool IsFounderEntry { get; init; } = true;
     /// <summary>The key that signed the entry. A curator's key is its node's id, but the founder's is not.</summary>
     public NodeId Author { get; init; }
-    /// <summary>Whether this node tracks who stores the model. If not, other nodes do.</summary>
-    public bool IsWatched { get; init; } = true;
     /// <summary>Whether the model is still at its download origin, according to the nodes that store it.</summary>
     public OriginAvailabilityVerdict Origin { get; init; } = OriginAvailabilityVerdict.Unwatched;
 

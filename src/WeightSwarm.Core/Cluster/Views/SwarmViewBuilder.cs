@@ -30,7 +30,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private Charter? _charter;
     private NodeId _founder;
     private CuratorStorageBudgetChecker? _curation;
-    private IReadOnlySet<int>? _watched;
 
     // The models of the latest view, or default if the list may have changed, and those of them that are stale.
     private ImmutableArray<ModelView> _built;
@@ -41,9 +40,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public long Version { get; private set; }
 
     public MemberTable Members { get; } = new(self, salt);
-
-    /// <inheritdoc cref="SwarmView.BucketBits"/>
-    internal int BucketBits { get; init; } = CatalogueBucket.MaxBits;
 
     private TimingProfile Timings => _charter?.Policy.Timings ?? TimingProfile.Real;
 
@@ -152,8 +148,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             FailedAudits = _failedAudits,
             Unchecked = _unchecked,
             DiskChecks = _diskChecks,
-            WatchesAll = _watched is null,
-            BucketBits = BucketBits,
         };
     }
 
@@ -186,13 +180,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public void SetFailedAudits(ImmutableSortedDictionary<ReplicaKey, long> copies)
     {
         _failedAudits = copies;
-        Version++;
-    }
-
-    /// <summary>Restricts tracking to the models in these buckets; null means all models.</summary>
-    internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
-    {
-        (_watched, _built) = (buckets, default);
         Version++;
     }
 
@@ -389,13 +376,13 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     private ModelView? GetView(GossipedModelRecords records)
     {
-        if (records.View is not null) return UpdateWatched(records.View, records);
+        if (records.View is not null) return records.View;
         if (GetListing(records) is not { } choice) return null;
         var entry = choice.Entry;
         var holders = records.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
         var claims = records.Claims.Values.Where(c => c.Slice < entry.Slices);
-        records.View = new ModelView(entry, holders, [.. claims])
+        return records.View = new ModelView(entry, holders, [.. claims])
         {
             Intents = [.. records.Intents.Values.Where(i => i.Slice < entry.Slices)],
             Commits = CreateCommits(entry, records, holders),
@@ -406,7 +393,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Author = choice.Author,
             Origin = CreateOriginView(entry.ModelId, records, holders),
         };
-        return UpdateWatched(records.View, records);
     }
 
     private static CommitHoldings CreateCommits(
@@ -426,14 +412,6 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             .Select(report => new OriginAvailabilityReport(report.Key, report.Value));
         return OriginAvailabilityVerdict.FromReports(
             model, [.. reports], Timings, node => holders.BinarySearch(node) is { Verified.IsEmpty: false });
-    }
-
-    private ModelView UpdateWatched(ModelView view, GossipedModelRecords records)
-    {
-        if (_watched is null && view.IsWatched) return view;
-        var watched = _watched?.Contains(records.Bucket ??= CatalogueBucket.Compute(view.Entry.ModelId, BucketBits))
-            ?? true;
-        return watched == view.IsWatched ? view : records.View = view with { IsWatched = watched };
     }
 
     private static ModelSlicesOnNode CreateHolder(NodeId node, V1.Holding holding, CatalogueEntry entry) => new(

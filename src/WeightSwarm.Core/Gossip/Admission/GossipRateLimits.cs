@@ -34,8 +34,6 @@ internal sealed record GossipRateLimits
     public required TokenBucketRate Announced { get; init; }
     public required TokenBucketRate Requested { get; init; }
     public required TokenBucketRate Reconciled { get; init; }
-    /// <summary>Rate limit for per-bucket reconciliation messages; two nodes may share 64 buckets.</summary>
-    public required TokenBucketRate ReconciledBuckets { get; init; }
     /// <summary>
     /// Rate limit for a peer's requests for model metadata, proofs of possession, reverse connections and tunnels.
     /// </summary>
@@ -74,7 +72,6 @@ internal sealed record GossipRateLimits
             Announced = new TokenBucketRate(8192 + extra, 400 * One).Scale(speedup),
             Requested = new TokenBucketRate(MaxOutstanding + extra, 200 * One).Scale(speedup),
             Reconciled = new TokenBucketRate(Rounds + extra / 128, PerMs(Rounds, timings.ReconcileMs)),
-            ReconciledBuckets = new TokenBucketRate(4 * Rounds, PerMs(4 * Rounds, timings.ReconcileMs)),
             Contents = new TokenBucketRate(4096, 32 * One).Scale(speedup),
             Control = new TokenBucketRate(256, 4 * One).Scale(speedup),
             Promises = new TokenBucketRate(1024, 10 * One).Scale(speedup),

@@ -11,7 +11,7 @@ internal sealed class SessionRateLimiter
     private const int ShortIdBytes = 8, IdBytes = 32, ControlBytes = 256;
 
     private TokenBucket _records, _recordBytes, _announced, _requested, _contents, _control, _promises;
-    private TokenBucket _reconciled, _reconciledBuckets;
+    private TokenBucket _reconciled;
     private long _recordAllowance, _byteAllowance;
 
     /// <summary>Whether the latest push was within the amount that this node had requested.</summary>
@@ -39,8 +39,6 @@ internal sealed class SessionRateLimiter
                 _announced.TryTake(limits.Announced, ToTokens(bytes, ShortIdBytes), nowMs),
             V1.Frame.KindOneofCase.Graft => _requested.TryTake(limits.Requested, ToTokens(bytes, ShortIdBytes), nowMs),
             V1.Frame.KindOneofCase.Want => _requested.TryTake(limits.Requested, ToTokens(bytes, IdBytes), nowMs),
-            V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope > 1 =>
-                _reconciledBuckets.TryTake(limits.ReconciledBuckets, 1, nowMs),
             V1.Frame.KindOneofCase.Reconcile => _reconciled.TryTake(limits.Reconciled, 1, nowMs),
             V1.Frame.KindOneofCase.ContentGet or V1.Frame.KindOneofCase.Challenge or V1.Frame.KindOneofCase.Call
                 or V1.Frame.KindOneofCase.TunnelOffer =>

@@ -8,24 +8,17 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
 /// Reconciles records periodically, to recover those that broadcasts did not deliver. It does so with each neighbour,
-/// and with a uniformly random node, which also repairs a partitioned overlay. Buckets are left to
-/// <see cref="Buckets.BucketReconciler"/>.
+/// and with a uniformly random node, which also repairs a partitioned overlay.
 /// </summary>
 internal sealed class AntiEntropy(
     GossipRecordSet records, GossipSessionTable sessions, ReconciliationExchange exchange)
 {
-    /// <summary>Scope ids, which name the set to reconcile: all records, or those in no bucket.</summary>
-    public const uint AllScope = 0, GlobalScope = 1;
-
     private long _lastRandomMs = long.MinValue;
 
     // The peer that this node is catching up from, or may be, and when it last sent old records.
     private SessionId _catchUpPeer;
     private long _catchUpMs = long.MinValue;
     private bool _isCatchingUp;
-
-    /// <summary>Identifies the set of records that this node reconciles with every peer.</summary>
-    public uint MainScope => records.IsSharded ? GlobalScope : AllScope;
 
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
     public long RandomPeerDueMs => PeriodicSchedule.GetNextDueMs(_lastRandomMs, Timings.ReconcileFarMs);
@@ -82,7 +75,7 @@ internal sealed class AntiEntropy(
                 session.ReconcileState.ResumeSoon(Timings, now);
     }
 
-    /// <summary>Handles a peer's reconciliation message for <see cref="MainScope"/>.</summary>
+    /// <summary>Handles a peer's reconciliation message.</summary>
     public ProtocolViolationReport? OnReconcile(GossipSession session, V1.Reconcile message, Instant now)
     {
         var state = session.ReconcileState;
@@ -121,14 +114,14 @@ internal sealed class AntiEntropy(
         if (state.Reconciler is null)
             (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, false);
         state.Start(now);
-        exchange.Start(session, GetReconciler(session, now), MainScope);
+        exchange.Start(session, GetReconciler(session, now));
     }
 
     private RecordSetReconciler GetReconciler(GossipSession session, Instant now)
     {
         // Fetched every time, because that also drops the records that have lapsed since.
         var index = session.KeepsCommits ? records.Index
-            : records.Indexes.GetForOlderPeer(records.IsSharded, session.KeepsCatalogue, records.GetLeaseCutoffMs(now));
+            : records.Indexes.GetForOlderPeer(session.KeepsCatalogue, records.GetLeaseCutoffMs(now));
         return session.ReconcileState.Reconciler ??= exchange.CreateReconciler(index);
     }
 }

@@ -1,4 +1,3 @@
-using WeightSwarm.Core.Common.Collections;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Reconciliation;
@@ -11,11 +10,8 @@ internal sealed class PeerReconciliationState
     private long? _resumeAtMs;
     private long _resumedMs = long.MinValue;
 
-    /// <summary>Reconciles the records that this node compares with every peer. Created on first use.</summary>
+    /// <summary>Created on first use.</summary>
     public RecordSetReconciler? Reconciler { get; set; }
-
-    /// <summary>The state for each bucket; null until one is reconciled.</summary>
-    public SortedDictionary<int, BucketReconciliationState>? ByBucket { get; set; }
 
     public long LastMs { get; set; } = long.MinValue;
 
@@ -31,10 +27,7 @@ internal sealed class PeerReconciliationState
     /// <summary>Whether one of the peer's records was over its author's limit, which a new entry may lift.</summary>
     public bool HasDroppedRecords { get; set; }
 
-    public bool IsOpen => Reconciler is { IsOpen: true } ||
-        (ByBucket is not null && ByBucket.Values.Any(state => state.Reconciler is { IsOpen: true }));
-
-    public BucketReconciliationState GetBucket(int bucket) => (ByBucket ??= []).GetOrAdd(bucket);
+    public bool IsOpen => Reconciler is { IsOpen: true };
 
     /// <summary>
     /// Schedules another reconciliation soon. A peer receives broadcasts only once it is a neighbour, so it can miss
@@ -69,17 +62,4 @@ internal sealed class PeerReconciliationState
         if (_resumeAtMs is not null) (_resumeAtMs, _resumedMs, HasDroppedRecords) = (null, now.MonotonicMs, false);
         (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, null);
     }
-
-    /// <summary>Discards the state of every scope, so that reconciliation with this peer starts from scratch.</summary>
-    public void Reset() => (Reconciler, ByBucket) = (null, null);
-}
-
-/// <summary>The state of reconciling one bucket with one peer.</summary>
-internal sealed class BucketReconciliationState
-{
-    /// <summary>Created when this node first starts to reconcile the bucket.</summary>
-    public RecordSetReconciler? Reconciler { get; set; }
-
-    /// <summary>Monotonic time of the last reconciliation.</summary>
-    public long LastMs { get; set; } = long.MinValue;
 }

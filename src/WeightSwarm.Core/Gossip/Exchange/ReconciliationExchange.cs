@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Sends and handles the messages of range-based set reconciliation, for all records or a subset.
+/// Sends and handles the messages of range-based set reconciliation.
 /// <paramref name="secret"/> is 32 private bytes that stop attackers crafting sets with equal fingerprints.
 /// <paramref name="trustsPeers"/> means that all peers run in this process, so fingerprints need not be secure.
 /// </summary>
@@ -19,16 +19,14 @@ internal sealed class ReconciliationExchange(
 
     public RecordSetReconciler CreateReconciler(RecordReconciliationIndex index) => new(index, trustsPeers);
 
-    public void Start(GossipSession session, RecordSetReconciler reconciler, uint scope)
+    public void Start(GossipSession session, RecordSetReconciler reconciler)
     {
         var number = ++_lastSession;
         Span<byte> salt = stackalloc byte[RangeFingerprintKey.SaltSize];
         if (trustsPeers) BinaryPrimitives.WriteUInt128LittleEndian(salt, number);
         else RangeFingerprintKey.DeriveSalt(secret.Span, number).CopyTo(salt);
         session.Budget.AllowReconciliation();
-        var opening = reconciler.Start(number, salt);
-        opening.Scope = scope;
-        outbox.Send(session.Id, new V1.Frame { Reconcile = opening });
+        outbox.Send(session.Id, new V1.Frame { Reconcile = reconciler.Start(number, salt) });
     }
 
     /// <summary>Runs one reconciliation step: pushes records, requests missing ones and sends the reply.</summary>
@@ -44,7 +42,6 @@ internal sealed class ReconciliationExchange(
         if (step.Reply is null or { Ranges.Count: 0 }) session.Renewals = null;
         if (step.Reply is not { } reply) return null;
         session.Budget.AllowReconciliation();
-        reply.Scope = message.Scope;
         outbox.Send(session.Id, new V1.Frame { Reconcile = reply });
         return null;
     }
@@ -52,6 +49,6 @@ internal sealed class ReconciliationExchange(
     /// <summary>Ends a set reconciliation with a peer by sending a reply with no ranges to compare.</summary>
     public void End(GossipSession session, V1.Reconcile message) => outbox.Send(session.Id, new V1.Frame
     {
-        Reconcile = new V1.Reconcile { Session = message.Session, Answer = true, Scope = message.Scope },
+        Reconcile = new V1.Reconcile { Session = message.Session, Answer = true },
     });
 }

@@ -31,9 +31,6 @@ internal sealed class SwarmViewUpdater(
         OnAccepted(record, now);
     }
 
-    /// <summary>Removes the records outside the given buckets.</summary>
-    public void Restrict(SubscribedRecordFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
-
     public void OnRemoved(Record record, Instant now)
     {
         views.OnExpired(record, now);

@@ -242,9 +242,6 @@ public abstract record CoreInput
     /// <summary>The complete set of pinned models, which the user wants this node to store in full.</summary>
     public sealed record PinsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
-    /// <summary>The complete set of models that the user has asked for, whose replicas this node must locate.</summary>
-    public sealed record WantedModelsChanged(ImmutableSortedSet<Hash256> Models) : CoreInput;
-
     /// <summary>
     /// The result of a <see cref="CoreOutput.PossessionChallengeRequest"/>. The answer also says whether the holder
     /// plans to delete that replica: <paramref name="TicketMs"/> is the Unix time at which it announced so, or 0.

@@ -11,12 +11,6 @@ internal static class ReconcileLimits
     /// <summary>Maximum number of ids that a peer may list in one range.</summary>
     public const int MaxListedIds = 1_024;
 
-    /// <summary>
-    /// The highest valid scope id. A scope is a subset of the records that is reconciled separately; the last catalogue
-    /// bucket has the highest id.
-    /// </summary>
-    public const int MaxScope = (1 << 10) + 1;
-
     /// <summary>Maximum number of messages that the initiator sends in one session.</summary>
     public const int MaxRounds = 16;
 

@@ -32,6 +32,4 @@ public enum AddRecordResult
     NotAuthorised,
     /// <summary>The signature is invalid.</summary>
     BadSignature,
-    /// <summary>This node does not subscribe to the record's bucket, and did not check it further.</summary>
-    NotSubscribed,
 }

@@ -30,7 +30,6 @@ public sealed class GossipRecordSet
     private readonly RecordTable _table;
     private readonly RecordExpiryCalculator _expiries;
     private readonly SortedSet<NodeId> _equivocators = [];
-    private SubscribedRecordFilter? _filter;
 
     /// <summary>
     /// Creates an empty set. <paramref name="known"/> shares verified records with other sets in this process.
@@ -64,14 +63,12 @@ public sealed class GossipRecordSet
     /// future must have been signed under a wrong clock, and any valid record may replace it.
     /// </summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The records to compare with every peer: all, or in sharded mode those that all nodes keep.</summary>
+    /// <summary>The records to compare with peers.</summary>
     internal RecordReconciliationIndex Index => Indexes.Main;
     internal ReconciliationIndexes Indexes { get; }
     internal RecordCensus Census { get; }
 
     internal ProposalLimiter Proposals { get; } = new();
-    /// <summary>Whether the node keeps the records of only some buckets.</summary>
-    internal bool IsSharded => _filter is not null;
     /// <summary>Authors that signed two different records with the same sequence number.</summary>
     public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
     /// <summary>Number of live records.</summary>
@@ -172,23 +169,6 @@ public sealed class GossipRecordSet
     public IReadOnlyList<Record> DropOldProposals(Record newest) =>
         newest.Kind == RecordKind.Proposal ? Remove(Proposals.FindSurplus(newest)) : [];
 
-    /// <summary>Keeps only the records that the filter selects, and returns the others, ordered by key.</summary>
-    internal IReadOnlyList<Record> Restrict(SubscribedRecordFilter filter)
-    {
-        var removed = Remove(List(record => !filter.Has(record)));
-        if (IsSharded) Indexes.Trim(filter);
-        else Indexes.Shard(filter.Bits);
-        _filter = filter;
-        return removed;
-    }
-
-    /// <summary>Leaves sharded mode and accepts the records of all buckets.</summary>
-    internal void KeepAll()
-    {
-        _filter = null;
-        Indexes.Unshard();
-    }
-
     /// <summary>
     /// Returns the current Unix time in milliseconds, less an allowance for clock errors. A record whose lifetime ends
     /// at or before that time counts as expired.
@@ -205,7 +185,6 @@ public sealed class GossipRecordSet
             var isMisdated = IsClockConfirmed && stored.Seq > (ulong)horizon;
             if (record.Seq < stored.Seq && !isMisdated) return AddRecordResult.Stale;
         }
-        if (_filter?.Has(record) == false) return AddRecordResult.NotSubscribed;
         if (!mayBeFuture && record.IsDatedAfter(horizon)) return AddRecordResult.Future;
         if (record.TtlMs > GetMaxTtlMs(record.Kind)) return AddRecordResult.TooLongLived;
         if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&

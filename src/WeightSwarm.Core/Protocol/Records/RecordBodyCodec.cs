@@ -270,7 +270,7 @@ public static class RecordBodyCodec
         body.Endpoints.Count <= 4 && body.Endpoints.All(IsValid) && body.Operator.Length <= MaxTextLength &&
         body.Site.Length <= MaxTextLength && body.Version.Length <= MaxTextLength &&
         body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineRuleCodec.IsValid(body.Declines) &&
-        CatalogueBucket.IsValidList(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
+        (body.Country.Length == 0 || IsCountry(body.Country));
 
     /// <summary>Whether the text has the form of an ISO 3166-1 alpha-2 code: two upper-case letters.</summary>
     public static bool IsCountry(string text) => text.Length == 2 && text.All(char.IsAsciiLetterUpper);

@@ -200,7 +200,7 @@ internal sealed class AuditRunner(
         if (_suspectMs.TryGetValue(failed.Holder, out var at) && now.MonotonicMs - at < timings.AuditMs) return;
         _suspectMs[failed.Holder] = now.MonotonicMs;
         var dueMs = now.MonotonicMs;
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
             if (model.Holders.FirstOrDefault(h => h.Node == failed.Holder) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
                     if (new ReplicaKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)

@@ -79,7 +79,7 @@ internal sealed class DueAuditFinder(
 
     private void ScanChangedModels(SwarmView view, Instant now)
     {
-        var models = view.Watched;
+        var models = view.Models;
         foreach (var model in models)
         {
             var isSeen = _seen.TryGetValue(model.Entry.ModelId, out var seen);
@@ -151,7 +151,7 @@ internal sealed class DueAuditFinder(
     private void OnHolderRestarted(SwarmView view, NodeId id, Instant now)
     {
         var timings = view.Policy.Timings;
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
             if (model.Holders.BinarySearch(id) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
                 {

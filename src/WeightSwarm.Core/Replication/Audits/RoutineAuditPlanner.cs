@@ -109,17 +109,13 @@ internal sealed class RoutineAuditPlanner(
     private SortedDictionary<NodeId, long> GetWindowLengths(SwarmView view)
     {
         var slices = new SortedDictionary<NodeId, long>();
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
             foreach (var holder in model.Holders)
                 slices[holder.Node] = slices.GetValueOrDefault(holder.Node) + holder.Verified.Count;
         var lengths = new SortedDictionary<NodeId, long>();
         foreach (var (holder, count) in slices)
-        {
-            if (holder == self || !view.Nodes.TryGetValue(holder, out var node)) continue;
-            // In a sharded network, this node sees only some of a holder's slices.
-            var unseen = view.WatchesAll ? 0 : node.DonatedBytes / view.Policy.SliceBytes;
-            lengths.Add(holder, AuditTimeWindows.GetLengthMs(Math.Max(count, unseen), view.Policy.Timings));
-        }
+            if (holder != self && view.Nodes.ContainsKey(holder))
+                lengths.Add(holder, AuditTimeWindows.GetLengthMs(count, view.Policy.Timings));
         return lengths;
     }
 
@@ -129,7 +125,7 @@ internal sealed class RoutineAuditPlanner(
         if (plans.Count == 0) return;
         var freshness = new AuditFreshnessEvaluator(view, tracker.Get, findReport, now);
         var batches = new SortedDictionary<NodeId, List<List<RoutineAudit>>>();
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
             foreach (var holder in model.Holders)
             {
                 if (!plans.TryGetValue(holder.Node, out var plan)) continue;

@@ -81,7 +81,7 @@ internal sealed class TimedAuditScheduler(NodeId self, CoreOutbox outbox, ReadOn
         var from = _scannedUnixMs > now.UnixMs - timings.AuditMs && _scannedUnixMs <= until
             ? _scannedUnixMs : now.UnixMs;
         _scannedUnixMs = until;
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
             if (model.Holders.BinarySearch(self) is { } own && !own.Verified.IsEmpty)
                 ScanModel(model, own, from, until, timings, now);
         foreach (var copy in Tracker.Copies.Keys.Where(copy => !view.IsAdvertised(copy)).ToList())

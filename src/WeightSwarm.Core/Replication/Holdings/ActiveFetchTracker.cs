@@ -40,9 +40,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     public ImmutableSortedDictionary<Hash256, SliceSet> Slices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
 
-    /// <summary>The models with a running fetch or a stale fetch claim. May contain duplicates.</summary>
-    public IEnumerable<Hash256> Models => _fetching.Keys.Concat(_staleClaims).Select(f => f.Model);
-
     public bool HasStaleClaims => _staleClaims.Count > 0;
 
     public bool Contains(Hash256 model, int slice) => _fetching.ContainsKey((model, slice));

@@ -30,10 +30,6 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
     public ImmutableSortedDictionary<Hash256, SliceSet> TrashedSlices =>
         _held.Where(h => !h.Value.Trash.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Trash);
 
-    /// <summary>The models that have data here, and those in this node's records from before the restart.</summary>
-    public IEnumerable<Hash256> Models =>
-        _held.Where(h => h.Value.HasData || h.Value.IsAwaitingRecovery).Select(h => h.Key);
-
     /// <summary>The start of the oldest lease of a holding that this run has confirmed (monotonic).</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??=
         _held.Values.Where(h => h.IsPublished).Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();

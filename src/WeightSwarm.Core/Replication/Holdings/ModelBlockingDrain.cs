@@ -24,7 +24,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
     public ImmutableArray<NodeId> NewMembers { get; init; } = [];
 
     /// <summary>Lists the slices in this node's donated folders, which a drain hands over.</summary>
-    public static IEnumerable<(Hash256 Model, int Slice)> ListDonated(SwarmView view) => view.Watched.SelectMany(
+    public static IEnumerable<(Hash256 Model, int Slice)> ListDonated(SwarmView view) => view.Models.SelectMany(
         model => model.Holders.Where(own => own.Node == view.Self && !own.InPlace)
             .SelectMany(own => own.Verified.Slices).Select(slice => (model.Entry.ModelId, slice)));
 
@@ -45,7 +45,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
         List<ModelBlockingDrain> obstacles = [];
         foreach (var group in slices.GroupBy(key => key.Model, key => key.Slice))
         {
-            if (view.Find(group.Key) is not { IsWatched: true } model) continue;
+            if (view.Find(group.Key) is not { } model) continue;
             var sources = model.Holders.Aggregate(ConnectivityFlags.None, (all, h) => all | paths.GetPaths(h.Node));
             var eligible = donors.FindAll(donor =>
                 donor.Node.Declines.FindMatchingRule(model.Entry) is null && paths.CanConnect(donor.Node.Id, sources));

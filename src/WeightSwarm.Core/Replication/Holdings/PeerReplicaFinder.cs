@@ -35,10 +35,10 @@ internal sealed class PeerReplicaFinder(SwarmView view, NodeId self, Instant now
             .Select(node => KeyValuePair.Create(node.Id, node with { AbsentSinceMs = null }))),
     };
 
-    /// <summary>Returns a slice's target, other holders and their intents; null for an untracked model.</summary>
+    /// <summary>Returns a slice's target, other holders and their intents; null if it is not catalogued.</summary>
     public ReleaseInput? Read(Hash256 model, int slice)
     {
-        if (view.Find(model) is not { IsWatched: true } seen) return null;
+        if (view.Find(model) is not { } seen) return null;
         return new ReleaseInput
         {
             // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing

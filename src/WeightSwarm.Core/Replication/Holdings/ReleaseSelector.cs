@@ -117,7 +117,7 @@ internal sealed class ReleaseSelector(
     {
         var (own, isPinned) = (replication.Holdings.GetReleasable(model), replication.Pinned.Contains(model));
         var seen = finder.FindModel(model);
-        var rated = seen is { IsWatched: true } ? ValuedCopy.Rate(finder.View, seen, own, isPinned, finder.Now) : [];
+        var rated = seen is not null ? ValuedCopy.Rate(finder.View, seen, own, isPinned, finder.Now) : [];
         foreach (var slice in offered.Slices.Where(own.Contains))
         {
             var bytes = slice < seen?.Entry.Slices ? seen.Entry.GetSliceBytes(slice) : 1;

@@ -79,13 +79,6 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetches.Slices;
 
-    /// <summary>
-    /// The models that this node must track: those that it stores, caches, fetches, has pinned or has in the trash, and
-    /// those in its records from before the restart.
-    /// </summary>
-    public IEnumerable<Hash256> RelevantModels =>
-        Holdings.Models.Concat(_fetches.Models).Concat(Pinned).Concat(Cache.Stored.Keys);
-
     public bool IsFetching(Hash256 model, int slice) => _fetches.Contains(model, slice);
 
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)

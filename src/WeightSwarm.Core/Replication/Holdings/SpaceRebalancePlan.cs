@@ -60,7 +60,7 @@ internal sealed record SpaceRebalancePlan(
     {
         var spare = new List<(DeletableReplica Slice, long HeldBytes, bool IsShared)>();
         var shared = new SharedFileIndex(view);
-        foreach (var model in view.Watched.Where(model => !model.Origin.HasChanged))
+        foreach (var model in view.Models.Where(model => !model.Origin.HasChanged))
         {
             var (entry, floor) = (model.Entry, GetFloor(model, view.Policy));
             if (replication.Pinned.Contains(entry.ModelId)) continue;

@@ -170,7 +170,7 @@ internal sealed class SpaceRebalancer(
     /// </summary>
     private static int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
     {
-        var tickets = view.Watched.SelectMany(other => other.Intents).Where(intent => intent.Beneficiary == model)
+        var tickets = view.Models.SelectMany(other => other.Intents).Where(intent => intent.Beneficiary == model)
             .Select(intent => intent.Ticket).ToList();
         var own = tickets.Where(ticket => ticket.Node == view.Self && ticket.IssuedMs >= roundStartedMs)
             .DefaultIfEmpty(new ReleaseTicket(long.MaxValue, view.Self)).Min();

@@ -102,7 +102,7 @@ public sealed class OriginCheckScheduler
     private List<OriginCheckTask> TakeUrgentChecks(SwarmView view, Instant now, IReadOnlySet<Hash256> suspects)
     {
         foreach (var id in _suspectDueMs.Keys.Except(suspects).ToList()) _suspectDueMs.Remove(id);
-        var candidates = view.Models.Where(IsSuspectDue).Concat(view.Watched.Where(IsConfirmationDue));
+        var candidates = view.Models.Where(IsSuspectDue).Concat(view.Models.Where(IsConfirmationDue));
         var retryMs = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
         List<OriginCheckTask> tasks = [];
         foreach (var model in candidates.DistinctBy(model => model.Entry.ModelId))
@@ -130,7 +130,7 @@ public sealed class OriginCheckScheduler
     {
         var due = new PriorityQueue<ModelView, long>();
         var (held, watched) = (0, 0);
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
         {
             if (!IsHeld(view, model)) continue;
             held++;
@@ -171,7 +171,7 @@ public sealed class OriginCheckScheduler
 
     private void ForgetUnheld(SwarmView view)
     {
-        var held = view.Watched.Where(model => IsHeld(view, model)).Select(model => model.Entry.ModelId);
+        var held = view.Models.Where(model => IsHeld(view, model)).Select(model => model.Entry.ModelId);
         foreach (var id in _watches.Keys.Except(held).ToList()) _watches.Remove(id);
     }
 

@@ -63,7 +63,7 @@ internal sealed class PlannerPass
     /// </summary>
     public ReplicationPlan Run(ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory)
     {
-        foreach (var model in _view.Watched) ScanModel(model);
+        foreach (var model in _view.Models) ScanModel(model);
         CancelUnknown();
         _fetches.AddRange(_priorityFetches.Decide(likelyToStall: false));
         var rest = _own with { FreeBytes = Math.Max(0, _own.FreeBytes - _priorityFetches.ReservedBytes) };

@@ -27,7 +27,7 @@ internal static class ReplicationPlanExpiry
             if (view.Find(step.Model)?.IsStoredOn(view.Self, step.Slice) != true)
                 until = Math.Min(until, now.MonotonicMs + view.Policy.Timings.OnlineMs);
         }
-        if (view.Watched.Any(IsTimeDependent)) return now.MonotonicMs;
+        if (view.Models.Any(IsTimeDependent)) return now.MonotonicMs;
         foreach (var node in view.Nodes.Values)
         {
             if (node.AbsentSinceMs is { } since)

@@ -54,7 +54,7 @@ public sealed class CommitReporter : PeriodicLoop
             _cache.Clear();
             _recountAtMs = nowMs + timings.CommitRecountMs;
         }
-        Volatile.Write(ref _models, view.Watched.Where(model => !model.Entry.Attachments.IsEmpty)
+        Volatile.Write(ref _models, view.Models.Where(model => !model.Entry.Attachments.IsEmpty)
             .ToDictionary(model => model.Entry.ModelId, model => Update(snapshot, view, model)));
         // The end of another node's grace period changes no record, but may call for a report.
         (_seen, _reviewAtMs) = (view, nowMs + timings.CommitSpreadMs);

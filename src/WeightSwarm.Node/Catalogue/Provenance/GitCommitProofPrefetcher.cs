@@ -38,7 +38,7 @@ internal sealed class GitCommitProofPrefetcher(
                 await FetchAsync(entry, stopping);
         _seenEntries = local;
         if (!isRetryDue) return;
-        foreach (var entry in view.Watched.Select(model => model.Entry))
+        foreach (var entry in view.Models.Select(model => model.Entry))
             if (entry.ProofHash is { } proof && _spareAttempts.GetValueOrDefault(proof) < MaxSpareAttempts
                 && snapshot.Declines.FindMatchingRule(entry) is null
                 && ModelSourceFinder.GetHolders(snapshot, entry.ModelId) is [_, ..] holders)

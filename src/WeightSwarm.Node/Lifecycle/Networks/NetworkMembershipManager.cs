@@ -136,7 +136,7 @@ public sealed class NetworkMembershipManager(
 
     /// <summary>Whether online nodes that are not handing it over have every slice and commit of a model.</summary>
     private static bool IsKeptByOthers(SwarmView? view, CatalogueEntry local) =>
-        view?.Find(local.ModelId) is { IsWatched: true } model
+        view?.Find(local.ModelId) is { } model
         && view.GetSlicesWithFewerHolders(model, 1, ReplicaAvailability.Staying).IsEmpty
         && !view.ListLastCommits(model).Any() && local.ListUncatalogued(model.Entry).IsEmpty;
 

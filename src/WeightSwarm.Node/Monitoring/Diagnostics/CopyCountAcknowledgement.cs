@@ -138,7 +138,7 @@ public sealed class CopyCountAcknowledgement(NodeStore store, SwarmHandle swarm,
     }
 
     private static string? DescribeFailedCopy(PeerReachability reach) =>
-        reach.View.Watched.FirstOrDefault(new AlertEvaluator(reach).HasFailedCopy)?.Entry.Model is { } model
+        reach.View.Models.FirstOrDefault(new AlertEvaluator(reach).HasFailedCopy)?.Entry.Model is { } model
             ? $"A copy of {model} can no longer be read: `weightswarm why {ShellQuoting.Quote(model)}` shows which"
             : null;
 

@@ -232,7 +232,7 @@ public sealed class NetworkDiagnostics(
     internal static List<NodeView> ListStoringNodes(SwarmView view, Instant now)
     {
         var holders = new Lazy<HashSet<NodeId>>(() =>
-            [.. view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)]);
+            [.. view.Models.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)]);
         return [.. view.Nodes.Values.Where(node => !node.Draining && node.IsCounted
             && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs
             && (node.DonatedBytes > 0 || holders.Value.Contains(node.Id)))];

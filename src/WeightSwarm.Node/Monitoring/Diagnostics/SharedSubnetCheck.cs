@@ -17,7 +17,7 @@ public static class SharedSubnetCheck
         if (view.Policy.Domains != FailureDomainRule.Subnet) return null;
         var nodes = NetworkDiagnostics.ListStoringNodes(view, now);
         var independent = NetworkDiagnostics.CountIndependent(view, nodes);
-        var wanted = view.Watched.Select(model => model.GetTarget(view.Policy)).Append(view.Policy.Copies).Max();
+        var wanted = view.Models.Select(model => model.GetTarget(view.Policy)).Append(view.Policy.Copies).Max();
         if (independent >= wanted) return null;
         var apart = nodes.Select(node => node with { Subnets = [], IsUnlocated = false });
         if (NetworkDiagnostics.CountIndependent(view, apart) <= independent) return null;

@@ -51,7 +51,7 @@ internal static class SmallNetworkCheck
     /// <summary>Lists the other nodes whose copies have failed or left. This node reports its own elsewhere.</summary>
     public static List<MemberObstacle> ListLosses(PeerReachability reach, IReadOnlyList<MemberObstacle> departed) =>
     [
-        .. reach.View.Watched.SelectMany(new AlertEvaluator(reach).ListFailedCopies).Concat(departed)
+        .. reach.View.Models.SelectMany(new AlertEvaluator(reach).ListFailedCopies).Concat(departed)
             .Where(loss => loss.Node.Id != reach.View.Self).DistinctBy(loss => loss.Node.Id),
     ];
 
@@ -101,7 +101,7 @@ internal static class SmallNetworkCheck
             return remedies.Or(single.Suggest(
                 command => $"Or, to use this machine on its own: {command}", "A model is then lost if its disk fails"));
         var awaitsApproval = remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.Approve);
-        var hasFailedCopy = reach.View.Watched.Any(new AlertEvaluator(reach).HasFailedCopy);
+        var hasFailedCopy = reach.View.Models.Any(new AlertEvaluator(reach).HasFailedCopy);
         if (awaitsApproval || hasFailedCopy || NetworkDiagnostics.HasSpareNode(reach.View, reach.Now)) return remedies;
         var few = new RemedyAction(RemedyActionKind.AcceptFewCopies, "acknowledge few-copies", "Accept these copies");
         return remedies.Or(few.Suggest(

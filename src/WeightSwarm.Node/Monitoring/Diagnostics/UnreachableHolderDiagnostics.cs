@@ -58,7 +58,7 @@ public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : I
     private static IEnumerable<AffectedModel> Find(PeerReachability reach)
     {
         var placement = new UnplaceableSliceFinder(reach.View, reach.Now, reach.Connectivity);
-        foreach (var (model, health) in reach.View.Watched.Zip(ModelHealthReport.Enumerate(reach)))
+        foreach (var (model, health) in reach.View.Models.Zip(ModelHealthReport.Enumerate(reach)))
         {
             var isUnrestorable = health.Unreachable.Slices > 0;
             var holders = health.Unreachable.Holders

@@ -124,9 +124,7 @@ public sealed class FindableModels(
     {
         if (IsDeclined(snapshot, entry)) return false;
         if (snapshot.Held.GetValueOrDefault(entry.ModelId) is { Count: > 0 }) return true;
-        if (isPassedOn is null || snapshot.View?.Find(entry.ModelId) is not { } model) return false;
-        // In a sharded network, the holders of most models are unknown until somebody asks for the data.
-        return !model.IsWatched || isPassedOn(model);
+        return isPassedOn is not null && snapshot.View?.Find(entry.ModelId) is { } model && isPassedOn(model);
     }
 
     private bool IsDeclined(SwarmSnapshot snapshot, CatalogueEntry entry) =>

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Networking.Finding;
 /// </summary>
 public sealed class FinderContentFetcher(
     PeerMetadataFetcher fetcher, ContentAddressedStore store, DeclinedHashMatcher declined, SwarmHandle swarm,
-    ModelSubscriptionTracker subscriptions, IHostApplicationLifetime lifetime, Clock clock)
+    IHostApplicationLifetime lifetime, Clock clock)
 {
     // A fetch holds its content in memory. Files count separately, so that slow ones cannot delay a search.
     private const int MaxFetchesPerKind = 4, MaxAttempts = 2;
@@ -105,13 +105,12 @@ public sealed class FinderContentFetcher(
 
     private async Task RunAsync(Hash256 model, AttachedContent content, FetchLimits limits, CancellationToken stopping)
     {
-        using var subscription = subscriptions.Subscribe(model);
         try
         {
             if (limits != FetchLimits.None && !HasSpaceFor(content)) return;
             for (var attempt = 0; attempt < MaxAttempts; attempt++)
             {
-                // The subscription may find holders meanwhile. This also limits how often members are asked in vain.
+                // A holder may come online meanwhile. This also limits how often members are asked in vain.
                 if (attempt > 0) await Task.Delay(_retryDelay, clock.Time, stopping);
                 var holders = await swarm.GetHoldersAsync(model, stopping);
                 var bytes = await fetcher.GetAsync(content.Hash, content.MaxBytes, holders, stopping, limits: limits);

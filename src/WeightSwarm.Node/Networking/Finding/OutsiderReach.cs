@@ -19,7 +19,7 @@ public sealed class OutsiderReach(PeerReachability reach, bool isSelfOpen = fals
     public IEnumerable<CatalogueEntry> ListShutOut(Func<NodeId, bool> hasOpenPorts)
     {
         var open = _expected.Where(hasOpenPorts).ToHashSet();
-        return reach.View.Watched.Where(model => !IsOn(model, open) && IsComplete(model)).Select(one => one.Entry);
+        return reach.View.Models.Where(model => !IsOn(model, open) && IsComplete(model)).Select(one => one.Entry);
     }
 
     /// <summary>Lists the complete findable models for which no reachable holder or gateway answers.</summary>
@@ -42,7 +42,7 @@ public sealed class OutsiderReach(PeerReachability reach, bool isSelfOpen = fals
         answering.Remove(self);
         if (IsOn(model, answering))
             return [.. model.Holders.Where(one => !one.Verified.IsEmpty).Select(one => one.Node).Intersect(answering)];
-        var isIncomplete = !isSeeded && model.IsWatched && !IsComplete(model);
+        var isIncomplete = !isSeeded && !IsComplete(model);
         return isIncomplete ? [] : gateways.FindAll(gateway => gateway != self && Accepts(gateway, model.Entry));
     }
 

@@ -111,7 +111,7 @@ public static class ModelSourceFinder
     /// </summary>
     public static SliceSet GetLostSlices(SwarmSnapshot? snapshot, Hash256 model)
     {
-        if (snapshot?.View is not { } view || view.Find(model) is not { IsWatched: true } seen) return SliceSet.Empty;
+        if (snapshot?.View is not { } view || view.Find(model) is not { } seen) return SliceSet.Empty;
         var mayBeLost = !GetSlicesWithoutSource(snapshot, model).IsEmpty;
         return mayBeLost ? ModelHealthReport.GetLostSlices(view, snapshot.Now, seen) : SliceSet.Empty;
     }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Networking.Streaming;
 /// </summary>
 public sealed class HolderPieceFetcher(
     SwarmHandle swarm, TunnelDialer dialer, TunnelTransport transport, GatewayTraffic traffic,
-    ModelSubscriptionTracker subscriptions, IHostApplicationLifetime lifetime, Clock clock)
+    IHostApplicationLifetime lifetime, Clock clock)
 {
     private const int MaxHoldersPerSlice = 8;
 
@@ -43,7 +43,6 @@ public sealed class HolderPieceFetcher(
         var (model, leaves) = (content.Entry.ModelId, Task.CompletedTask);
         try
         {
-            using var interest = subscriptions.Subscribe(model);
             while (!TryRemove(content, queue, evenIfUsed: false))
             {
                 var snapshot = await swarm.GetSnapshotAsync(stopping);

@@ -19,7 +19,7 @@ internal sealed record MemberTransfer(string Model, long BytesDone, long Bytes)
     {
         List<(NodeId Node, MemberTransfer Transfer)> found = [];
         if (snapshot?.GetReachability(now) is { } reach)
-            foreach (var model in reach.View.Watched)
+            foreach (var model in reach.View.Models)
                 foreach (var claims in model.Claims.GroupBy(claim => claim.Node))
                     if (reach.IsOnline(claims.Key) && Measure(model, claims) is { } transfer)
                         found.Add((claims.Key, transfer));

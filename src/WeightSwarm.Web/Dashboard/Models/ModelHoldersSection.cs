@@ -1,5 +1,4 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Markup;
 
@@ -14,12 +13,10 @@ internal static class ModelHoldersSection
         WhyReply why, ShowReply show, IReadOnlyList<FailureDomainNodeGroup> places, string self,
         ModelHealth? health = null) =>
         Html.Card("holders", "Who holds which part", "holders", $"""
-        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{SentenceFormatter.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
-            <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
-            <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self, health))}</ul>
-            {RenderTotal(why)}{RenderUnreachable(health)}
-            {RenderLegend()}
-            """))}
+        <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
+        <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self, health))}</ul>
+        {RenderTotal(why)}{RenderUnreachable(health)}
+        {RenderLegend()}
         """);
 
     private static string DescribeParts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."

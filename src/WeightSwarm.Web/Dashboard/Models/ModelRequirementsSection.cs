@@ -32,7 +32,6 @@ internal static class ModelRequirementsSection
     {
         DependencyState.None => "not in this network's catalogue",
         _ when needed.GetRisk() == ModelLossRisk.Lost => "all copies are lost",
-        DependencyState.Unwatched => "in the catalogue; other nodes track its copies",
         DependencyState.Partial => "the network stores only some files of that model",
         DependencyState.Proposed => "proposed",
         DependencyState.Fetching => "being downloaded",

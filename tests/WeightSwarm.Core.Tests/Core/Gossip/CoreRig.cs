@@ -17,7 +17,7 @@ internal sealed class CoreRig
     private long _lastSession;
 
     public CoreRig(
-        bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffsetMs = 0,
+        bool drill = true, SimDisk? disk = null, long clockOffsetMs = 0,
         IEnumerable<CoreOutput>? earlierRun = null, long toleratedDelayMs = 0)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffsetMs };
@@ -25,7 +25,6 @@ internal sealed class CoreRig
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])
         {
-            Buckets = buckets ?? BucketRules.Default,
             ToleratedDelayMs = toleratedDelayMs,
             Times = earlierRun?.OfType<CoreOutput.SaveTimesRequest>().LastOrDefault()?.Times ?? [],
             SurplusTimers = (earlierRun ?? []).OfType<CoreOutput.SaveSurplusTimersRequest>()

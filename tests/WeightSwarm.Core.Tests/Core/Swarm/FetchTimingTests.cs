@@ -346,7 +346,7 @@ public sealed class FetchTimingTests
             if (frame.Reconcile is { Answer: false } opening && _answersReconciliation)
                 Answer(_bench.Frame(_peer, new V1.Frame
                 {
-                    Reconcile = new V1.Reconcile { Session = opening.Session, Answer = true, Scope = opening.Scope },
+                    Reconcile = new V1.Reconcile { Session = opening.Session, Answer = true },
                 }));
         }
     }

@@ -44,7 +44,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
 
     private static readonly string[] _failures =
     [
-        "ProofInfo.problem", "PreviewInfo.problem", "SettingsReply.faults", "WhyReply.not_watched",
+        "ProofInfo.problem", "PreviewInfo.problem", "SettingsReply.faults",
         "StatusReply.unusable", "ModelInfo.slices_unavailable",
     ];
 
@@ -59,7 +59,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
         ["risk"] = "safe thin endangered critical lost unreachable",
         ["pace"] = "real drill",
         ["domains"] = "subnet node",
-        ["standing"] = "missing few safe shared proposed unknown",
+        ["standing"] = "missing few safe shared proposed",
         ["liveness"] = "online away missing lost",
         ["reachability"] = "reachable closed no-member untested loopback",
         ["action"] = "take fetch wait keep blocked release",
@@ -76,7 +76,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
         ["JobInfo.phase"] = "resolving downloading scanning inspecting hashing cataloguing",
         ["LeftOutInfo.reason"] = "litter secret excluded",
         ["ModelInfo.state"] = "active withdrawn proposed local",
-        ["NeededInfo.state"] = "none unwatched partial proposed fetching safe critical lost",
+        ["NeededInfo.state"] = "none partial proposed fetching safe critical lost",
         ["OfferInfo.state"] = "not-offered offered refused catalogued",
         ["OriginInfo.state"] = "there unreachable moved licence-changed replaced gated disabled gone",
         ["ReceiverInfo.kind"] = "command webhook mail",

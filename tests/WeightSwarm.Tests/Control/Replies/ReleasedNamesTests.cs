@@ -25,7 +25,7 @@ public sealed class ReleasedNamesTests
         AssertNames<ModelState>("active withdrawn proposed local");
         AssertNames<JobState>("running waiting done failed");
         AssertNames<OfferState>("not-offered offered refused catalogued");
-        AssertNames<DependencyState>("none proposed fetching unwatched partial");
+        AssertNames<DependencyState>("none proposed fetching partial");
         AssertNames<ReportedStanding>("counted unconfirmed unapproved blocked-here blocked over-limit absent");
         AssertNames<DonationState>("present away returning draining");
         AssertNames<FollowStatus>("preserved queued skipped");

@@ -83,8 +83,8 @@ public sealed record ModelHealthReport(ImmutableArray<ModelHealth> Models)
     public static IEnumerable<ModelHealth> Enumerate(PeerReachability reach, ImmutableArray<ModelCommit> named)
     {
         var nodes = new PlannerNodeTable(reach.View, reach.Now);
-        if (named.IsEmpty) return reach.View.Watched.Select(model => ComputeModelHealth(reach, nodes, model));
-        return reach.View.Watched.Select(model => RateNamed(model) ?? ComputeModelHealth(reach, nodes, model));
+        if (named.IsEmpty) return reach.View.Models.Select(model => ComputeModelHealth(reach, nodes, model));
+        return reach.View.Models.Select(model => RateNamed(model) ?? ComputeModelHealth(reach, nodes, model));
 
         ModelHealth? RateNamed(ModelView model) => named.Where(commit => commit.ModelId == model.Entry.ModelId)
             .Select(commit => ComputeCommitHealth(reach, nodes, model, commit)).MaxBy(health => health.Risk);

@@ -74,7 +74,7 @@ public static class OtherHolderLookup
         this SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, int others = 0) => view.Models
         .Where(model => held.TryGetValue(model.Entry.ModelId, out var own)
             && view.GetSlicesWithFewerCopies(model, others + 1).Slices.Any(own.Contains))
-        .Select(model => model.Entry.FirstCommit).Concat(view.Watched.SelectMany(view.ListLastCommits));
+        .Select(model => model.Entry.FirstCommit).Concat(view.Models.SelectMany(view.ListLastCommits));
 
     /// <summary>Like <see cref="FindLastCopies"/>, but without the slices whose volume is unavailable here.</summary>
     public static int CountLastOnlineCopies(

@@ -129,7 +129,7 @@ public sealed class PeerReachability(SwarmView view, NodeConnectivity connectivi
     {
         var nodes = view.Nodes.Keys.Where(node => Check(node) == UnreachableReason.NoPath).ToList();
         if (nodes.Count == 0) return [];
-        var holders = view.Watched.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty);
+        var holders = view.Models.SelectMany(model => model.Holders).Where(holder => !holder.Verified.IsEmpty);
         return [.. nodes.Intersect(holders.Select(holder => holder.Node))];
     }
 

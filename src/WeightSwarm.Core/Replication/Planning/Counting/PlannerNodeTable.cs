@@ -2,8 +2,6 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
@@ -103,19 +101,8 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public bool PlacesOnUnlocated { get; init; }
 
-    public bool IsSharded { get; private set; }
-
-    /// <summary>Returns a model's bucket, or <see cref="CatalogueBucket.None"/> without sharding.</summary>
-    public int GetBucket(CatalogueEntry model) =>
-        IsSharded ? CatalogueBucket.Compute(model.ModelId, View.BucketBits) : CatalogueBucket.None;
-
     /// <summary>Whether a model was catalogued recently. It then follows older ones with as many replicas.</summary>
     public bool IsAddition(ModelView model) => Now.UnixMs - model.AddedMs < Timings.CuratorSettleMs;
-
-    /// <summary>Whether a node subscribes to a bucket. It stores no models from other buckets.</summary>
-    public bool FollowsBucket(int node, int bucket) =>
-        bucket == CatalogueBucket.None || Nodes[node].Buckets.IsEmpty
-        || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
     /// <summary>Returns a node's index, or -1.</summary>
     public int Find(NodeId id) => Math.Max(-1, Array.BinarySearch(Ids, id));
@@ -150,7 +137,6 @@ internal sealed class PlannerNodeTable
             FreeBytes[at] = takes ? node.FreeBytes : -1;
             Young[at] = node.IsOnProbation(now);
             OnProbation[at] = Young[at] || discredited.Contains(id);
-            IsSharded |= !node.Buckets.IsEmpty;
             at++;
         }
     }

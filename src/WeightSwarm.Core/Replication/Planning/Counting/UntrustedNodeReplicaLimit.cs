@@ -57,11 +57,10 @@ internal sealed class UntrustedNodeReplicaLimit(PlannerNodeTable nodes, ModelVie
         var hasEnoughExpected = _expected >= Math.Min(2, target);
         var found = Math.Min(max, hasEnoughExpected ? _trusted : _expected);
         var bytes = model.Entry.GetSliceBytes(_slice);
-        var bucket = nodes.GetBucket(model.Entry);
         for (var node = 0; node < nodes.Count && found < max; node++)
         {
             if (nodes.OnProbation[node] || nodes.FreeBytes[node] < bytes || _marks.IsHolding(node)) continue;
-            if (nodes.Declines.IsDeclined(node, model.Entry) || !nodes.FollowsBucket(node, bucket)) continue;
+            if (nodes.Declines.IsDeclined(node, model.Entry)) continue;
             // Only one node of each failure domain is counted.
             if (_marks.TryReserve(node)) found++;
         }

@@ -24,7 +24,7 @@ public readonly record struct CopyProgress(long BytesDone, long BytesLeft, long 
         var model = counter?.Nodes.View.Find(entry.ModelId);
         if (model?.Entry.Slices != entry.Slices) model = null;
         var (done, started, queued) = (0L, 0L, 0L);
-        bool IsNeeded(int slice) => model is { IsWatched: true } && NeedsCopy(counter!.Count(model, slice));
+        bool IsNeeded(int slice) => model is not null && NeedsCopy(counter!.Count(model, slice));
         for (var slice = 0; slice < entry.Slices; slice++)
         {
             var bytes = entry.GetSliceBytes(slice);

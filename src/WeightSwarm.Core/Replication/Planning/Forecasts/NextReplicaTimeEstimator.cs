@@ -78,7 +78,7 @@ public sealed class NextReplicaTimeEstimator(SwarmView view, Instant now)
     /// </summary>
     private List<NodeView> FindBusyNodes() =>
     [
-        .. view.Watched.SelectMany(model => model.Claims)
+        .. view.Models.SelectMany(model => model.Claims)
             .Where(claim => !claim.IsDisproved
                 && now.MonotonicMs - claim.ProgressAtMs <= view.Policy.Timings.LastCopy.ClaimTtlMs)
             .Select(claim => claim.Node).Distinct().Select(id => view.Nodes.GetValueOrDefault(id))

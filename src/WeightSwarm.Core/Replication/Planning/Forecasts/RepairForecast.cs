@@ -60,7 +60,7 @@ internal sealed class RepairForecast(PlannerNodeTable nodes)
     {
         var allTotals = new List<ModelTotals>();
         var needs = new List<(SliceAwaitingReplicas Need, ModelTotals Totals)>();
-        foreach (var model in nodes.View.Watched) allTotals.Add(CollectNeeds(model, needs));
+        foreach (var model in nodes.View.Models) allTotals.Add(CollectNeeds(model, needs));
         needs.Sort((a, b) => Compare(a.Need, b.Need));
         // Each round gives one more replica to every slice of the most urgent level.
         while (needs.Count > 0)

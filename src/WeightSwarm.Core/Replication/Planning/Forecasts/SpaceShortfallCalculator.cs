@@ -21,7 +21,7 @@ public static class SpaceShortfallCalculator
         var room = Enumerable.Range(0, nodes.Count).Select(node => GetMostFreeBytes(nodes, node)).ToArray();
         var usable = new long[nodes.Count];
         var (missing, unplaceable) = (0L, 0L);
-        foreach (var model in view.Watched)
+        foreach (var model in view.Models)
             foreach (var (slice, slices) in ColocatedSliceRange.Split(model, view))
             {
                 var counted = counter.CountSlice(model, slice);

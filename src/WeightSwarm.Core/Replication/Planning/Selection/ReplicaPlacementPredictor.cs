@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 
@@ -8,8 +7,8 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
 /// Predicts which node will fetch a model slice, by finding the best-ranked eligible node. Established nodes rank
-/// before new, untrusted ones. Next, it prefers nodes subscribed to the model's bucket, and then nodes in
-/// locations with few replicas (<see cref="LocationReplicaCounts"/>).
+/// before new, untrusted ones. Next, it prefers nodes in locations with few replicas
+/// (<see cref="LocationReplicaCounts"/>).
 /// </summary>
 internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
 {
@@ -17,7 +16,6 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
     private readonly ulong[] _keys = new ulong[nodes.Count];
     private (Hash256 Model, int Slice)? _last;
     private PlacementOrder? _order;
-    private int _bucket = CatalogueBucket.None;
 
     /// <summary>Returns the index of the node expected to fetch the model slice, or -1.</summary>
     public int FindFirst(CountedSlice counted, long bytes, bool withProbation)
@@ -39,11 +37,11 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
     private bool IsBefore(SliceMarks marks, int one, int other) =>
         GetSortKey(marks, one).CompareTo(GetSortKey(marks, other)) < 0;
 
-    private (bool, bool, ExceededLocationLimits, ulong) GetSortKey(SliceMarks marks, int candidate)
+    private (bool, ExceededLocationLimits, ulong) GetSortKey(SliceMarks marks, int candidate)
     {
         var node = _candidates[candidate];
         var crowding = marks.GetCrowding(node);
-        return (nodes.OnProbation[node], !nodes.FollowsBucket(node, _bucket), crowding, _keys[candidate]);
+        return (nodes.OnProbation[node], crowding, _keys[candidate]);
     }
 
     private void SelectModel(CatalogueEntry model, int slice)
@@ -53,7 +51,6 @@ internal sealed class ReplicaPlacementPredictor(PlannerNodeTable nodes)
         _last = (model.ModelId, slice);
         if (!isSameCopy) _order = new PlacementOrder(nodes, model);
         if (!_order!.SelectSlice(slice) && isSameCopy) return;
-        _bucket = nodes.GetBucket(model);
         for (var i = 0; i < _candidates.Length; i++) _keys[i] = _order.GetKey(_candidates[i]);
     }
 }

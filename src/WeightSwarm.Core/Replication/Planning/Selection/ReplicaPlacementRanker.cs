@@ -27,7 +27,7 @@ internal sealed class ReplicaPlacementRanker
     private PlacementOrder? _order;
     private ulong[]? _allocationKeys;
     private ulong _groupDigest, _groupScore, _ownKey;
-    private int _group = -1, _bucket;
+    private int _group = -1;
     private bool _scored;
     // The latest ranking, what it was computed for, and the bytes counted since that are not yet in _requested.
     private (FetchCandidateRank Rank, long Bytes, (int, NodeExclusionKind)[] Exclusions)? _ranked;
@@ -102,7 +102,7 @@ internal sealed class ReplicaPlacementRanker
     {
         if (model.ModelId != _entry?.ModelId)
         {
-            (_entry, _bucket, _group) = (model, _nodes.GetBucket(model), -1);
+            (_entry, _group) = (model, -1);
             (_order, _allocationKeys, _scored) = (null, null, false);
         }
         if (Order.SelectSlice(slice)) (_allocationKeys, _scored) = (null, false);
@@ -302,7 +302,7 @@ internal sealed class ReplicaPlacementRanker
         _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 
     private bool MayTake(SliceMarks marks, int node) =>
-        !marks.IsExcluded(node) && !_nodes.Declines.IsDeclined(node, _entry!) && _nodes.FollowsBucket(node, _bucket);
+        !marks.IsExcluded(node) && !_nodes.Declines.IsDeclined(node, _entry!);
 
     private void ScoreAll()
     {

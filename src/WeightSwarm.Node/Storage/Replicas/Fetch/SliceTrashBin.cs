@@ -242,7 +242,7 @@ internal sealed partial class SliceTrashBin(
             bool CannotWait(int slice) => network is not null && needed.Contains(slice);
             last = items.FindAll(item => item.Unproven || CannotWait(item.Slice));
         }
-        else if (network?.View is { } view && view.Find(folder.Key.Model) is { IsWatched: true } model)
+        else if (network?.View is { } view && view.Find(folder.Key.Model) is { } model)
         {
             var onlyHere = ErasureRule.FindLastCopies(view, model, network.Now);
             bool MustStay(int slice) =>

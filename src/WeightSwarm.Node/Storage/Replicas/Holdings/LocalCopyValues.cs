@@ -54,7 +54,7 @@ internal sealed class LocalCopyValues(ReplicaTable table, NodeStore store, Swarm
     private List<ValuedCopy> Rate(LocalReplica replica)
     {
         var (entry, isPinned) = (replica.Entry, Pinned.Contains(replica.Entry.ModelId));
-        if (network?.View is { } view && view.Find(entry.ModelId) is { IsWatched: true } model
+        if (network?.View is { } view && view.Find(entry.ModelId) is { } model
             && LocalCatalogueEntryStore.HaveSameSlices(model.Entry, entry))
             return ValuedCopy.Rate(view, model, replica.Stored.Except(replica.Trash), isPinned, network.Now);
 

@@ -123,7 +123,7 @@ internal sealed class UncheckedSliceTracker(
     private SliceSet FindUnpublished(Hash256 model, SliceSet? before, SwarmView? view)
     {
         if (table.Models.GetValueOrDefault(model) is not { IsShared: true } replica
-            || view?.Find(model) is not { IsWatched: true } listed) return SliceSet.Empty;
+            || view?.Find(model) is not { } listed) return SliceSet.Empty;
         var published = listed.Holders.FirstOrDefault(holder => holder.Node == view.Self)?.Verified ?? SliceSet.Empty;
         var intact = replica.Held.Union(replica.Flushing).Except(published);
         return before is null || intact.IsEmpty ? intact : SliceSet.Create(intact.Slices.Where(before.Contains));

@@ -11,15 +11,6 @@ public sealed class SessionRateLimiterTests
     private readonly SessionRateLimiter _limiter = new();
 
     [Fact]
-    public void BucketReconciliation_BeyondItsBurst_IsDropped()
-    {
-        var frame = new V1.Frame { Reconcile = new V1.Reconcile { Scope = 2 } };
-        for (var i = 0; i < _limits.ReconciledBuckets.Burst; i++) Assert.True(Charge(frame, bytes: 1));
-
-        Assert.False(Charge(frame, bytes: 1));
-    }
-
-    [Fact]
     public void Push_BeyondTheRequestedRecords_IsNotRequested()
     {
         _limiter.AllowRequested(records: 1);

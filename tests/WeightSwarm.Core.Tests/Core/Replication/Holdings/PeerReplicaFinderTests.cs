@@ -8,10 +8,6 @@ namespace WeightSwarm.Tests.Core.Replication.Holdings;
 public sealed class PeerReplicaFinderTests
 {
     [Fact]
-    public void Read_ModelThatOtherNodesTrack_KnowsNothing() =>
-        Assert.Null(Read(CreateSwarm().Holds(2, 0).SeenBy(1).WithModel(model => model with { IsWatched = false })));
-
-    [Fact]
     public void Read_OtherSlicesAndTrash_AreNotHolders()
     {
         var view = CreateSwarm().Holds(2, 0).Holds(3, 1).Trashes(4, 0).SeenBy(1);
