@@ -32,19 +32,16 @@ internal static class AuditReplyMapper
         {
             foreach (var copy in slice.Copies.Where(c => !c.Claim))
                 if (NodeId.TryParse(copy.NodeId, out var holder))
-                    AddEvidence(copy, audits, freshness, new ReplicaKey(holder, model.Entry.ModelId, (int)slice.Slice));
+                    AddEvidence(copy, freshness, new ReplicaKey(holder, model.Entry.ModelId, (int)slice.Slice));
             slice.Verified = (uint)slice.Copies.Count(c => c.Counted && c.Verified);
         }
     }
 
-    private static void AddEvidence(
-        WhyCopy copy, AuditSnapshot audits, AuditFreshnessEvaluator freshness, ReplicaKey key)
+    private static void AddEvidence(WhyCopy copy, AuditFreshnessEvaluator freshness, ReplicaKey key)
     {
         var evidence = freshness.GetAuditStatus(key);
         copy.Verified = evidence <= ReplicaAuditStatus.Audited;
-        if (!copy.Counted) return;
-        copy.Reason += DescribeEvidence(evidence);
-        if (audits.WasSlow(key)) copy.Reason += "; the node was slow to answer the last audit";
+        if (copy.Counted) copy.Reason += DescribeEvidence(evidence);
     }
 
     /// <summary>Sums up this node's audits of other nodes; null until the network rules have arrived.</summary>
@@ -61,8 +58,6 @@ internal static class AuditReplyMapper
             LeavesAsked = (ulong)core.AuditsIssued.Leaves,
             ClaimsAsked = (ulong)core.ProgressChallenges.Challenges,
             ClaimsShown = (ulong)core.ProgressChallenges.Shown,
-            CopiesSlow = (uint)core.TimedHashes.Copies.Values.Count(t => t.WasSlow),
-            CopiesInTime = (uint)core.TimedHashes.Copies.Values.Count(t => t.InTime > 0 && !t.WasSlow),
         };
     }
 

@@ -5,13 +5,12 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Runs this node's checks of other nodes (replica audits, timed challenges and proofs of fetch progress) and applies
-/// their results.
+/// Runs this node's checks of other nodes (replica audits and proofs of fetch progress) and applies their results.
 /// </summary>
 internal sealed class AuditCoordinator(SwarmComponents parts)
 {
-    /// <summary>Monotonic time of the next audit or timed challenge.</summary>
-    public long NextDueMs => Math.Min(parts.Audits.NextDueMs, parts.Timed.NextDueMs);
+    /// <summary>Monotonic time of the next audit.</summary>
+    public long NextDueMs => parts.Audits.NextDueMs;
 
     /// <summary>
     /// Sends any due challenges that ask peers to prove their replicas, and publishes this node's audit results.
@@ -29,7 +28,6 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
         var view = parts.View.Get();
         parts.Audits.Scan(view, now);
         parts.Audits.Update(view, now);
-        parts.Timed.Update(view, now);
     }
 
     public void OnEnded(CoreInput.AuditEnded ended, Instant now)
@@ -38,12 +36,6 @@ internal sealed class AuditCoordinator(SwarmComponents parts)
         var suspendVerdicts = parts.Replication.IsMassOutage || parts.Health.IsQuiet(now);
         if (parts.Audits.OnAuditEnded(ended, parts.View.Get(), suspendVerdicts, now))
             parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
-    }
-
-    public void OnEnded(CoreInput.TimedAuditEnded ended, Instant now)
-    {
-        if (parts.Records.Charter is not null && parts.Timed.OnChallengeEnded(ended))
-            parts.Audits.ConfirmMismatch(ended.Copy, now);
     }
 
     public void Restore(CoreInput.SavedAuditResultsLoaded saved)

@@ -15,7 +15,6 @@ public sealed class AuditSnapshot
     private readonly ReplicaKey[] _copies;
     private readonly ReplicaAuditHistory[] _histories;
     private readonly IReadOnlyList<Record> _reports;
-    private readonly SortedSet<ReplicaKey> _slow;
 
     /// <summary>
     /// Copies the audit results for one model, or for all models if it is null. Call it on the thread that runs the
@@ -29,11 +28,7 @@ public sealed class AuditSnapshot
         var replicas = model is { } id ? ListReplicas(id) : null;
         _copies = [.. replicas?.Order() ?? core.Audits.Copies.Keys];
         _histories = [.. replicas is null ? core.Audits.Copies.Values : _copies.Select(core.Audits.Get)];
-        _slow = [.. (replicas ?? core.TimedHashes.Copies.Keys).Where(copy => core.TimedHashes.Get(copy).WasSlow)];
     }
-
-    /// <summary>Whether a replica's last correct answer to a timed challenge was late.</summary>
-    public bool WasSlow(ReplicaKey copy) => _slow.Contains(copy);
 
     /// <summary>Creates an object that determines which replicas were audited recently.</summary>
     public AuditFreshnessEvaluator CreateEvaluator()

@@ -57,7 +57,7 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         or CoreInput.BootstrapRequested or CoreInput.SavedPeersLoaded or CoreInput.AddressesDiscovered
         or CoreInput.DialBackEnded
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.SavedAuditResultsLoaded
-        or CoreInput.TimedAuditEnded or CoreInput.DownloadProofChallengeEnded
+        or CoreInput.DownloadProofChallengeEnded
         or CoreInput.OriginChecked or CoreInput.PlanRequested);
 
     /// <summary>

@@ -58,7 +58,6 @@ internal sealed class SwarmComponents
             new SurplusTimers(Outbox, dependencies.SurplusTimers), new ReleasePacer(Gossip.ScalesLimits));
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
-        Timed = new TimedAuditScheduler(Self, Outbox, dependencies.Secret);
         Progress = new DownloadProofChallenger(Outbox, Views, dependencies.Secret);
 
         var endpoints = new OwnEndpointSelector(Self, Gossip.Reachability, Views.Members);
@@ -118,6 +117,5 @@ internal sealed class SwarmComponents
     public ReleaseManager Releases { get; }
     public CacheEvictionManager Cache { get; }
     public AuditRunner Audits { get; }
-    public TimedAuditScheduler Timed { get; }
     public DownloadProofChallenger Progress { get; }
 }

@@ -155,7 +155,6 @@ public sealed class SwarmCore
                 break;
             case CoreInput.FullProofEnded ended: _parts.Releases.OnFullProofEnded(ended.Copy); break;
             case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
-            case CoreInput.TimedAuditEnded ended: _audits.OnEnded(ended, now); break;
             case CoreInput.DownloadProofChallengeEnded ended:
                 _parts.Progress.OnChallengeEnded(ended, timings, now);
                 break;
@@ -458,8 +457,6 @@ public sealed class SwarmCore
 
     /// <summary>The results of this node's audits of other nodes' replicas.</summary>
     public AuditTracker Audits => _parts.Audits.Tracker;
-    /// <summary>Results of timed challenges (audits with a response deadline) since startup.</summary>
-    public TimedAuditTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>
     /// Number of audits of other nodes' replicas since startup, and the total number of data blocks (Merkle leaves)
     /// that they requested.

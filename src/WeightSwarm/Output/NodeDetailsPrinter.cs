@@ -31,8 +31,8 @@ internal static class NodeDetailsPrinter
             $"{Plural.Format(reply.ModelsHeld, "model")}, {ByteSize.FormatCompact(reply.BytesHeld)}; downloading " +
             $"{Plural.Format(reply.SlicesFetching, "part")}");
         if (reply.Audits is { } audits)
-            text.Field("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed, {audits.CopiesSlow} " +
-                "slow (recent audits of other nodes' copies)");
+            text.Field("Audits", $"{audits.CopiesPassed} passed, {audits.CopiesFailed} failed " +
+                "(recent audits of other nodes' copies)");
         if (reply.Limits is { } limits) text.Field("Limits", BandwidthLimitsReport.Format(limits, text.Clock));
         LastReadTimesReport.WriteText(text, reply.Reads, now);
         text.Line();

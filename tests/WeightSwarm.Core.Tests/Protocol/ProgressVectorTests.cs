@@ -37,7 +37,6 @@ public sealed class ProgressVectorTests
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
             var challenge = DownloadProofChallenge.Read(message)!;
             Assert.Null(PossessionChallenge.Read(message));
-            Assert.Null(TimedAuditChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var signer = new ReplaySigner(answer);

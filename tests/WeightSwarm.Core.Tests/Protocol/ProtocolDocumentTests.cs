@@ -64,8 +64,7 @@ public sealed class ProtocolDocumentTests
         $"| {Manifest.MaxBytes >> 20} MiB; {FormatNumber(Metainfo.MaxFiles)}; {FormatNumber(SliceLayout.MaxSlices)}; " +
         "2^50 |",
         $"| {ChallengeLeafSelector.MaxLeaves}; 8 |",
-        $"| {HashChallengeRangeSelector.MaxSpans}; {HashChallengeRangeSelector.LeavesPerSpan}; " +
-        $"{FormatNumber(SliceProgressMap.MaxParts)} |",
+        $"| {FormatNumber(SliceProgressMap.MaxParts)} |",
         $"| 6; 12; 24; {MonitoringNodeSelector.PerNode} |",
         $"| {TimingProfile.Real.ClockSkewMs / 60_000} min ({TimingProfile.Drill.ClockSkewMs / 1000} s) |",
     ]);

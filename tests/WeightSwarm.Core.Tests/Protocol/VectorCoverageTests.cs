@@ -64,13 +64,6 @@ public sealed class VectorCoverageTests
         ["scores/neg_log2"] = nameof(ScoreVectorTests.NegLog2_MatchesVectorsExactly),
         ["scores/scores"] = nameof(ScoreVectorTests.Scores_MatchVectorsAtEachStep),
         ["scores/weights"] = nameof(ScoreVectorTests.Weights_MatchVectors),
-        ["timed/answers"] = nameof(TimedVectorTests.AnswerSignaturesAndVerdicts_MatchVectors),
-        ["timed/draws"] = nameof(TimedVectorTests.SpanDraws_MatchVectors),
-        ["timed/model"] = nameof(TimedVectorTests.SpanDraws_MatchVectors),
-        ["timed/nonce"] = nameof(TimedVectorTests.SpanDraws_MatchVectors),
-        ["timed/piece_length"] = nameof(TimedVectorTests.SpanDraws_MatchVectors),
-        ["timed/pieces_per_slice"] = nameof(TimedVectorTests.SpanDraws_MatchVectors),
-        ["timed/sizes"] = nameof(TimedVectorTests.SpanDraws_MatchVectors),
     };
 
     [Fact]

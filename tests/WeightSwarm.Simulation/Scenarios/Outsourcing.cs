@@ -9,9 +9,8 @@ namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
 /// 30% of the nodes advertise every slice, hold nothing, and answer each challenge with data fetched from a real
-/// holder, possibly the challenger. Audits cannot detect this, but timed hashes show that they are slow. They are in
-/// two subnets, so they count as at most two replicas of a slice. No trim or drain may rely on proofs from a single
-/// subnet.
+/// holder, possibly the challenger. Audits cannot detect this. They are in two subnets, so they count as at most two
+/// replicas of a slice. No trim or drain may rely on proofs from a single subnet.
 /// </summary>
 internal sealed class Outsourcing : Scenario
 {
@@ -50,8 +49,6 @@ internal sealed class Outsourcing : Scenario
         Trim(world, figures);
         Drain(world, honest, figures);
         figures["fewest after the drains"] = AssertMinCopies(world, RealCopies, _ => true);
-        world.RunFor(2 * world.Timings.TimedChallengeMs);
-        figures["% of false copies seen to be slow"] = GetSlowPercent(world, honest, liars);
         if (world.Releases.Released.Unproven > 0)
             throw new ScenarioFailedException("slices were released without proofs of possession");
         foreach (var liar in liars) world.Stop(liar.Number, hostToo: true);
@@ -101,16 +98,5 @@ internal sealed class Outsourcing : Scenario
             e => Enumerable.Range(0, e.Slices).Min(slice => world.Oracle.CountCopies(e.ModelId, slice)));
         return min >= floor ? min
             : throw new ScenarioFailedException($"fewer than {floor} real copies: {world.DescribeCopies()}");
-    }
-
-    private static long GetSlowPercent(SimWorld world, List<SimNode> honest, List<SimNode> liars)
-    {
-        var slow = honest.SelectMany(n => n.Core.TimedHashes.Copies).Where(c => c.Value.WasSlow).Select(c => c.Key)
-            .ToHashSet();
-        if (slow.FirstOrDefault(c => !liars.Contains(world.GetNode(c.Holder))) is var misjudged
-            && misjudged != default)
-            throw new ScenarioFailedException(
-                $"honest holder n{world.GetNode(misjudged.Holder).Number} is reported as slow");
-        return 100 * slow.Count / liars.Sum(n => n.Core.Held.Values.Sum(slices => slices.Count));
     }
 }

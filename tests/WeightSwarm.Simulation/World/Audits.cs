@@ -10,7 +10,7 @@ namespace WeightSwarm.Simulation.World;
 /// </summary>
 internal sealed class Audits(SimWorld world)
 {
-    private const int ProofMs = 300, HashMs = 500;
+    private const int ProofMs = 300;
 
     // A separate random source, so that audits do not affect other random draws.
     private readonly SplitMix64 _random = new(world.Seed ^ 0x6175_6469_7473);
@@ -64,10 +64,7 @@ internal sealed class Audits(SimWorld world)
         return held ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
     }
 
-    /// <summary>Completed timed challenges by outcome.</summary>
-    public SortedDictionary<TimedAuditOutcome, long> TimedOutcomes { get; } = [];
-
-    /// <summary>Nodes that respond with data fetched from others: correctly, but slowly.</summary>
+    /// <summary>Nodes that respond with data fetched from others.</summary>
     public SortedSet<int> Outsourcers { get; } = [];
 
     /// <summary>Returns an outsourcer's outcome. It can use any reachable holder, including the challenger.</summary>
@@ -76,38 +73,6 @@ internal sealed class Audits(SimWorld world)
         world.Oracle.GetHolders(model, slice)
             .Any(n => world.Nodes[n].Awake && world.Net.CanExchange(n, outsourcer.Number))
             ? StorageChallengeOutcome.Proven : StorageChallengeOutcome.NotHeld;
-
-    /// <summary>
-    /// Simulates a timed hash. Nothing is hashed: the outcome follows from the two disks' contents and from whether the
-    /// holder must first fetch the data.
-    /// </summary>
-    public void ChallengeTimed(SimNode challenger, CoreOutput.TimedAuditRequest request)
-    {
-        var incarnation = challenger.Incarnation;
-        world.In(HashMs, () =>
-        {
-            var outcome = GetTimedOutcome(challenger, world.GetNode(request.Copy.Holder), request.Copy);
-            world.In(outcome == TimedAuditOutcome.Unknown ? request.TimeoutMs : HashMs, () =>
-            {
-                if (challenger.Incarnation != incarnation) return;
-                TimedOutcomes[outcome] = TimedOutcomes.GetValueOrDefault(outcome) + 1;
-                challenger.Handle(
-                    new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, outcome), EventKind.Audit);
-            });
-        });
-    }
-
-    private TimedAuditOutcome GetTimedOutcome(SimNode challenger, SimNode holder, ReplicaKey copy)
-    {
-        if (!holder.Awake || !world.Net.CanExchange(challenger.Number, holder.Number)) return TimedAuditOutcome.Unknown;
-        if (!challenger.Disk.Has(copy.Model, copy.Slice) || challenger.Faults.IsUndetected(copy.Model, copy.Slice))
-            return holder.Disk.Has(copy.Model, copy.Slice) ? TimedAuditOutcome.Different : TimedAuditOutcome.Unknown;
-        if (Outsourcers.Contains(holder.Number)) return TimedAuditOutcome.Slow;
-        if (holder.Faults.IsUndetected(copy.Model, copy.Slice)) return TimedAuditOutcome.Different;
-        var held = holder.Disk.Has(copy.Model, copy.Slice) &&
-            holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
-        return held ? TimedAuditOutcome.InTime : TimedAuditOutcome.NotHeld;
-    }
 
     private int NextDelayMs() => 5 + (int)_random.NextBelow(ProofMs);
 }

@@ -359,7 +359,6 @@ internal sealed class SimNode
             case CoreOutput.PossessionChallengeRequest request: _world.Releases.Challenge(this, request); break;
             case CoreOutput.StartFullProofRequest request: _world.Releases.ProveEveryPiece(this, request); break;
             case CoreOutput.AuditChallengeRequest request: _world.Audits.Challenge(this, request); break;
-            case CoreOutput.TimedAuditRequest request: _world.Audits.ChallengeTimed(this, request); break;
             case CoreOutput.DownloadProofChallengeRequest request: _world.Progress.Challenge(this, request); break;
             case CoreOutput.SaveAuditHistoryRequest kept: Disk.Save(kept); break;
             case CoreOutput.SaveSurplusTimersRequest save: Disk.SurplusTimers[save.Model] = save.SinceMs; break;

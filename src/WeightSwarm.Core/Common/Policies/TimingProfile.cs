@@ -112,11 +112,6 @@ public sealed record TimingProfile(bool IsDrill)
     /// its announcement that it no longer has the slice to arrive.
     /// </summary>
     public long AuditConfirmMs { get; init; } = IsDrill ? 11 * Second : 15 * Minute;
-    /// <summary>
-    /// Interval between timed audits, in which a peer has a deadline to hash part of a slice that the auditing node
-    /// also stores.
-    /// </summary>
-    public long TimedChallengeMs { get; init; } = IsDrill ? Minute : 30 * Day;
     /// <summary>How long a removed replica's data stays in the trash before it is deleted.</summary>
     public long TrashMs { get; init; } = IsDrill ? Minute : 7 * Day;
     /// <summary>Approximate time that background verification takes to re-read every stored byte.</summary>

@@ -257,9 +257,6 @@ public abstract record CoreInput
     public sealed record AuditEnded(ReplicaKey Copy, Nonce Nonce, StorageChallengeOutcome Outcome, string Fault)
         : CoreInput;
 
-    /// <summary>The result of asking another node to hash a stored model slice within a time limit.</summary>
-    public sealed record TimedAuditEnded(ReplicaKey Copy, Nonce Nonce, TimedAuditOutcome Outcome) : CoreInput;
-
     /// <summary>The result of asking another node to prove the download progress that it reported.</summary>
     public sealed record DownloadProofChallengeEnded(ReplicaKey Claim, Nonce Nonce, StorageChallengeOutcome Outcome)
         : CoreInput;

@@ -79,13 +79,6 @@ public abstract record CoreOutput
     public sealed record AuditChallengeRequest(ReplicaKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
-    /// Ask a node to hash 1 to <see cref="HashChallengeRangeSelector.MaxSpans"/> byte ranges, selected by the nonce, of
-    /// a model slice that this node also stores. The outcome is always reported back.
-    /// </summary>
-    public sealed record TimedAuditRequest(ReplicaKey Copy, Nonce Nonce, int Spans, long TimeoutMs)
-        : CoreOutput;
-
-    /// <summary>
     /// Ask a node that is fetching a model slice for one block and its Merkle proof. The nonce selects the block from
     /// the parts that the node reported as downloaded. Always reply with
     /// <see cref="CoreInput.DownloadProofChallengeEnded"/>.

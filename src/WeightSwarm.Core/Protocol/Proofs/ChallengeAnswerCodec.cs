@@ -11,13 +11,12 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int Slice)
 {
     /// <summary>Encodes a challenge. The one argument that is given determines its kind.</summary>
-    public V1.Challenge ToMessage(int leaves = 0, int spans = 0, ReadOnlySpan<byte> parts = default) => new()
+    public V1.Challenge ToMessage(int leaves = 0, ReadOnlySpan<byte> parts = default) => new()
     {
         Nonce = ByteString.CopyFrom(Nonce.ToArray()),
         Model = ByteString.CopyFrom(Model.ToArray()),
         Slice = (uint)Slice,
         Leaves = (uint)leaves,
-        Spans = (uint)spans,
         Parts = ByteString.CopyFrom(parts),
     };
 

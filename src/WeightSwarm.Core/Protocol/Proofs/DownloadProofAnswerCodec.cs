@@ -21,7 +21,7 @@ public sealed record DownloadProofChallenge(Nonce Nonce, Hash256 Model, int Slic
 
     /// <summary>Decodes a challenge; null if a field is invalid or it is another kind of challenge.</summary>
     public static DownloadProofChallenge? Read(V1.Challenge message) =>
-        ChallengeHeader.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
+        ChallengeHeader.Read(message) is { } head && message.Leaves == 0 &&
         message.Parts.Length is >= 1 and <= SliceProgressMap.MaxBytes &&
         SliceProgressMap.FromBitmap(message.Parts.Span) is { IsEmpty: false } parts
             ? new DownloadProofChallenge(head.Nonce, head.Model, head.Slice, parts)

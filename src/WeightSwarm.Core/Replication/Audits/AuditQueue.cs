@@ -15,7 +15,7 @@ internal enum AuditCause
     NewReplica,
     /// <summary>In an earlier challenge, the node said that it did not have the model slice.</summary>
     Denial,
-    /// <summary>A follow-up to a failed audit or timed challenge of the same node.</summary>
+    /// <summary>A follow-up to a failed audit of the same node.</summary>
     Failure,
 }
 

@@ -132,13 +132,6 @@ internal sealed class AuditRunner(
         return verdict is AuditVerdict.Failed or AuditVerdict.Cleared;
     }
 
-    /// <summary>
-    /// Schedules Merkle proof challenges for a peer's replica after its hash of some byte ranges differed from this
-    /// node's. The proofs are verified against the manifest, so they show which of the two nodes has the wrong data.
-    /// </summary>
-    public void ConfirmMismatch(ReplicaKey copy, Instant now) =>
-        _queue.Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
-
     private Record? FindReport(NodeId auditor) => AuditReportCodec.Find(records, auditor);
 
     /// <summary>
@@ -204,9 +197,12 @@ internal sealed class AuditRunner(
             if (model.Holders.FirstOrDefault(h => h.Node == failed.Holder) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
                     if (new ReplicaKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)
-                        _queue.Add(new ScheduledAudit(
-                            copy, AuditCause.Failure, dueMs += GetGapMs(timings), BurstLeaves, BurstChallenges));
+                        AuditSuspect(copy, dueMs += GetGapMs(timings));
     }
+
+    /// <summary>Schedules a burst of challenges for a replica at a monotonic time.</summary>
+    internal void AuditSuspect(ReplicaKey copy, long dueMs) =>
+        _queue.Add(new ScheduledAudit(copy, AuditCause.Failure, dueMs, BurstLeaves, BurstChallenges));
 
     private void CorrectFutureTimes(TimingProfile timings, Instant now)
     {

@@ -116,7 +116,7 @@ internal sealed class DownloadProofChallenger(
     {
         var claim = check.Claim;
         var attempt = views.FindAttempt(claim)!.Value;
-        // The sequence number cannot collide with that of an audit, a release or a timed challenge.
+        // The sequence number cannot collide with that of an audit or a release.
         var nonce = Nonce.Derive(secret.Span, long.MaxValue - now.UnixMs, claim.Model, claim.Slice, claim.Holder);
         _open.Add(
             claim, new OpenChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));

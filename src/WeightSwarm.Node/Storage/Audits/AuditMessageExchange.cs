@@ -25,25 +25,20 @@ internal sealed class AuditMessageExchange(IPeerConnector connector, GossipStrea
     /// Sends a challenge and waits for the response, dialling the peer if it is not connected.
     /// <paramref name="timeout"/> includes dialling.
     /// </summary>
-    /// <returns>The answer, or null on timeout, and the time elapsed since the challenge was sent.</returns>
-    internal async Task<(Answer? Answer, TimeSpan Took)> SendAsync(
+    /// <returns>The answer, or null on timeout.</returns>
+    internal async Task<Answer?> SendAsync(
         NodeId peer, Nonce nonce, Challenge challenge, TimeSpan timeout, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
-        if (!await EnsureConnectedAsync(peer, timeout, cancellation)) return (null, timeout);
+        if (!await connector.ConnectAsync(peer, timeout, cancellation)) return null;
         await streams.WaitToRequestAsync(peer, cancellation);
         var remaining = timeout - clock.Time.GetElapsedTime(started);
-        if (remaining <= TimeSpan.Zero) return (null, timeout);
+        if (remaining <= TimeSpan.Zero) return null;
         // Register before sending, because the answer may arrive immediately.
         var waiting = WaitAsync(nonce, remaining, cancellation);
-        var sent = clock.Time.GetTimestamp();
         streams.SendTo(peer, new Frame { Challenge = challenge });
-        return (await waiting, clock.Time.GetElapsedTime(sent));
+        return await waiting;
     }
-
-    /// <summary>Dials the peer if necessary, and returns whether the gossip handshake has completed.</summary>
-    internal Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation) =>
-        connector.ConnectAsync(peer, timeout, cancellation);
 
     private async Task<Answer?> WaitAsync(Nonce nonce, TimeSpan wait, CancellationToken cancellation)
     {

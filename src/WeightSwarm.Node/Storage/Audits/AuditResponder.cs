@@ -12,9 +12,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Answers peers' challenges with signed proofs. Each kind has its own queue, so that a timed audit does not delay the
-/// others, and is answered one at a time because it reads from disk. Challenges and responses use the gossip streams,
-/// so a node behind NAT can respond too.
+/// Answers peers' challenges with signed proofs. Each kind has its own queue, and is answered one at a time because it
+/// reads from disk. Challenges and responses use the gossip streams, so a node behind NAT can respond too.
 /// </summary>
 internal sealed partial class AuditResponder(
     SwarmHandle swarm, ReplicaTable table, SliceProver prover, NodeKey key, BandwidthLimiter bandwidth, Clock clock,
@@ -22,7 +21,6 @@ internal sealed partial class AuditResponder(
 {
     private readonly Channel<Pending> _possession = Channel.CreateBounded<Pending>(256);
     private readonly Channel<Pending> _progress = Channel.CreateBounded<Pending>(256);
-    private readonly Channel<Pending> _timed = Channel.CreateBounded<Pending>(8);
     private readonly ChallengeRateLimiter _limiter = new(clock.Time, () => swarm.Timings);
     private readonly ChallengeRateLimiter _progressLimiter = new(clock.Time);
 
@@ -32,12 +30,7 @@ internal sealed partial class AuditResponder(
     /// <summary>Queues a challenge, unless it is malformed, over the peer's rate limit or the queue is full.</summary>
     public void Serve(Challenge message, NodeId peer, Action<Frame> send)
     {
-        if (message.Spans > 0)
-        {
-            if (TimedAuditChallenge.Read(message) is { } timed)
-                Enqueue(_timed, isAllowed: true, token => AnswerAsync(timed, peer, token));
-        }
-        else if (!message.Parts.IsEmpty)
+        if (!message.Parts.IsEmpty)
         {
             if (DownloadProofChallenge.Read(message) is { } progress)
                 Enqueue(_progress, _progressLimiter.TryTake(peer), token => AnswerAsync(progress, peer, token));
@@ -53,8 +46,8 @@ internal sealed partial class AuditResponder(
     }
 
     protected override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(
-        [_possession, _progress, _timed],
-        new ParallelOptions { MaxDegreeOfParallelism = 3, CancellationToken = stopping }, AnswerAllAsync);
+        [_possession, _progress],
+        new ParallelOptions { MaxDegreeOfParallelism = 2, CancellationToken = stopping }, AnswerAllAsync);
 
     private async ValueTask AnswerAllAsync(Channel<Pending> queue, CancellationToken stopping)
     {
@@ -106,22 +99,6 @@ internal sealed partial class AuditResponder(
         var (state, proof) = await prover.ProveAsync(challenge, stopping);
         if (state == AnswerState.Busy) LogBusy(peer.ShortId, challenge.Slice);
         return DownloadProofAnswerCodec.Create(key, status.Network, challenge, state, proof);
-    }
-
-    private async Task<Answer?> AnswerAsync(TimedAuditChallenge challenge, NodeId peer, CancellationToken stopping)
-    {
-        var (_, model, slice, _) = challenge;
-        if (await swarm.GetSnapshotAsync(stopping) is not { } snapshot || !snapshot.Nodes.ContainsKey(peer))
-            return null;
-        if (!IsAdvertised(snapshot, model, slice) || !table.GetSliceState(model, slice).Held)
-            return TimedAuditAnswerCodec.Create(key, snapshot.Network, challenge, AnswerState.NotHeld, null);
-        // A peer that does not hold the slice cannot check the hash, so read nothing for it.
-        var hash = snapshot.View?.Find(model)?.Holders.Any(h => h.Node == peer && h.Verified.Contains(slice)) == true
-            && prover.FindReadable(model) is { } content && _limiter.TryTakeTimed(peer)
-                ? prover.Hash(content, challenge, stopping)?.Hash : null;
-        if (hash is null) LogBusy(peer.ShortId, slice);
-        return TimedAuditAnswerCodec.Create(
-            key, snapshot.Network, challenge, hash is null ? AnswerState.Busy : AnswerState.Held, hash);
     }
 
     private static bool IsAdvertised(SwarmStatus status, Hash256 model, int slice) =>

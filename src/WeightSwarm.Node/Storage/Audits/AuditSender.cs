@@ -23,7 +23,7 @@ internal sealed partial class AuditSender(
     private static readonly TimeSpan _fullProofWait = TimeSpan.FromDays(1);
 
     private readonly Channel<Job> _audits = Channel.CreateUnbounded<Job>(), _proofs = Channel.CreateUnbounded<Job>();
-    private readonly Channel<Job> _progress = Channel.CreateUnbounded<Job>(), _timed = Channel.CreateUnbounded<Job>();
+    private readonly Channel<Job> _progress = Channel.CreateUnbounded<Job>();
     private readonly Channel<Job> _fullProofs = Channel.CreateUnbounded<Job>();
 
     /// <summary>A challenge, and the outcome to report after an error on this node.</summary>
@@ -50,20 +50,15 @@ internal sealed partial class AuditSender(
         stopping => RunAsync(request, stopping),
         new CoreInput.DownloadProofChallengeEnded(request.Claim, request.Nonce, StorageChallengeOutcome.Unknown)));
 
-    public void Enqueue(CoreOutput.TimedAuditRequest request) => _timed.Writer.TryWrite(new Job(
-        stopping => RunAsync(request, stopping),
-        new CoreInput.TimedAuditEnded(request.Copy, request.Nonce, TimedAuditOutcome.Unknown)));
-
     protected override Task ExecuteAsync(CancellationToken stopping) => Parallel.ForEachAsync(
-        [_audits, _proofs, _progress, _timed, _fullProofs],
-        new ParallelOptions { MaxDegreeOfParallelism = 5, CancellationToken = stopping }, RunAllAsync);
+        [_audits, _proofs, _progress, _fullProofs],
+        new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = stopping }, RunAllAsync);
 
     private async ValueTask RunAllAsync(Channel<Job> queue, CancellationToken stopping)
     {
-        // Checking a timed audit makes this node read as much data as the peer does. The core paces the proofs for each
-        // holder, and they would expire while queued behind those for a holder that does not answer.
-        var limit = queue == _timed ? 1
-            : queue == _proofs || queue == _fullProofs ? MaxConcurrentProofs : MaxConcurrent;
+        // The core paces the proofs for each holder, and they would expire while queued behind those for a holder that
+        // does not answer.
+        var limit = queue == _proofs || queue == _fullProofs ? MaxConcurrentProofs : MaxConcurrent;
         await Parallel.ForEachAsync(
             queue.Reader.ReadAllAsync(stopping),
             new ParallelOptions { MaxDegreeOfParallelism = limit, CancellationToken = stopping },
@@ -125,17 +120,6 @@ internal sealed partial class AuditSender(
         return new CoreInput.DownloadProofChallengeEnded(claim, request.Nonce, verdict.Outcome);
     }
 
-    private async Task<CoreInput> RunAsync(CoreOutput.TimedAuditRequest request, CancellationToken stopping)
-    {
-        var copy = request.Copy;
-        var outcome = await challenger.ChallengeAsync(
-            copy.Holder, new TimedAuditChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans),
-            GetAuditTimeout(request.TimeoutMs), stopping);
-        if (outcome == TimedAuditOutcome.Different)
-            LogDifferent(copy.Holder.ShortId, store.Entries.Get(copy.Model)?.Model ?? $"{copy.Model}", copy.Slice);
-        return new CoreInput.TimedAuditEnded(copy, request.Nonce, outcome);
-    }
-
     // Not for the proofs before a deletion, whose safety depends on their timeout.
     private TimeSpan GetAuditTimeout(long requestedMs) =>
         TimeSpan.FromMilliseconds(Math.Max(requestedMs, options.Test.ToleratedDelayMs));
@@ -157,8 +141,4 @@ internal sealed partial class AuditSender(
     [LoggerMessage(3060, LogLevel.Warning,
         "{Claimant} claims to be fetching slice {Slice} of {Model} but sent an invalid proof of progress: {Fault}")]
     private partial void LogNoProgress(string claimant, int slice, string model, string fault);
-
-    [LoggerMessage(3040, LogLevel.Warning,
-        "{Holder}'s hash of {Model} slice {Slice} differs from this node's; auditing that peer's copy")]
-    private partial void LogDifferent(string holder, string model, int slice);
 }

@@ -9,10 +9,7 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// </summary>
 internal sealed class ChallengeRateLimiter(TimeProvider time, Func<TimingProfile>? getTimings = null)
 {
-    public const int Burst = 64, TimedBurst = 8;
-
-    /// <summary>The burst of all peers' timed audits: eight hours' worth, as they come three times a day.</summary>
-    public const int TotalTimedBurst = 96;
+    public const int Burst = 64;
 
     private const int MaxPeers = 4096;
 
@@ -21,12 +18,11 @@ internal sealed class ChallengeRateLimiter(TimeProvider time, Func<TimingProfile
     private const long HandoverPeriodMs = 86_400_000;
 
     // A token is one millisecond, and a challenge costs the time that it takes to earn another.
-    private const long CostMs = 2_000, TimedCostMs = 90 * 60_000, TotalTimedCostMs = 5 * 60_000;
+    private const long CostMs = 2_000;
 
     private readonly Lock _lock = new();
     private readonly long _started = time.GetTimestamp();
-    private readonly Dictionary<NodeId, TokenBucket> _peers = [], _timedPeers = [];
-    private TokenBucket _totalTimed;
+    private readonly Dictionary<NodeId, TokenBucket> _peers = [];
     private Dictionary<(Hash256 Model, int Slice), int> _handoverLeaves = [];
     private long _handoverPeriod;
 
@@ -40,7 +36,14 @@ internal sealed class ChallengeRateLimiter(TimeProvider time, Func<TimingProfile
     {
         // At drill pace, routine audits would otherwise use up the credit that the proofs for a release need.
         var speedup = TimingProfile.Real.PlanMs / (getTimings?.Invoke() ?? TimingProfile.Real).PlanMs;
-        lock (_lock) return TryTake(_peers, peer, GetRate(Burst * CostMs).Scale(speedup), GetCostMs(leaves));
+        var rate = new TokenBucketRate(Burst * CostMs, MilliPerSecond: 1_000_000).Scale(speedup);
+        lock (_lock)
+        {
+            if (!_peers.TryGetValue(peer, out var bucket) && _peers.Count >= MaxPeers) _peers.Clear();
+            if (!bucket.TryTake(rate, GetCostMs(leaves), NowMs)) return false;
+            _peers[peer] = bucket;
+            return true;
+        }
     }
 
     /// <summary>
@@ -65,27 +68,4 @@ internal sealed class ChallengeRateLimiter(TimeProvider time, Func<TimingProfile
 
     /// <summary>Returns the time in which a peer earns one challenge for so many blocks.</summary>
     public static long GetCostMs(int leaves) => leaves == 1 ? CostMs / 4 : CostMs;
-
-    /// <summary>
-    /// Counts a timed audit, which hashes up to 64 MiB. Returns false beyond 1 GiB a day per peer or 19 GB in total.
-    /// </summary>
-    public bool TryTakeTimed(NodeId peer)
-    {
-        var total = GetRate(TotalTimedBurst * TotalTimedCostMs);
-        lock (_lock)
-            return _totalTimed.Has(total, TotalTimedCostMs, NowMs)
-                && TryTake(_timedPeers, peer, GetRate(TimedBurst * TimedCostMs), TimedCostMs)
-                && _totalTimed.TryTake(total, TotalTimedCostMs, NowMs);
-    }
-
-    private static TokenBucketRate GetRate(long burstMs) => new(burstMs, MilliPerSecond: 1_000_000);
-
-    private bool TryTake(Dictionary<NodeId, TokenBucket> buckets, NodeId peer, TokenBucketRate rate, long costMs)
-    {
-        // Flooding the table with new keys resets it, but the total budget of timed audits still applies.
-        if (!buckets.TryGetValue(peer, out var bucket) && buckets.Count >= MaxPeers) buckets.Clear();
-        if (!bucket.TryTake(rate, costMs, NowMs)) return false;
-        buckets[peer] = bucket;
-        return true;
-    }
 }

@@ -5,8 +5,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>Challenges a node, dialling it if necessary, and verifies its response. Thread-safe.</summary>
-internal sealed class PeerChallenger(
-    AuditMessageExchange exchange, MerkleLeafMapCache layouts, SliceProver prover, SwarmHandle swarm)
+internal sealed class PeerChallenger(AuditMessageExchange exchange, MerkleLeafMapCache layouts, SwarmHandle swarm)
 {
     private static readonly ChallengeVerdict _offline = new(StorageChallengeOutcome.Offline, 0, "");
     private static readonly ChallengeVerdict _noManifest =
@@ -19,7 +18,7 @@ internal sealed class PeerChallenger(
         NodeId holder, PossessionChallenge challenge, TimeSpan timeout, CancellationToken stopping)
     {
         if (await layouts.GetAsync(challenge.Model, stopping) is not { } layout) return (_noManifest, null);
-        var (answer, _) = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
+        var answer = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
         if (answer is null || swarm.Network is not { } network) return (_offline, null);
         return (PossessionChallengeAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
     }
@@ -29,25 +28,8 @@ internal sealed class PeerChallenger(
         NodeId holder, DownloadProofChallenge challenge, TimeSpan timeout, CancellationToken stopping)
     {
         if (await layouts.GetAsync(challenge.Model, stopping) is not { } layout) return _noManifest;
-        var (answer, _) = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
+        var answer = await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
         if (answer is null || swarm.Network is not { } network) return _offline;
         return DownloadProofAnswerCodec.Check(answer, holder, network, _verifier, challenge, layout);
-    }
-
-    /// <summary>Asks for the hash of byte ranges, and checks that it matches this node's and arrived in time.</summary>
-    public async Task<TimedAuditOutcome> ChallengeAsync(
-        NodeId holder, TimedAuditChallenge challenge, TimeSpan timeout, CancellationToken stopping)
-    {
-        // Connect first, so that dialling is not included in the measured time.
-        if (prover.FindReadable(challenge.Model) is not { } content
-            || !await exchange.EnsureConnectedAsync(holder, timeout, stopping)) return TimedAuditOutcome.Unknown;
-        var (answer, elapsed) =
-            await exchange.SendAsync(holder, challenge.Nonce, challenge.ToMessage(), timeout, stopping);
-        // Hash only after the answer, or two nodes on one machine would compete for the disk.
-        var own = answer?.State == AnswerState.Held ? prover.Hash(content, challenge, stopping) : (default, 0);
-        if (answer is null || own is not var (expected, bytes) || swarm.Network is not { } network)
-            return TimedAuditOutcome.Unknown;
-        var isLate = elapsed.TotalMilliseconds > TimedAuditAnswerCodec.GetTimeLimitMs(bytes);
-        return TimedAuditAnswerCodec.Check(answer, holder, network, _verifier, challenge, expected, isLate);
     }
 }

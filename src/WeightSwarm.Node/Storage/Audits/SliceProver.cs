@@ -1,6 +1,4 @@
-using System.Security.Cryptography;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
@@ -20,11 +18,6 @@ namespace WeightSwarm.Node.Storage.Audits;
 internal sealed partial class SliceProver(
     ReplicaTable table, ReplicaWorkQueue queue, TorrentEngineHost host, WorkPauseGate gate, ILogger<SliceProver> log)
 {
-    private const int BufferBytes = 1 << 20;
-
-    /// <summary>Returns a model's metadata; null if it is not loaded, or if a pause forbids reading it.</summary>
-    public ModelContent? FindReadable(Hash256 model) => gate.IsPaused ? null : table.GetContent(model);
-
     /// <summary>Builds a Merkle proof for each challenged leaf, or returns null if the files cannot be read.</summary>
     public List<MerkleLeafProof>? Prove(PossessionChallenge challenge)
     {
@@ -78,43 +71,6 @@ internal sealed partial class SliceProver(
         {
             LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
             return (AnswerState.Busy, null);
-        }
-    }
-
-    /// <summary>
-    /// Computes SHA-256 over a timed challenge's nonce followed by the requested byte ranges, in order. Returns it with
-    /// the number of bytes read; null if the files cannot be read.
-    /// </summary>
-    public (Hash256 Hash, long Bytes)? Hash(
-        ModelContent content, TimedAuditChallenge challenge, CancellationToken cancellation)
-    {
-        var layout = SliceMerkleLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
-        var runs = HashChallengeRangeSelector.Select(
-            layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(challenge.Nonce.ToArray());
-        var buffer = new byte[BufferBytes];
-        try
-        {
-            foreach (var run in runs)
-            {
-                var start = run.FirstLeaf * PieceLength.LeafBytes;
-                var end = Math.Min(
-                    layout.GetFile(run.File).Bytes, (run.FirstLeaf + run.Leaves) * PieceLength.LeafBytes);
-                for (var offset = start; offset < end; offset += BufferBytes)
-                {
-                    cancellation.ThrowIfCancellationRequested();
-                    var part = buffer.AsMemory(0, (int)Math.Min(BufferBytes, end - offset));
-                    table.Read(challenge.Model, run.File, offset, part);
-                    hash.AppendData(part.Span);
-                }
-            }
-            return (new Hash256(hash.GetHashAndReset()), HashChallengeRangeSelector.CountBytes(layout, runs));
-        }
-        catch (Exception e) when (Disk.IsError(e))
-        {
-            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
-            return null;
         }
     }
 

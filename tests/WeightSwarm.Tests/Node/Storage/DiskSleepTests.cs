@@ -7,8 +7,8 @@ using static WeightSwarm.Tests.Node.Storage.Audits.AuditedNetwork;
 namespace WeightSwarm.Tests.Node.Storage;
 
 /// <summary>
-/// Simulates a day of a node with 4 TB in a network of twelve, and finds the stretches in which no audit, timed hash or
-/// scrub reads its disk. docs/measurements/daemon.md has the output.
+/// Simulates a day of a node with 4 TB in a network of twelve, and finds the stretches in which no audit or scrub reads
+/// its disk.
 /// </summary>
 [Trait("takes", "medium")]
 public sealed class DiskSleepTests(ITestOutputHelper output)
@@ -40,7 +40,7 @@ public sealed class DiskSleepTests(ITestOutputHelper output)
         volume.Run(102 * Day);
         var scrubs = volume.Runs.Select(run => (FromMs: run.FromMs - StartMs, UntilMs: run.UntilMs - StartMs))
             .Where(run => run.FromMs >= Day).ToList();
-        var reads = network.Audits.Concat(network.TimedHashes).Where(ms => ms >= Day)
+        var reads = network.Audits.Where(ms => ms >= Day)
             .Select(ms => (FromMs: ms, UntilMs: ms + 1_000)).Concat(scrubs).Append((2 * Day, 2 * Day)).Order();
         var (idle, busyUntilMs) = (new List<long>(), Day);
         foreach (var (fromMs, untilMs) in reads)
@@ -52,7 +52,6 @@ public sealed class DiskSleepTests(ITestOutputHelper output)
         var longest = string.Join(", ", idle.Take(3).Select(ms => Format(ms, Minute)));
         output.WriteLine(
             $"{older} older, {offline} offline: {network.Audits.Count(ms => ms >= Day)} audits, " +
-            $"{network.TimedHashes.Count(ms => ms >= Day)} timed hashes, " +
             $"scrub {Format(scrubs.Sum(run => run.UntilMs - run.FromMs), Minute)} min; longest idle {longest} min; " +
             $"asleep {Format(idle.Sum(ms => Math.Max(0, ms - SpinDownMs)), Hour)} h");
         return idle;

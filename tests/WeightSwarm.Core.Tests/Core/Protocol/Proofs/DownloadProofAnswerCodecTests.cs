@@ -114,10 +114,9 @@ public sealed class DownloadProofAnswerCodecTests
         var message = Challenge().ToMessage();
         Assert.Equal(Challenge(), DownloadProofChallenge.Read(message));
         Assert.Null(PossessionChallenge.Read(message));
-        Assert.Null(TimedAuditChallenge.Read(message));
         foreach (var change in (Action<V1.Challenge>[])[
             m => m.Nonce = ByteString.CopyFrom(new byte[15]), m => m.Model = ByteString.Empty,
-            m => m.Slice = 4096, m => m.Leaves = 1, m => m.Spans = 1, m => m.Parts = ByteString.Empty,
+            m => m.Slice = 4096, m => m.Leaves = 1, m => m.Parts = ByteString.Empty,
             m => m.Parts = ByteString.CopyFrom(new byte[SliceProgressMap.MaxBytes]),
             m => m.Parts = ByteString.CopyFrom([.. Enumerable.Repeat((byte)1, SliceProgressMap.MaxBytes + 1)])])
         {

@@ -10,7 +10,7 @@ using static WeightSwarm.Tests.Core.Replication.Planning.SwarmFixture;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
-/// <summary>Runs an <see cref="AuditRunner"/> alone, so that it has only the audits that follow a mismatch.</summary>
+/// <summary>Runs an <see cref="AuditRunner"/> alone, so that it has only the audits that follow a failure.</summary>
 public sealed class FollowUpAuditTests
 {
     private readonly CoreOutbox _outbox = new();
@@ -28,7 +28,7 @@ public sealed class FollowUpAuditTests
         for (var node = 2; node <= 20; node++)
         {
             swarm.Node(node).Holds(node, 0);
-            _runner.ConfirmMismatch(Copy(node), _now);
+            _runner.AuditSuspect(Copy(node), _now.MonotonicMs);
         }
         _view = swarm.SeenBy(1);
 
@@ -38,7 +38,7 @@ public sealed class FollowUpAuditTests
     [Fact]
     public void Update_CopyIsNoLongerAdvertised_DropsTheAudit()
     {
-        _runner.ConfirmMismatch(Copy(2), _now);
+        _runner.AuditSuspect(Copy(2), _now.MonotonicMs);
         _view = CreateSwarm().Holds(2, 1).SeenBy(1);
 
         Assert.Empty(Update());
@@ -48,7 +48,7 @@ public sealed class FollowUpAuditTests
     [Fact]
     public void Update_HolderStaysOffline_SendsNothingAndGivesUp()
     {
-        _runner.ConfirmMismatch(Copy(2), _now);
+        _runner.AuditSuspect(Copy(2), _now.MonotonicMs);
         _view = _view.WithNode(2, node => node with { AbsentSinceMs = NowMs });
 
         for (var tries = 0; tries < 12; tries++) Assert.Empty(Update());
@@ -59,7 +59,7 @@ public sealed class FollowUpAuditTests
     [Fact]
     public void SecondFailure_WithinAPeriod_DoesNotAuditTheOtherCopiesAgain()
     {
-        _runner.ConfirmMismatch(Copy(2), _now);
+        _runner.AuditSuspect(Copy(2), _now.MonotonicMs);
 
         Answer(StorageChallengeOutcome.Failed);
         Answer(StorageChallengeOutcome.Failed);
@@ -77,7 +77,7 @@ public sealed class FollowUpAuditTests
     {
         var history = new ReplicaAuditHistory { FailedMs = failedMs, LeavesSince = AuditTracker.ClearingLeaves - 1 };
         _runner.Restore([KeyValuePair.Create(Copy(2), history)]);
-        _runner.ConfirmMismatch(Copy(2), _now);
+        _runner.AuditSuspect(Copy(2), _now.MonotonicMs);
 
         Answer(outcome);
 

@@ -18,8 +18,8 @@ using WeightSwarm.Tests.Core.Replication.Planning;
 namespace WeightSwarm.Tests.Node.Storage.Audits;
 
 /// <summary>
-/// Runs the real auditors, timed challengers, reports and rate limit of a network with production timings, in ticks of
-/// one virtual second, and records the reads on node 0, the holder. Time starts with one of the holder's rounds.
+/// Runs the real auditors, reports and rate limit of a network with production timings, in ticks of one virtual second,
+/// and records the reads on node 0, the holder. Time starts with one of the holder's rounds.
 /// </summary>
 internal sealed class AuditedNetwork
 {
@@ -67,9 +67,8 @@ internal sealed class AuditedNetwork
     /// <summary>Whether the holder limits every challenge like one for eight leaves, as older daemons do.</summary>
     public bool IsHolderOlder { get; init; }
 
-    /// <summary>When the holder answered an audit, and when it was either side of a timed hash.</summary>
+    /// <summary>When the holder answered an audit.</summary>
     public List<long> Audits { get; } = [];
-    public List<long> TimedHashes { get; } = [];
 
     /// <summary>Number of challenges that the holder's rate limit dropped.</summary>
     public int Dropped { get; private set; }
@@ -130,7 +129,6 @@ internal sealed class AuditedNetwork
             if (!member.IsOn || (Suspends && member.Runner is not null)) continue;
             member.Runner = new AuditRunner(member.Key.Id, member.Outbox, new byte[32], _reports);
             member.Runner.Restore(member.Saved);
-            member.Timed = new TimedAuditScheduler(member.Key.Id, member.Outbox, new byte[32]);
             if (!Suspends) member.StartedMs = Now.UnixMs;
         }
         if (switched.Count > 0) UpdateViews();
@@ -167,13 +165,12 @@ internal sealed class AuditedNetwork
 
     private void Tick(Member member)
     {
-        var (runner, timed, now) = (member.Runner, member.Timed, Now);
+        var (runner, now) = (member.Runner, Now);
         if (runner.BuildReportIfDue(_timings, now) is { } report) Publish(member, report);
-        if (!member.HasNewView && Math.Min(runner.NextDueMs, timed.NextDueMs) > now.MonotonicMs) return;
+        if (!member.HasNewView && runner.NextDueMs > now.MonotonicMs) return;
         member.HasNewView = false;
         runner.Scan(member.View, now);
         runner.Update(member.View, now);
-        timed.Update(member.View, now);
         var outputs = member.Outbox.Drain();
         if (outputs.OfType<CoreOutput.SaveAuditHistoryRequest>().Any()) Saves.Add(ElapsedMs);
         foreach (var output in outputs) Execute(member, output);
@@ -185,11 +182,6 @@ internal sealed class AuditedNetwork
         {
             case CoreOutput.SaveAuditHistoryRequest { Audits: { } audits } save:
                 member.Saved[save.Copy] = audits;
-                break;
-            case CoreOutput.TimedAuditRequest timed:
-                if (member.Key.Id == Holder || timed.Copy.Holder == Holder) TimedHashes.Add(ElapsedMs);
-                member.Timed.OnChallengeEnded(
-                    new CoreInput.TimedAuditEnded(timed.Copy, timed.Nonce, TimedAuditOutcome.InTime));
                 break;
             case CoreOutput.AuditChallengeRequest audit when audit.Copy.Holder == Holder
                 && !_limit.TryTake(member.Key.Id, IsHolderOlder ? 8 : audit.Leaves):
@@ -222,7 +214,6 @@ internal sealed class AuditedNetwork
         public CoreOutbox Outbox { get; } = new();
         public Dictionary<ReplicaKey, ReplicaAuditHistory> Saved { get; } = [];
         public AuditRunner Runner { get; set; } = null!;
-        public TimedAuditScheduler Timed { get; set; } = null!;
         public OlderAuditor? Older { get; set; }
         public SwarmView View { get; set; } = null!;
         public bool HasNewView { get; set; }

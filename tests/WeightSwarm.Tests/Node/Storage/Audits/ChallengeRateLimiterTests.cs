@@ -62,51 +62,6 @@ public sealed class ChallengeRateLimiterTests
     }
 
     [Fact]
-    public void TryTakeTimed_OnePeer_AllowsBurstThenOnePerNinetyMinutes()
-    {
-        var budget = new ChallengeRateLimiter(_time);
-        for (var i = 0; i < ChallengeRateLimiter.TimedBurst; i++) Assert.True(budget.TryTakeTimed(CreatePeerId(1)));
-        Assert.False(budget.TryTakeTimed(CreatePeerId(1)));
-        Assert.True(budget.TryTakeTimed(CreatePeerId(2)));
-        _time.Advance(TimeSpan.FromMinutes(89));
-        Assert.False(budget.TryTakeTimed(CreatePeerId(1)));
-        _time.Advance(TimeSpan.FromMinutes(1));
-        Assert.True(budget.TryTakeTimed(CreatePeerId(1)));
-        Assert.False(budget.TryTakeTimed(CreatePeerId(1)));
-    }
-
-    [Fact]
-    public void TryTakeTimed_ManyPeers_AreBoundByTotalBudget()
-    {
-        var budget = new ChallengeRateLimiter(_time);
-        Assert.Equal(
-            ChallengeRateLimiter.TotalTimedBurst,
-            Enumerable.Range(0, 100).Count(n => budget.TryTakeTimed(CreatePeerId(n))));
-        _time.Advance(TimeSpan.FromMinutes(10));
-        Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTakeTimed(CreatePeerId(n))));
-        // Ten days of constant requests: one is granted every five minutes.
-        var granted = 0;
-        for (var minute = 0; minute < 14_400; minute++)
-        {
-            _time.Advance(TimeSpan.FromMinutes(1));
-            for (var n = 0; n < 100; n++)
-                if (budget.TryTakeTimed(CreatePeerId(n)))
-                    granted++;
-        }
-        Assert.InRange(granted, 2_800, 2_881);
-    }
-
-    [Fact]
-    public void TryTakeTimed_RefusedByTheTotalBudget_CostsThePeerNothing()
-    {
-        var budget = new ChallengeRateLimiter(_time);
-        for (var n = 0; n < ChallengeRateLimiter.TotalTimedBurst; n++) budget.TryTakeTimed(CreatePeerId(n));
-        for (var i = 0; i < ChallengeRateLimiter.TimedBurst; i++) Assert.False(budget.TryTakeTimed(CreatePeerId(200)));
-        _time.Advance(TimeSpan.FromMinutes(5));
-        Assert.True(budget.TryTakeTimed(CreatePeerId(200)));
-    }
-
-    [Fact]
     public void TryTake_WithAFullTable_ForgetsThePeersOnlyForANewOne()
     {
         var (budget, greedy) = (new ChallengeRateLimiter(_time), CreatePeerId(1));

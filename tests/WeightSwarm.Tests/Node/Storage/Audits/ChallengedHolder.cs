@@ -32,7 +32,7 @@ internal sealed class ChallengedHolder : IPeerConnector, IAsyncDisposable
     public ChallengedHolder()
     {
         _exchange = new(this, Streams, Node.Get<Clock>());
-        Challenger = new(_exchange, Node.Get<MerkleLeafMapCache>(), Node.Get<SliceProver>(), Node.Get<SwarmHandle>());
+        Challenger = new(_exchange, Node.Get<MerkleLeafMapCache>(), Node.Get<SwarmHandle>());
     }
 
     public ReplicaRig Node { get; } = new();

@@ -32,7 +32,6 @@ public sealed class SliceProverTests : IAsyncLifetime, IAsyncDisposable
         _rig.Get<ManualPauseCondition>().Set(new NodePauseRequest(UntilMs: null));
         _rig.Get<WorkPauseGate>().Refresh();
 
-        Assert.Null(Prover.FindReadable(_rig.Key.Model));
         Assert.Null(Prover.Prove(Challenge));
         Assert.Equal(V1.AnswerState.Busy, await ProveProgressAsync(slice: 0));
     }
