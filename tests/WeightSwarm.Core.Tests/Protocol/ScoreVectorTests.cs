@@ -54,7 +54,6 @@ public sealed class ScoreVectorTests
         views.OnAccepted(TestRecords.Charter(TestRecords.Founder, ReplicationPolicy.Default), TestRecords.Now);
         var view = views.Build(_ => null, [])!;
         Assert.Equal(_file.Hash("epoch_salt"), view.EpochSalt);
-        Assert.Equal(_file.Number("epoch"), view.Epoch);
     }
 
     [Fact]

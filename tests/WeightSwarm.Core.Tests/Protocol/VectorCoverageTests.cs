@@ -57,7 +57,6 @@ public sealed class VectorCoverageTests
         ["reconciliation/z"] = nameof(ReconciliationVectorTests.KeyFromSalt_MatchesVector),
         ["refusals/now_ms"] = nameof(RecordVectorTests.RejectedRecords_Verdicts_MatchVectors),
         ["refusals/offered"] = nameof(RecordVectorTests.RejectedRecords_Verdicts_MatchVectors),
-        ["scores/epoch"] = nameof(ScoreVectorTests.ViewEpoch_MatchesVector),
         ["scores/epoch_salt"] = nameof(ScoreVectorTests.ViewEpoch_MatchesVector),
         ["scores/members"] = nameof(ScoreVectorTests.Monitors_MatchVectorsInOrder),
         ["scores/monitors"] = nameof(ScoreVectorTests.Monitors_MatchVectorsInOrder),

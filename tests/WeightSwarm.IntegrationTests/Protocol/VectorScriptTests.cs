@@ -27,7 +27,7 @@ public sealed class VectorScriptTests : IDisposable
         foreach (var file in Directory.GetFiles(GetVectorsFolder()))
             File.Copy(file, Path.Combine(_folder, Path.GetFileName(file)));
         var altered = Path.Combine(_folder, "scores.json");
-        File.WriteAllText(altered, (await File.ReadAllTextAsync(altered)).Replace("\"epoch\": 0", "\"epoch\": 1",
+        File.WriteAllText(altered, (await File.ReadAllTextAsync(altered)).Replace("\"slice\": 0", "\"slice\": 1",
             StringComparison.Ordinal));
         var (code, output) = await RunScriptAsync(_folder);
         Assert.Equal((1, "scores.json"), (code, output.Trim()));

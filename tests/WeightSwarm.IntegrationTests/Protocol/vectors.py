@@ -71,7 +71,7 @@ def scores(cast):
     return {
         "neg_log2": [{"uniform": u, "value": content.neg_log2(u)} for u in uniforms],
         "weights": [{"free_bytes": r, "weight": content.weight(r)} for r in rooms],
-        "epoch": 0, "epoch_salt": salt, "scores": drawn,
+        "epoch_salt": salt, "scores": drawn,
         "members": members,
         "monitors": [{"subject": s, "monitors": content.monitors(s, members)} for s in members[:3]],
     }

@@ -71,7 +71,7 @@ internal sealed class ChurnViews(ChurnWorld world)
     }
 
     private FetchClaim ToClaim(Transfer transfer) => new(
-        world.Nodes[transfer.Fetcher].Id, transfer.Slice - world.Slices[transfer.Slice].Model.FirstSlice, 0,
+        world.Nodes[transfer.Fetcher].Id, transfer.Slice - world.Slices[transfer.Slice].Model.FirstSlice,
         transfer.Score, transfer.Percent, transfer.Source >= 0 ? world.NowMs : transfer.ProgressAtMs);
 
     private ImmutableSortedDictionary<NodeId, NodeView> UpdateNodes()

@@ -220,7 +220,7 @@ internal sealed class GroupPolicy : RepairPolicy
         }
         if (node.NearDeficits.Count == 0 || node.IsFull) return;
         var next = ReplicationPlanExpiry.GetNextPassMs(
-            CreateEmptyView(node), new ReplicationPlan(0, 0, [.. steps]), World.Now);
+            CreateEmptyView(node), new ReplicationPlan(0, [.. steps]), World.Now);
         if (next < World.NowMs + World.Timings.PlanMs) WakeAt(node, next);
         if (GetNextEvaluationMs(node) is { } evaluationMs) Wake(node, evaluationMs);
     }

@@ -34,7 +34,7 @@ internal sealed class FetchClaimTracker(NodeId self)
         FetchRateMeter.Record(model, record.Author, gained, timings, now);
         model.Attempts[key] = attempt;
         model.Claims[key] = WithAcceptedProgress(
-            new FetchClaim(record.Author, key.Item1, body.Epoch, body.Score, percent, attempt.BestAtMs),
+            new FetchClaim(record.Author, key.Item1, body.Score, percent, attempt.BestAtMs),
             attempt);
         return Reputation.TryForgive(record.Author, timings, now.MonotonicMs);
     }

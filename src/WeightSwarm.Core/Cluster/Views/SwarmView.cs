@@ -22,15 +22,8 @@ public sealed record SwarmView
     internal long? JoinedMs { get; init; }
     /// <summary>The network-wide settings from the signed network rules.</summary>
     public required ReplicationPolicy Policy { get; init; }
-    /// <summary>
-    /// The salt for the rendezvous hash that assigns model slices to nodes. It is the same on all nodes, and changes
-    /// with <see cref="Epoch"/>.
-    /// </summary>
+    /// <summary>The salt for the rendezvous hash that assigns model slices to nodes; the same on all nodes.</summary>
     public required Hash256 EpochSalt { get; init; }
-    /// <summary>
-    /// The number of times that <see cref="EpochSalt"/> has been rotated; the daemon never rotates it.
-    /// </summary>
-    public ulong Epoch { get; init; }
     /// <summary>Every admitted member whose node record has not expired, including this node.</summary>
     public required ImmutableSortedDictionary<NodeId, NodeView> Nodes { get; init; }
     /// <summary>
@@ -243,13 +236,11 @@ public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet 
 /// <summary>A fetch claim: a node's announcement that it is downloading a slice.</summary>
 /// <param name="Node">The fetching node.</param>
 /// <param name="Slice">The slice number.</param>
-/// <param name="Epoch">The <see cref="SwarmView.Epoch"/> in which the score was computed.</param>
 /// <param name="Score">The node's weighted rendezvous score for the slice; smaller is better.</param>
 /// <param name="ProgressPercent">The reported progress, 0 to 100.</param>
 /// <param name="ProgressAtMs">When the fetch last made progress (proven progress if <see cref="IsSuspect"/>), or else
 /// when it was first seen, on the local monotonic clock.</param>
-public sealed record FetchClaim(
-    NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
+public sealed record FetchClaim(NodeId Node, int Slice, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
     /// <summary>When this fetch attempt was first seen, on the local monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
@@ -262,8 +253,7 @@ public sealed record FetchClaim(
 
     /// <summary>
     /// Whether this node, rather than the other, should fetch the slice that both announced. The lowest
-    /// (<see cref="Epoch"/>, <see cref="Score"/>, <see cref="Node"/>) wins, so there are no ties and all nodes agree.
+    /// (<see cref="Score"/>, <see cref="Node"/>) wins, so there are no ties and all nodes agree.
     /// </summary>
-    public bool IsBetterThan(FetchClaim other) =>
-        (Epoch, Score, Node).CompareTo((other.Epoch, other.Score, other.Node)) < 0;
+    public bool IsBetterThan(FetchClaim other) => (Score, Node).CompareTo((other.Score, other.Node)) < 0;
 }

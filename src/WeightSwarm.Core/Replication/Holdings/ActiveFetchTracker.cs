@@ -34,9 +34,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
         public long DoneBytes => Step.Bytes * Percent / 100;
     }
 
-    /// <summary>The <see cref="Planning.ReplicationPlan.Epoch"/> to publish in fetch claims.</summary>
-    public ulong Epoch { get; set; }
-
     public ImmutableSortedDictionary<Hash256, SliceSet> Slices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
 
@@ -196,7 +193,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
     {
         var body = new V1.Claim
         {
-            Epoch = Epoch,
             Score = fetch.Step.Score,
             ProgressPercent = (uint)fetch.Percent,
             Cancelled = cancelled,

@@ -188,7 +188,6 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         var prefetched = Plan.Prefetches.Keys;
         Plan = _planner.Plan(view, CreatePlannerInput(view, quiet, now), now);
         _plannedView = view;
-        _fetches.Epoch = Plan.Epoch;
         PlanDueMs = ReplicationPlanExpiry.GetNextPassMs(view, Plan, now);
         HasNewCapacity = false;
         foreach (var step in Plan.Steps)

@@ -78,7 +78,7 @@ internal sealed class PlannerPass
         var steps = _fetches.Concat(decided).Concat(_keeps).OrderBy(step => step.Urgency);
         var running = _fetches.Concat(decided)
             .Where(step => step.Action is ReplicationPlanAction.Take or ReplicationPlanAction.Fetch);
-        return new ReplicationPlan(_view.Version, _view.Epoch, [.. steps])
+        return new ReplicationPlan(_view.Version, [.. steps])
         {
             Prefetches = scheduler.SelectPrefetches(new SortedSet<Hash256>(running.Select(step => step.Model))),
             ClaimChecks = [.. _proofSelector.Found],

@@ -6,9 +6,8 @@ namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>The decisions of one planner pass, most urgent first. A plan can be printed or carried out.</summary>
 /// <param name="ViewVersion">The <c>SwarmView.Version</c> from which the plan was made.</param>
-/// <param name="Epoch">The period for which the steps' rendezvous scores are valid.</param>
 /// <param name="Steps">One step for every slice that lacks replicas, or that this node stores or fetches.</param>
-public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArray<ReplicationPlanStep> Steps)
+public sealed record ReplicationPlan(long ViewVersion, ImmutableArray<ReplicationPlanStep> Steps)
 {
     /// <summary>The waiting slices that <see cref="PrefetchSelector"/> has chosen, by model id.</summary>
     internal ImmutableSortedDictionary<Hash256, SliceSet> Prefetches { get; init; } =
@@ -27,5 +26,5 @@ public sealed record ReplicationPlan(long ViewVersion, ulong Epoch, ImmutableArr
     internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>
-    public static ReplicationPlan Empty { get; } = new(0, 0, []);
+    public static ReplicationPlan Empty { get; } = new(0, []);
 }

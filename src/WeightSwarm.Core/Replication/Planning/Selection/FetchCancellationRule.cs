@@ -64,6 +64,6 @@ internal static class FetchCancellationRule
         foreach (var claim in counted.Counter.GetClaims(counted.Slice))
             if (claim.Node == nodes.View.Self)
                 return claim;
-        return new FetchClaim(nodes.View.Self, counted.Slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);
+        return new FetchClaim(nodes.View.Self, counted.Slice, score, 0, nodes.Now.MonotonicMs);
     }
 }

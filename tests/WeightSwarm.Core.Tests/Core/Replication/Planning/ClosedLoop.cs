@@ -130,7 +130,7 @@ internal sealed class ClosedLoop
         ClaimTimes.Add(ElapsedMs);
         member.Fetching.Add(step.Slice, _now + _options.TransferMs);
         member.FreeBytes -= step.Bytes;
-        var claim = new FetchClaim(SwarmFixture.Id(member.Number), step.Slice, 0, step.Score, 0, _now);
+        var claim = new FetchClaim(SwarmFixture.Id(member.Number), step.Slice, step.Score, 0, _now);
         Broadcast(member, m => m.KnownClaims[(step.Slice, member.Number)] = claim with { ProgressAtMs = _now });
         BroadcastFreeBytes(member);
     }

@@ -22,7 +22,7 @@ public sealed class ReplicationPlanExpiryTests
 
         var view = new SwarmFixture().WithCopies(3, timings: TimingProfile.Real).SeenBy(9);
 
-        var next = ReplicationPlanExpiry.GetNextPassMs(view, new ReplicationPlan(1, 0, [step]), SwarmFixture.Now);
+        var next = ReplicationPlanExpiry.GetNextPassMs(view, new ReplicationPlan(1, [step]), SwarmFixture.Now);
 
         Assert.Equal(SwarmFixture.NowMs + expectedMs, next);
     }
@@ -38,7 +38,7 @@ public sealed class ReplicationPlanExpiryTests
             .Node(1, absentMs: TimingProfile.Real.RecentMs - leftMs)
             .SeenBy(9);
 
-        var next = ReplicationPlanExpiry.GetNextPassMs(view, new ReplicationPlan(1, 0, []), SwarmFixture.Now);
+        var next = ReplicationPlanExpiry.GetNextPassMs(view, new ReplicationPlan(1, []), SwarmFixture.Now);
 
         Assert.Equal(SwarmFixture.NowMs + expectedMs, next);
     }

@@ -12,12 +12,12 @@ public sealed class ReplicationPlanSummariserTests
         new(action, SwarmFixture.Model(model, 1).ModelId, slice, urgency, 100, 1, due, reason);
 
     private static IEnumerable<(int, int)> Ranges(params ReplicationPlanStep[] steps) =>
-        ReplicationPlanSummariser.Collapse(new ReplicationPlan(1, 0, [.. steps])).Select(r => (r.First, r.Last));
+        ReplicationPlanSummariser.Collapse(new ReplicationPlan(1, [.. steps])).Select(r => (r.First, r.Last));
 
     [Fact]
     public void Collapse_ConsecutiveSlices_AreOneRangeWhateverTheirOrder()
     {
-        var plan = new ReplicationPlan(1, 0, [Step(3, due: 40), Step(1, due: 90), Step(2, due: 20)]);
+        var plan = new ReplicationPlan(1, [Step(3, due: 40), Step(1, due: 90), Step(2, due: 20)]);
         var range = Assert.Single(ReplicationPlanSummariser.Collapse(plan));
         Assert.Equal((1, 3, 300L, 20L), (range.First, range.Last, range.Bytes, range.DueInMs));
     }

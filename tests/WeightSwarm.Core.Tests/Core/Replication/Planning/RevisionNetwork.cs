@@ -98,7 +98,7 @@ internal sealed class RevisionNetwork(int seed, long sliceBytes, params long[] c
             {
                 member.Fetching[(step.Model, step.Slice)] = _nowMs + 2 * RoundMs;
                 _models[step.Model].Claims[(step.Slice, member.Id)] =
-                    new FetchClaim(member.Id, step.Slice, 0, step.Score, 0, _nowMs);
+                    new FetchClaim(member.Id, step.Slice, step.Score, 0, _nowMs);
             }
             else if (step.Action == ReplicationPlanAction.Cancel)
             {

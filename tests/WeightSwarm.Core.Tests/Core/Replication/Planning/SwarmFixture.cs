@@ -173,10 +173,9 @@ internal sealed class SwarmFixture
         return this;
     }
 
-    public SwarmFixture Claims(
-        int node, int slice, ulong score = 1, int progress = 0, long quietMs = 0, ulong epoch = 0)
+    public SwarmFixture Claims(int node, int slice, ulong score = 1, int progress = 0, long quietMs = 0)
     {
-        _claims.Add((0, new FetchClaim(Id(node), slice, epoch, score, progress, NowMs - quietMs)));
+        _claims.Add((0, new FetchClaim(Id(node), slice, score, progress, NowMs - quietMs)));
         return this;
     }
 

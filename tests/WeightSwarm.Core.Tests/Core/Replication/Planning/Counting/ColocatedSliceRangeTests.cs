@@ -30,7 +30,7 @@ public sealed class ColocatedSliceRangeTests
         ];
         var failed = _view.FailedAudits.Add(new ReplicaKey(_whole.Node, _model.Entry.ModelId, 2), 1);
         var smaller = _model.Entry with { SliceLeaves = [256, 256, 255, 256] };
-        var claim = new FetchClaim(TestRecords.Alice.Id, 2, 0, 0, 0, 0);
+        var claim = new FetchClaim(TestRecords.Alice.Id, 2, 0, 0, 0);
 
         Assert.All(holders, h =>
             Assert.Equal(expected, ColocatedSliceRange.Split(_model with { Holders = [h] }, _view)));
