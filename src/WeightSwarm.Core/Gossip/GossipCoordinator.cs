@@ -109,7 +109,7 @@ internal sealed class GossipCoordinator
             _outbox.Close(input.Session, reason);
             return;
         }
-        Handshake.Start(_sessions.Add(input, now), input.PeerAcceptsProof);
+        Handshake.Start(_sessions.Add(input, now));
     }
 
     /// <inheritdoc cref="PeerDialler.DialNow"/>
@@ -320,10 +320,13 @@ internal sealed class GossipCoordinator
             Drop(session, $"protocol {hello.Protocol} is not supported");
             return null;
         }
+        if (!hello.KeepsCommits)
+        {
+            Drop(session, "versions before 0.6 are not supported");
+            return null;
+        }
         Handshake.SendHello(session);
         if (!ResolveDuplicateStream(session)) return null;
-        session.KeepsCatalogue = hello.KeepsCatalogue;
-        session.KeepsCommits = hello.KeepsCatalogue && hello.KeepsCommits;
         session.ScalesLimits = hello.ScalesLimits;
         _sessions.MarkEstablished(session);
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);

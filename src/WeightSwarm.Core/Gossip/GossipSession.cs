@@ -47,10 +47,6 @@ internal sealed class GossipSession(
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool IsEstablished { get; set => field = neighbours.Track(field, value); }
-    /// <summary>Whether the peer keeps network rules and catalogue entries after expiry; 0.1 daemons do not.</summary>
-    public bool KeepsCatalogue { get; set; }
-    /// <summary>Whether the peer accepts commit records; daemons before 0.6 do not.</summary>
-    public bool KeepsCommits { get; set; }
     /// <inheritdoc cref="ConnectedPeerInfo.ScalesLimits"/>
     public bool ScalesLimits { get; set; }
     /// <summary>

@@ -34,14 +34,11 @@ internal sealed class Handshake(NodeId self, GossipRecordSet records, CoreOutbox
         network.Hash.ToArray(),
         (byte[])[.. "weightswarm/membership/1\0"u8, .. dialler.Hash.ToArray(), .. listener.Hash.ToArray()]);
 
-    /// <summary>
-    /// Sends the first frame: the hello in a public network, and otherwise the dialler's membership proof, if the peer
-    /// accepts one.
-    /// </summary>
-    public void Start(GossipSession session, bool peerAcceptsProof)
+    /// <summary>Sends the first frame: the hello in a public network, and otherwise the dialler's proof.</summary>
+    public void Start(GossipSession session)
     {
         if (!IsIdSecret) SendHello(session);
-        else if (session.Outbound && peerAcceptsProof)
+        else if (session.Outbound)
             outbox.Send(session.Id, new V1.Frame
             {
                 Membership = new V1.Membership

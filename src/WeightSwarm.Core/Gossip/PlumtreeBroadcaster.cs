@@ -49,9 +49,6 @@ internal sealed class PlumtreeBroadcaster(
         foreach (var session in sessions.All)
         {
             if (!session.Active || session.Id == from) continue;
-            if (!session.KeepsCommits && record.Kind == RecordKind.Commit) continue;
-            if (!session.KeepsCatalogue && UnexpiredRecordIndex.HasLapsed(record, records.GetLeaseCutoffMs(now)))
-                continue;
             // Push own records to every neighbour, so that a single peer cannot censor this node. The link stays eager
             // until it is pruned, because a peer that receives the record here first prunes its other link.
             session.Tree.Eager |= from is null;

@@ -48,7 +48,12 @@ internal sealed class HonestPeer : IDisposable
     {
         await SendAsync(new Frame
         {
-            Hello = new Hello { NetworkId = ByteString.CopyFrom(_network.Hash.ToArray()), Protocol = 1 },
+            Hello = new Hello
+            {
+                NetworkId = ByteString.CopyFrom(_network.Hash.ToArray()),
+                Protocol = 1,
+                KeepsCommits = true,
+            },
         });
         await SendAsync(new Frame { Neighbour = new Neighbour { Active = true } });
         try

@@ -98,7 +98,8 @@ def listed(peer, salt):
 
 def main(arguments):
     peer = Peer(arguments)
-    peer.send("hello", {"network_id": peer.network, "protocol": 2, "version": "a second implementation"})
+    peer.send("hello", {"network_id": peer.network, "protocol": 2, "keeps_commits": True,
+                        "version": "a second implementation"})
     hello = dict(peer.until("hello"))
     assert hello[1] == peer.network and hello[2] == 1, hello
     # A node record, and one of a kind that the daemon does not know; then both are asked for again.

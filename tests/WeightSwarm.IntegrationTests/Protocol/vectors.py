@@ -139,7 +139,7 @@ def answer(cast, nonce, state, count, ticket):
 
 def frames(cast):
     kinds = [("hello", {"network_id": cast.network, "protocol": 1, "gossip_port": 6890,
-                        "observed_ip": bytes([192, 0, 2, 7]), "version": "1.0"}),
+                        "observed_ip": bytes([192, 0, 2, 7]), "version": "1.0", "keeps_commits": True}),
              ("push", {"envelopes": [b"\x0a\x00", b"\x0a\x01\x01"]}), ("i_have", {"ids": [1, 1 << 63]}),
              ("graft", {"ids": [0x0123456789ABCDEF]}), ("prune", {}), ("ping", {"nonce": 300, "unix_ms": 1}),
              ("pong", {"nonce": content.MASK}), ("reconcile", {"session": 1, "answer": True}),

@@ -121,7 +121,7 @@ MESSAGES = {name: [field.split() for field in fields.split(",")] for name, field
              "16 reached Reached,17 call Call,18 membership Membership,19 tunnel_offer TunnelOffer",
     "Membership": "1 proof b", "TunnelOffer": "1 ticket b",
     "Reached": "1 dialled o", "Call": "1 model b,2 port v",
-    "Hello": "1 network_id b,2 protocol v,3 gossip_port v,4 observed_ip b,5 version s",
+    "Hello": "1 network_id b,2 protocol v,3 gossip_port v,4 observed_ip b,5 version s,8 keeps_commits o",
     "Push": "1 envelopes *b",
     "IHave": "1 ids *f",
     "Graft": "1 ids *f",

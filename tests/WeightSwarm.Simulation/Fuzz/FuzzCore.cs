@@ -92,6 +92,7 @@ internal sealed class FuzzCore(FuzzRecords records)
         {
             NetworkId = ByteString.CopyFrom(FuzzRecords.Network.Hash.ToArray()),
             Protocol = 1,
+            KeepsCommits = true,
             ObservedIp = ByteString.CopyFrom(10, 0, 1, 1),
         },
     };

@@ -45,7 +45,12 @@ internal sealed class FloodingPeer : IHostile
                 (_session, _dialling) = (opened.Session, false);
                 _world.Net.Send(_number, opened.Session, new Frame
                 {
-                    Hello = new Hello { NetworkId = ByteString.CopyFrom(_world.Network.Hash.ToArray()), Protocol = 1 },
+                    Hello = new Hello
+                    {
+                        NetworkId = ByteString.CopyFrom(_world.Network.Hash.ToArray()),
+                        Protocol = 1,
+                        KeepsCommits = true,
+                    },
                 });
                 break;
             case CoreInput.SessionClosed: _session = null; break;

@@ -126,6 +126,7 @@ internal sealed class SybilNode : IHostile
             {
                 NetworkId = ByteString.CopyFrom(_world.Network.Hash.ToArray()),
                 Protocol = 1,
+                KeepsCommits = true,
                 GossipPort = GossipPort,
                 ObservedIp = ByteString.CopyFrom(opened.Remote.Address.GetAddressBytes()),
                 Version = "sim",

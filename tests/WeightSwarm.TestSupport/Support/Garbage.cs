@@ -46,7 +46,12 @@ internal sealed class GarbageGenerator(Garbage kind, NetworkId network, int seed
     /// <summary>Returns the first bytes of a stream.</summary>
     public byte[] CreateOpening() => kind >= Garbage.ForgedRecords ? ToGrpcMessage(new Frame
     {
-        Hello = new Hello { NetworkId = ByteString.CopyFrom(network.Hash.ToArray()), Protocol = 1 },
+        Hello = new Hello
+        {
+            NetworkId = ByteString.CopyFrom(network.Hash.ToArray()),
+            Protocol = 1,
+            KeepsCommits = true,
+        },
     }.ToByteArray()) : [];
 
     /// <summary>Returns the next bytes of an open stream.</summary>

@@ -89,7 +89,7 @@ internal sealed class AntiEntropy(
         }
         session.UsedMs = now.MonotonicMs;
         state.Postpone(Timings, now);
-        var step = GetReconciler(session, now).Handle(message);
+        var step = GetReconciler(session).Handle(message);
         if (exchange.Execute(session, message, step, now) is { } violation) return violation;
         if (step.Outcome == ReconcileOutcome.OutOfRounds) state.RepeatSoon(Timings, now);
         if (step.IsLast) state.FirstCompletedMs ??= now.MonotonicMs;
@@ -114,14 +114,9 @@ internal sealed class AntiEntropy(
         if (state.Reconciler is null)
             (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, false);
         state.Start(now);
-        exchange.Start(session, GetReconciler(session, now));
+        exchange.Start(session, GetReconciler(session));
     }
 
-    private RecordSetReconciler GetReconciler(GossipSession session, Instant now)
-    {
-        // Fetched every time, because that also drops the records that have lapsed since.
-        var index = session.KeepsCommits ? records.Index
-            : records.Indexes.GetForOlderPeer(session.KeepsCatalogue, records.GetLeaseCutoffMs(now));
-        return session.ReconcileState.Reconciler ??= exchange.CreateReconciler(index);
-    }
+    private RecordSetReconciler GetReconciler(GossipSession session) =>
+        session.ReconcileState.Reconciler ??= exchange.CreateReconciler(records.Index);
 }

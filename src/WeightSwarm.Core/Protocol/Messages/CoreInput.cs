@@ -17,12 +17,6 @@ public abstract record CoreInput
     /// <summary>A stream was opened and the peer's key is authenticated.</summary>
     public sealed record SessionOpened(SessionId Session, NodeId Peer, bool Outbound, IPEndPoint Remote) : CoreInput
     {
-        /// <summary>
-        /// Whether the peer understands the handshake message that proves membership of a private network. False if
-        /// this node dialled a peer that would treat that message as a protocol violation.
-        /// </summary>
-        public bool PeerAcceptsProof { get; init; } = true;
-
         /// <summary>Null unless the remote address is on this machine's LAN.</summary>
         public LanContact? Lan { get; init; }
 

@@ -13,9 +13,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// </summary>
 public sealed class GossipRecordSet
 {
-    /// <summary>
-    /// Maximum time to live of network rules and catalogue entries. Only version 0.1 daemons drop these on expiry.
-    /// </summary>
+    /// <summary>Maximum time to live of network rules and catalogue entries, which are kept beyond it.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Maximum time to live of a proposal to add a model to the catalogue, and of its rejection.</summary>
@@ -41,7 +39,6 @@ public sealed class GossipRecordSet
         (Network, _verifier, _known) = (network, verifier, known);
         _table = new RecordTable(salt);
         _expiries = new RecordExpiryCalculator(_table);
-        Indexes = new ReconciliationIndexes(_table);
         Census = new RecordCensus(salt);
     }
 
@@ -64,8 +61,7 @@ public sealed class GossipRecordSet
     /// </summary>
     public bool IsClockConfirmed { get; set; }
     /// <summary>The records to compare with peers.</summary>
-    internal RecordReconciliationIndex Index => Indexes.Main;
-    internal ReconciliationIndexes Indexes { get; }
+    internal RecordReconciliationIndex Index { get; } = new();
     internal RecordCensus Census { get; }
 
     internal ProposalLimiter Proposals { get; } = new();
@@ -228,7 +224,7 @@ public sealed class GossipRecordSet
     {
         var old = _table.Put(record, _expiries.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
         if (old is not null) Forget(old);
-        Indexes.Add(record);
+        Index.Add(record.IndexItem);
         Census.Add(record);
         if (record.Kind == RecordKind.Renewal) _expiries.Update(record, old, ClockSkewMs, AdjustToPeers(now));
         if (record.Kind == RecordKind.Charter)
@@ -251,7 +247,7 @@ public sealed class GossipRecordSet
 
     private void Forget(Record old)
     {
-        Indexes.Remove(old);
+        Index.Remove(old.IndexItem);
         Census.Remove(old);
         if (old.Kind == RecordKind.Proposal) Proposals.Remove(old);
     }

@@ -49,7 +49,7 @@ public sealed class Record
     internal RecordIndexItem IndexItem => new(IssuedDay, Id);
 
     /// <summary>
-    /// The kinds that are kept after they expire, except by older daemons. Backups and archives keep exactly these.
+    /// The kinds that are kept after they expire. Backups and archives keep exactly these.
     /// </summary>
     public static ReadOnlySpan<RecordKind> PermanentKinds =>
         [RecordKind.Charter, RecordKind.Entry, RecordKind.MemberList, RecordKind.Commit];

@@ -10,9 +10,9 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>An outbound gossip stream whose peer has been authenticated by its key.</summary>
 internal sealed record OutboundGossipCall(
-    NodeId Peer, bool AcceptsProof, GrpcChannel Channel, AsyncDuplexStreamingCall<Frame, Frame> Session) : IDisposable
+    NodeId Peer, GrpcChannel Channel, AsyncDuplexStreamingCall<Frame, Frame> Session) : IDisposable
 {
-    /// <summary>Response header by which a listening node declares that it supports proofs of membership.</summary>
+    /// <summary>The response header without which a dialler of version 0.7 sends no proof of membership.</summary>
     public const string ProofHeader = "weightswarm-membership";
 
     public void Dispose()
@@ -53,9 +53,8 @@ public sealed partial class GossipDialer(
         try
         {
             var call = new V1.Gossip.GossipClient(channel).Session(cancellationToken: cancellation);
-            var headers = await call.ResponseHeadersAsync.WaitAsync(_connectTimeout, cancellation);
-            var acceptsProof = headers.Get(OutboundGossipCall.ProofHeader) is not null;
-            if (proved is { } peer) return new OutboundGossipCall(peer, acceptsProof, channel, call);
+            await call.ResponseHeadersAsync.WaitAsync(_connectTimeout, cancellation);
+            if (proved is { } peer) return new OutboundGossipCall(peer, channel, call);
         }
         catch (Exception e) when (e is RpcException or HttpRequestException or TimeoutException or IOException)
         {

@@ -166,10 +166,7 @@ public sealed partial class GossipStreamTable(
             if (generation != Generation) return;
             if (call is null) swarm.Post(new CoreInput.DialFailed(address));
             else await RunAsync(
-                new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address)
-                {
-                    PeerAcceptsProof = call.AcceptsProof,
-                },
+                new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address),
                 call.Session.ResponseStream, call.Session.RequestStream);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)

@@ -114,6 +114,7 @@ internal sealed class CoreRig
         {
             NetworkId = ByteString.CopyFrom(network ?? TestRecords.Network.Hash.ToArray()),
             Protocol = 1,
+            KeepsCommits = true,
             ObservedIp = ByteString.CopyFrom(10, 0, 1, 1),
         },
     };

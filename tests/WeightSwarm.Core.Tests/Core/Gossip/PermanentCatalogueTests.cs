@@ -19,33 +19,18 @@ public sealed class PermanentCatalogueTests
         Assert.Single(_bench.Core.View!.Models);
     }
 
-    [Theory]
-    [InlineData(true, 2)]
-    [InlineData(false, 0)]
-    public void LapsedRecords_AreReconciled_OnlyWithPeersThatKeepThem(bool keepsCatalogue, int expected)
+    [Fact]
+    public void LapsedEntriesAndCommits_AreStillReconciled()
     {
-        var session = Connect(keepsCatalogue);
-        Assert.Equal(1, ReconcileFromEmpty(session));
-        _bench.Handle(new CoreInput.RecordPublishRequested(Entry(Founder, "org/model")));
-        Assert.Equal(2, ReconcileFromEmpty(session));
-        _bench.Wait(401 * Day);
-        Assert.Equal(expected, ReconcileFromEmpty(session));
-        _bench.SetClock(Now.UnixMs);
-        Assert.Equal(2, ReconcileFromEmpty(session));
-    }
-
-    [Theory]
-    [InlineData(true, true, 2)]
-    [InlineData(true, false, 1)]
-    [InlineData(false, false, 1)]
-    public void CommitRecords_AreReconciled_OnlyWithPeersThatKeepThem(bool catalogue, bool commits, int expected)
-    {
-        var session = Connect(catalogue, commits);
+        var session = _bench.OpenEstablished(2);
         var draft = CommitCodec.Write(default, new("org/model", new('a', 40), default, 1, 1, 1), signedMs: 1);
+        _bench.Handle(new CoreInput.RecordPublishRequested(Entry(Founder, "org/model")));
         _bench.Handle(new CoreInput.RecordPublishRequested(
             CreateSigned(Founder, draft.Kind, draft.Subject.ToArray(), draft.Body)));
 
-        Assert.Equal(expected, ReconcileFromEmpty(session));
+        _bench.Wait(401 * Day);
+
+        Assert.Equal(3, ReconcileFromEmpty(session));
     }
 
     [Theory]
@@ -54,7 +39,7 @@ public sealed class PermanentCatalogueTests
     [InlineData(true, Hour, false)]
     public void IsCaughtUp_RequiresReconciliationAndAConfirmedClock(bool reconciles, long offMs, bool expected)
     {
-        var session = Connect(keepsCatalogue: true);
+        var session = _bench.OpenEstablished(2);
         _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)(_bench.Now.UnixMs + offMs) } });
         if (reconciles) ReconcileFromEmpty(session);
         Assert.False(_bench.Core.IsCaughtUp);
@@ -91,15 +76,6 @@ public sealed class PermanentCatalogueTests
         bench.Frame(
             bench.OpenEstablished(3), CoreRig.Push(Charter(Founder, ReplicationPolicy.Default, Curator(Bob, ""))));
         Assert.Single(bench.Core.View!.Models);
-    }
-
-    private SessionId Connect(bool keepsCatalogue, bool keepsCommits = false)
-    {
-        var (session, hello) = (_bench.Open(2).Session, CoreRig.Hello());
-        hello.Hello.KeepsCatalogue = keepsCatalogue;
-        hello.Hello.KeepsCommits = keepsCommits;
-        _bench.Frame(session, hello);
-        return session;
     }
 
     /// <summary>Returns the number of records that the node pushes to a peer that has none.</summary>

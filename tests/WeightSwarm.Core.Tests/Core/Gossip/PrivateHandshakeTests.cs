@@ -77,15 +77,6 @@ public sealed class PrivateHandshakeTests
     }
 
     [Fact]
-    public void Dialler_WaitsForAnOldListenersHello()
-    {
-        var session = new SessionId(9);
-        var opened = new CoreInput.SessionOpened(session, _peer, true, GetPeerAddress(2)) { PeerAcceptsProof = false };
-        Assert.Empty(GetFramesTo(_bench.Handle(opened), session));
-        Assert.Equal(Kind.Hello, Kinds(_bench.Frame(session, Hello()), session)[0]);
-    }
-
-    [Fact]
     public void Proof_MatchesTheVector()
     {
         static NodeId Filled(byte value) => new(new(Enumerable.Repeat(value, 32).ToArray()));
