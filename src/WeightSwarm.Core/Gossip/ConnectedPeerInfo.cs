@@ -16,9 +16,6 @@ public sealed record ConnectedPeerInfo(NodeId Peer, IPEndPoint Remote, bool Acti
     /// <summary>Whether the stream runs through a relay, in which case <see cref="Remote"/> is 0.0.0.0.</summary>
     public bool IsRelayed { get; init; }
 
-    /// <summary>Whether the peer's limits allow for large nodes and handovers; those before 0.5 do not.</summary>
-    public bool ScalesLimits { get; init; }
-
     internal SessionId Session { get; init; }
 
     /// <inheritdoc cref="CoreInput.SessionOpened.Lan"/>

@@ -43,8 +43,7 @@ internal sealed class GossipCoordinator
         Addresses = new PeerAddressDirectory(self, records, members, outbox, random, secret);
         Reachability = new InboundReachabilityTracker(_sessions, outbox);
         _pinger = new HeartbeatPinger(_sessions, records, timeout, clocks, outbox, random);
-        records.Census.Self = self;
-        _sender = new RecordSender(records, _sessions, outbox, services.Times);
+        _sender = new RecordSender(records, outbox);
         _broadcast = new PlumtreeBroadcaster(_sessions, records, _sender, outbox);
         _neighbours = new GossipNeighbourManager(_sessions, _broadcast, Admission, records, outbox, random);
         _anchors = new AnchorPeerTracker(_sessions, Admission, outbox);
@@ -66,7 +65,6 @@ internal sealed class GossipCoordinator
             {
                 IsOutbound = s.Outbound,
                 IsRelayed = s.IsRelayed,
-                ScalesLimits = s.ScalesLimits,
                 Lan = s.Lan,
                 Session = s.Id,
                 MayBeProxied = s.MayBeProxied,
@@ -77,14 +75,11 @@ internal sealed class GossipCoordinator
     /// <summary>Whether a stream to the peer has completed the handshake.</summary>
     public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
 
-    /// <summary>Whether a peer is connected, and <see cref="ConnectedPeerInfo.ScalesLimits"/>.</summary>
-    public bool ScalesLimits(NodeId peer) => _sessions.FindByPeer(peer) is { ScalesLimits: true };
-
     /// <summary>Whether an extra reconciliation is scheduled with any peer, ahead of the periodic one.</summary>
     public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
     /// <inheritdoc cref="PlumtreeBroadcaster.NextDueMs"/>
-    public long NextBroadcastMs => Math.Min(_broadcast.NextDueMs, _sender.NextDueMs);
+    public long NextBroadcastMs => _broadcast.NextDueMs;
 
     /// <summary>
     /// Returns the monotonic time of the next periodic gossip work, assuming that no input arrives first. Set
@@ -185,7 +180,6 @@ internal sealed class GossipCoordinator
     public void UpdateBroadcast(Instant now)
     {
         _broadcast.SendAnnouncements(now);
-        _sender.SendWithheld(now);
         _broadcast.GraftMissing(now);
         foreach (var id in _broadcast.TakeBrokenPromises(now))
             if (_sessions.Find(id) is { } session && Admission.CheckBrokenPromise(session, now) is { } violation)
@@ -193,11 +187,7 @@ internal sealed class GossipCoordinator
     }
 
     /// <summary>Broadcasts one of this node's own records.</summary>
-    public void Publish(Record record, Instant now)
-    {
-        _sender.OnPublished(record, now);
-        _broadcast.Forward(record, from: null, now);
-    }
+    public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
 
     /// <summary>
     /// Reconciles after the network rules arrive or change, to get records that were rejected before.
@@ -327,7 +317,6 @@ internal sealed class GossipCoordinator
         }
         Handshake.SendHello(session);
         if (!ResolveDuplicateStream(session)) return null;
-        session.ScalesLimits = hello.ScalesLimits;
         _sessions.MarkEstablished(session);
         if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
         session.Liveness = _services.Liveness.GetNode(session.Peer);
@@ -459,6 +448,4 @@ internal sealed record GossipServices(
 {
     /// <inheritdoc cref="Swarm.SwarmCoreDependencies.TrustsPeers"/>
     public bool TrustsPeers { get; init; }
-
-    public SavedTimes Times { get; init; } = new(Outbox, []);
 }

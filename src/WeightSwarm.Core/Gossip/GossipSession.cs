@@ -5,7 +5,6 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Gossip.Exchange;
 using WeightSwarm.Core.Protocol.Messages;
-using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
@@ -47,8 +46,6 @@ internal sealed class GossipSession(
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool IsEstablished { get; set => field = neighbours.Track(field, value); }
-    /// <inheritdoc cref="ConnectedPeerInfo.ScalesLimits"/>
-    public bool ScalesLimits { get; set; }
     /// <summary>
     /// When the peer was last heard from, and whether it is suspected of being offline. Shared with the failure
     /// detector; null until the handshake.
@@ -66,8 +63,6 @@ internal sealed class GossipSession(
 
     public SessionRateLimiter Budget { get; } = new();
     public BroadcastBudget Sent { get; } = new();
-    /// <summary>This node's records that wait for the peer's fixed limits, by kind; null for none.</summary>
-    public SortedDictionary<RecordKind, WithheldRecords>? Withheld { get; set; }
     public StreamPingState Pings { get; } = new();
     public BroadcastLinkState Tree { get; } = new();
     public PeerReconciliationState ReconcileState { get; } = new();

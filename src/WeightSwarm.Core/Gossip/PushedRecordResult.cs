@@ -44,7 +44,7 @@ internal readonly record struct PushedRecordResult(
         if (record.Author != from.Peer) return true;
         // Reconciliation may deliver a record before its model's entry.
         if (RecordCensus.IsPerModel(record.Kind) && from.Budget.WasPushRequested) return true;
-        // Older daemons sign every holding again at each start.
+        // A node that was off for longer than a lease signs every holding again.
         return record.Kind == RecordKind.Holding && records.Census.IsAboutCatalogue(record);
     }
 

@@ -55,7 +55,7 @@ internal sealed class DiskCheckPublisher(SwarmComponents parts)
 
         var pages = wanted.Chunk(DiskCheckCodec.MaxListed).ToList();
         var count = Math.Max(pages.Count, old.Count == 0 ? 0 : old[^1].Subject[0] + 1);
-        // Half of what every version accepts of an unknown kind.
+        // Half of what peers accept of this kind.
         if (!_sent.TryTake(new(DiskCheckCodec.MaxPages, 500_000 / timings.HoldingGapMs), count, nowMs)) return;
         _publishedMs = nowMs;
         for (var page = 0; page < count; page++)

@@ -13,7 +13,7 @@ internal sealed class RecordLeaseRenewer(
     GossipRecordSet records, OwnRecordPublisher publisher, NodeRecordPublisher node,
     ReplicationState replication, ClonedNodeDetector clones, LocalNodeHealthMonitor health)
 {
-    // All pages at once would empty an older daemon's bucket, and it would then penalise even their duplicates.
+    // All pages at once would exceed a peer's limit for this author.
     private const int MaxRenewed = (LeaseRenewalCodec.MaxPages - 1) * LeaseRenewalCodec.MaxListed;
 
     private long _renewedMs = long.MinValue;

@@ -39,7 +39,6 @@ internal sealed class SwarmComponents
         Gossip = new GossipCoordinator(new GossipServices(
             Self, Records, Outbox, random.Split(), dependencies.Secret, members, Liveness, Clocks, timeout)
         {
-            Times = times,
             TrustsPeers = dependencies.TrustsPeers,
         });
         FetchGate = new StartupFetchGate(Records, Gossip, Health);
@@ -55,7 +54,7 @@ internal sealed class SwarmComponents
         Replication = new ReplicationState(Outbox, Publisher);
         Releases = new ReleaseManager(
             Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
-            new SurplusTimers(Outbox, dependencies.SurplusTimers), new ReleasePacer(Gossip.ScalesLimits));
+            new SurplusTimers(Outbox, dependencies.SurplusTimers), new ReleasePacer());
         Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Progress = new DownloadProofChallenger(Outbox, Views, dependencies.Secret);

@@ -57,10 +57,10 @@ internal sealed record GossipRateLimits
     /// </summary>
     public required TokenBucketRate UnknownAuthors { get; init; }
 
-    /// <summary>Returns the limits for a catalogue of this many slices. Every version allows those for none.</summary>
+    /// <summary>Returns the limits for a catalogue of this many slices. Every peer allows those for none.</summary>
     public static GossipRateLimits Create(TimingProfile timings, long slices = 0)
     {
-        // Older daemons send an entry and a holding for every model at once.
+        // Each model has an entry and a holding.
         var extra = 2 * Math.Min(slices, MaxStreamSlices);
         slices = Math.Min(slices, MaxAuthorSlices);
         var speedup = Math.Max(1, TimingProfile.Real.TickMs / timings.TickMs);

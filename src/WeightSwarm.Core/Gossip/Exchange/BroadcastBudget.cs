@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Keeps the broadcasts about models on one stream within three quarters of what every version accepts unrequested.
+/// Keeps the broadcasts about models on one stream within three quarters of what a peer accepts unrequested.
 /// The rest is for the other records, which must not wait behind thousands of models.
 /// </summary>
 internal sealed class BroadcastBudget
@@ -15,8 +15,8 @@ internal sealed class BroadcastBudget
         || (_records.TryTake(GetShare(limits.Records), 1, nowMs)
         && _bytes.TryTake(GetShare(limits.RecordBytes), record.Bytes.Length, nowMs));
 
-    public bool TryAnnounce(Record record, TokenBucketRate limit, long nowMs) =>
-        !IsAboutModel(record) || _ids.TryTake(GetShare(limit), 1, nowMs);
+    public bool TryAnnounce(Record record, GossipRateLimits limits, long nowMs) =>
+        !IsAboutModel(record) || _ids.TryTake(GetShare(limits.Announced), 1, nowMs);
 
     private static bool IsAboutModel(Record record) =>
         record.IsListing || RecordCensus.IsPerModel(record.Kind);

@@ -13,19 +13,14 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// expired record only if they already have its lease renewal, so the renewal is sent first, once. Every record
 /// leaves through this class, which keeps within the peer's limits and leaves the excess to a later reconciliation.
 /// </summary>
-internal sealed class RecordSender(
-    GossipRecordSet records, GossipSessionTable sessions, CoreOutbox outbox, SavedTimes times)
+internal sealed class RecordSender(GossipRecordSet records, CoreOutbox outbox)
 {
     private const int MaxWanted = 1024;
 
     // A stream's send queue has 8 MiB, and both ends may be reconciling.
     private const int MaxReplyBytes = 3 << 20;
 
-    private readonly SortedDictionary<RecordKind, FixedLimitPacer> _pacers = [];
     private (TimingProfile? Timings, GossipRateLimits? Limits) _cached;
-
-    /// <summary>The monotonic time at which <see cref="SendWithheld"/> is due. May be early but never late.</summary>
-    public long NextDueMs { get; private set; } = long.MaxValue;
 
     private GossipRateLimits Limits
     {
@@ -37,13 +32,9 @@ internal sealed class RecordSender(
         }
     }
 
-    public void OnPublished(Record record, Instant now) =>
-        FindPacer(record)?.OnPublished(Limits.GetFixedRate(record.Kind), now);
-
     /// <summary>Sends a new record that the peer has not requested.</summary>
     public void Broadcast(GossipSession session, Record record, Instant now)
     {
-        if (Withholds(session, record, now)) return;
         if (session.Sent.TryPush(record, Limits, now.MonotonicMs)) outbox.Push(session.Id, record);
         else session.ReconcileState.ResumeSoon(records.Timings, now);
     }
@@ -51,42 +42,13 @@ internal sealed class RecordSender(
     /// <summary>Returns whether a record's id may be announced, and otherwise leaves it to reconciliation.</summary>
     public bool TryAnnounce(GossipSession session, Record record, Instant now)
     {
-        // To an older daemon, every record that takes more than a quarter of a second is a broken promise.
-        var limit = session.ScalesLimits ? Limits.Announced : Limits.Promises;
-        if (session.Sent.TryAnnounce(record, limit, now.MonotonicMs)) return true;
+        if (session.Sent.TryAnnounce(record, Limits, now.MonotonicMs)) return true;
         session.ReconcileState.ResumeSoon(records.Timings, now);
         return false;
     }
 
     /// <summary>Sends records that the peer has requested or lacks.</summary>
-    public void Push(GossipSession session, IEnumerable<Record> toPush, Instant now) =>
-        Send(session, toPush.Where(record => !Withholds(session, record, now)), now);
-
-    public void SendWithheld(Instant now)
-    {
-        if (now.MonotonicMs < NextDueMs) return;
-        foreach (var (kind, pacer) in _pacers)
-            if (pacer.TakeDue(Limits.GetFixedRate(kind), now.MonotonicMs) is var (session, record))
-                Send(session, [record], now);
-        NextDueMs = _pacers.Values.Min(pacer => pacer.NextDueMs);
-    }
-
-    private bool Withholds(GossipSession session, Record record, Instant now)
-    {
-        if (session.ScalesLimits || FindPacer(record) is not { } pacer) return false;
-        if (pacer.TrySend(session, record, Limits.GetFixedRate(record.Kind), now)) return false;
-        NextDueMs = Math.Min(NextDueMs, pacer.NextDueMs);
-        return true;
-    }
-
-    private FixedLimitPacer? FindPacer(Record record)
-    {
-        if (!RecordCensus.IsPerModel(record.Kind) || record.Author != records.Census.Self) return null;
-        return _pacers.GetValueOrDefault(record.Kind)
-            ?? (_pacers[record.Kind] = new(record.Kind, records, sessions, times));
-    }
-
-    private void Send(GossipSession session, IEnumerable<Record> toPush, Instant now)
+    public void Push(GossipSession session, IEnumerable<Record> toPush, Instant now)
     {
         // Forget sent renewals after a while, so that a lost one is resent in the next reconciliation.
         if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Timings.ReconcileMs / 2)

@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>The members that a key has approved or blocked. It is published as up to eight records, or pages.</summary>
 public sealed record MemberList(ImmutableSortedSet<NodeId> Approved, ImmutableSortedSet<NodeId> Blocked)
 {
-    /// <summary>The number of pages, which fits in one burst of an older daemon's rate limit.</summary>
+    /// <summary>The number of pages, which fits in one burst of a peer's rate limit.</summary>
     public const int Pages = 8;
 
     /// <summary>The most ids that fit in one page.</summary>

@@ -163,7 +163,7 @@ internal sealed class AuditRunner(
         // The sequence number is negative so that it cannot collide with that of a release.
         var nonce = Nonce.Derive(secret.Span, -now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _open.Add(copy, (nonce, audit));
-        // Older daemons drop challenges beyond one per two seconds, which shows as a timeout.
+        // A holder drops the challenges beyond its limit, which shows as a timeout.
         var gapMs = isTurn && !_queue.HasTimedOut(copy.Holder)
             ? AuditTimeWindows.GetRoutineGapMs(timings) : GetGapMs(timings);
         _queue.OnChallengeStarted(copy.Holder, now.MonotonicMs + gapMs);

@@ -251,7 +251,7 @@ internal sealed class ReleaseManager(
         {
             case ReleaseAction.Announce:
                 PublishIntent(next, timings, new V1.ReleaseIntent());
-                pacer.OnAnnounced(input, timings, now.MonotonicMs);
+                pacer.OnAnnounced(timings, now.MonotonicMs);
                 if (next.NeedsEveryPiece) StartFullProofs(next, input, view);
                 break;
             case ReleaseAction.Withdraw:

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 /// Paces a large handover by the holders' answers, so that thousands of releases can wait together without their
 /// proofs timing out. It only ever delays a step of the <see cref="ReleaseProcedure"/>. Times are monotonic.
 /// </summary>
-internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
+internal sealed class ReleasePacer
 {
     // A burst, and then 480 intents a minute with the production timings: 20 TB in about an hour and a half.
     private const int Burst = 1024, IntentsPerTick = 8;
@@ -17,26 +17,14 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
     // More than a disk reads between two planner passes.
     private const long MaxOpenProofBytes = 16L << 30;
 
-    // Daemons before 0.5 accept 16 intents and answer 30 challenges a minute, audits included.
-    private static readonly TokenBucketRate _fixedRate = new(Burst: 16, MilliPerSecond: 200);
-
     private readonly SortedDictionary<NodeId, HolderLoad> _holders = [];
     private TokenBucket _intents;
 
     /// <summary>Whether the holders can cope with one more announced release.</summary>
     public bool MayAnnounce(ReleaseInput input, TimingProfile timings, long nowMs) =>
-        _intents.Has(GetRate(timings), 1, nowMs) && ListLoads(input).All(load =>
-        {
-            if (load.ProofBytes >= MaxOpenProofBytes) return false;
-            if (scalesLimits(load.Node)) return true;
-            return load.Proofs.Count == 0 && load.HasFixedToken(nowMs);
-        });
+        _intents.Has(GetRate(timings), 1, nowMs) && ListLoads(input).All(load => load.ProofBytes < MaxOpenProofBytes);
 
-    public void OnAnnounced(ReleaseInput input, TimingProfile timings, long nowMs)
-    {
-        _intents.TryTake(GetRate(timings), 1, nowMs);
-        foreach (var load in ListLoads(input)) load.TakeFixedToken(nowMs);
-    }
+    public void OnAnnounced(TimingProfile timings, long nowMs) => _intents.TryTake(GetRate(timings), 1, nowMs);
 
     /// <summary>Adds to a release's inputs which of its holders are busy or slow.</summary>
     public ReleaseInput AddHolderPace(ReleaseInput input, long nowMs)
@@ -88,8 +76,6 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
 
     private sealed class HolderLoad(NodeId node)
     {
-        private TokenBucket _fixed;
-
         public NodeId Node => node;
 
         public ChallengeWindow Window { get; } = new();
@@ -98,9 +84,5 @@ internal sealed class ReleasePacer(Func<NodeId, bool> scalesLimits)
         public SortedDictionary<ReplicaKey, long> Proofs { get; } = [];
 
         public long ProofBytes { get; set; }
-
-        public bool HasFixedToken(long nowMs) => _fixed.Has(_fixedRate, 1, nowMs);
-
-        public void TakeFixedToken(long nowMs) => _fixed.TryTake(_fixedRate, 1, nowMs);
     }
 }

@@ -81,8 +81,6 @@ public sealed class OriginCheckScheduler
         var timings = view.Policy.Timings;
         var periods = Math.Clamp((now.MonotonicMs - _lastRoundMs ?? 0) / timings.PlanMs, 1, MaxPeriodsPerRound);
         _lastRoundMs = now.MonotonicMs;
-        // An older daemon accepts one report a minute, and would ask for the others in every reconciliation.
-        if (watched >= ModelsPerReport && view.Nodes.Values.Any(node => node.IsBeforeVersion05)) watched = 0;
         var (reports, checks) = (1 + periods * (watched / ModelsPerReport), 1 + watched / ModelsPerCheck);
         List<OriginCheckTask> tasks = [];
         while (tasks.Count < reports && due.TryDequeue(out var model, out _))

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
-using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
@@ -19,13 +18,9 @@ internal sealed partial class CopyChallenger(
 {
     private const int MaxUnanswered = 3;
 
-    // Two thirds of a holder's ordinary allowance, in milliseconds. The rest is for audits and releases.
-    private static readonly TokenBucketRate _rate = new(Burst: 64_000, MilliPerSecond: 666_000);
-    private static readonly TimeSpan _rateWait = TimeSpan.FromMilliseconds(250);
-
     private readonly Lock _lock = new();
     private readonly Dictionary<ReplicaKey, FullProof> _proofs = [];
-    private readonly ConcurrentDictionary<NodeId, HolderQueue> _holders = new();
+    private readonly ConcurrentDictionary<NodeId, AsyncLock> _turns = new();
     private long _pruneAtMs = long.MinValue;
 
     private long NowMs => clock.Now.MonotonicMs;
@@ -70,8 +65,7 @@ internal sealed partial class CopyChallenger(
 
     private async Task<bool> RunAsync(ReplicaKey copy, FullProof proof, CancellationToken stopping)
     {
-        var queue = _holders.GetOrAdd(copy.Holder, _ => new HolderQueue());
-        using var turn = await queue.Turn.EnterAsync(stopping);
+        using var turn = await _turns.GetOrAdd(copy.Holder, _ => new AsyncLock()).EnterAsync(stopping);
         var isAbandoned = NowMs - proof.AwaitedUntilMs > ValidityMs;
         if (isAbandoned || await layouts.GetAsync(copy.Model, stopping) is not { } layout) return false;
         var coverage = new PieceCoverage(layout, copy.Model, copy.Slice);
@@ -81,9 +75,6 @@ internal sealed partial class CopyChallenger(
         var unanswered = 0;
         while (coverage.FindNext(CreateNonce) is { } challenge)
         {
-            // A current holder does not charge for a handover.
-            var isOlder = swarm.Current?.Peers.Any(peer => peer.Peer == copy.Holder && peer.ScalesLimits) != true;
-            while (isOlder && !queue.TryTake(challenge, NowMs)) await Task.Delay(_rateWait, clock.Time, stopping);
             var verdict = await SendAsync(copy, challenge, stopping);
             if (verdict.Outcome == StorageChallengeOutcome.Proven)
             {
@@ -122,15 +113,5 @@ internal sealed partial class CopyChallenger(
         public long AwaitedUntilMs { get; set; }
 
         public long? ProvedMs { get; set; }
-    }
-
-    private sealed class HolderQueue
-    {
-        private TokenBucket _budget;
-
-        public AsyncLock Turn { get; } = new();
-
-        public bool TryTake(PossessionChallenge challenge, long nowMs) =>
-            _budget.TryTake(_rate, ChallengeRateLimiter.GetCostMs(challenge.Leaves), nowMs);
     }
 }

@@ -94,58 +94,6 @@ public sealed class LargeNodeTests
         }
     }
 
-    /// <summary>The test keeps the bucket of a 0.4 daemon, and asks for what it lacks every minute.</summary>
-    [Theory]
-    [InlineData(0)]
-    [InlineData(4_096)]
-    public void OlderPeer_GetsEveryHolding_WithinItsFixedLimit(int alreadyForwarded)
-    {
-        var rig = CreateRig();
-        for (var i = 0; i < 4_160; i++) rig.Handle(Hold(i));
-        rig.Ticks(100);
-        var lacking = rig.Core.Records.Where(r => r.Kind == RecordKind.Holding).Skip(alreadyForwarded)
-            .Select(record => record.Id).ToHashSet();
-        var (session, bucket, rate) = (rig.OpenLink(2), default(TokenBucket), new TokenBucketRate(4_096, 266));
-        bucket.TryTake(rate, alreadyForwarded, rig.Now.MonotonicMs);
-
-        for (var second = 0; second < 900 && lacking.Count > 0; second++)
-        {
-            var outputs = Advance(rig, session, 1);
-            foreach (var ids in lacking.Where(_ => second % 60 == 0).Select(id => id.Prefix).Chunk(1_024))
-                outputs.AddRange(rig.Frame(session, new V1.Frame { Graft = new V1.Graft { Ids = { ids } } }));
-            foreach (var envelope in CoreRig.GetFramesTo(outputs, session).SelectMany(f => f.Push?.Envelopes ?? []))
-                if (lacking.Remove(RecordEnvelopeCodec.Read(envelope.Memory, TestRecords.Network)!.Id))
-                    Assert.True(bucket.TryTake(rate, 1, rig.Now.MonotonicMs), $"over the limit after {second} s");
-        }
-
-        Assert.Empty(lacking);
-    }
-
-    /// <summary>A 0.4 daemon has taken 3,000 holdings, and as many of their replacements as it allows.</summary>
-    [Theory]
-    [InlineData(0, 1, 16)]
-    [InlineData(5, 1_000, 1_000)]
-    public void OlderPeer_GetsNoSecondBurst_AfterAQuickRestart(int hoursOff, int least, int most)
-    {
-        var first = CreateRig();
-        for (var i = 0; i < 3_000; i++) first.Handle(Hold(i));
-        var saved = first.Ticks(100);
-        first.Wait(TestRecords.Minute);
-        for (var i = 0; i < 3_000; i++) saved.AddRange(first.Handle(new CoreInput.SliceLost(Model(i), 0)));
-        saved.AddRange(first.Ticks(100));
-        var next = new CoreRig(drill: false, clockOffsetMs: 61_000 + hoursOff * TestRecords.Hour, earlierRun: saved);
-        next.Handle(new CoreInput.RecordsRestored([.. first.Core.Records.Select(record => record.Bytes)]));
-        var session = next.OpenLink(2);
-        var ids = first.Core.Records.Where(r => r.Kind == RecordKind.Holding).Take(1_000).Select(r => r.Id.Prefix);
-
-        List<CoreOutput> outputs = [.. next.Frame(session, new V1.Frame { Graft = new V1.Graft { Ids = { ids } } })];
-        outputs.AddRange(Advance(next, session, 60));
-
-        var sent = CoreRig.GetFramesTo(outputs, session).SelectMany(frame => frame.Push?.Envelopes ?? [])
-            .Count(one => RecordEnvelopeCodec.Read(one.Memory, TestRecords.Network)!.Kind == RecordKind.Holding);
-        Assert.InRange(sent, least, most);
-    }
-
     [Fact]
     public void AnnouncedRecords_ThatArriveLate_AreNoBrokenPromises()
     {

@@ -40,7 +40,7 @@ public sealed class LargeDrainTests
     [InlineData(20, 50_000, 90)]
     public void Drain_TakesAsLongAsTheHolderNeedsToAnswer(int slices, int answerMs, int minutes)
     {
-        Start(slices, scalesLimits: true, answerMs);
+        Start(slices, answerMs);
 
         Run(minutes, StorageChallengeOutcome.Proven);
 
@@ -52,7 +52,7 @@ public sealed class LargeDrainTests
     [InlineData(NeverMs)]
     public void Drain_DoesNotWaitForASlowHolder_IfTheOthersSuffice(int answerMs)
     {
-        Start(400, scalesLimits: true, FastMs, answerMs);
+        Start(400, FastMs, answerMs);
 
         Run(minutes: 45, StorageChallengeOutcome.Proven);
 
@@ -63,7 +63,7 @@ public sealed class LargeDrainTests
     public void Drain_WaitsForASlowHolder_IfItIsNeeded()
     {
         _copies = 2;
-        Start(48, scalesLimits: true, FastMs, 20_000);
+        Start(48, FastMs, 20_000);
 
         Run(minutes: 90, StorageChallengeOutcome.Proven);
 
@@ -73,7 +73,7 @@ public sealed class LargeDrainTests
     [Fact]
     public void Drain_ThatIsInterrupted_WaitsAgainInFull_ButDoesNotBackOff()
     {
-        Start(200, scalesLimits: true, FastMs);
+        Start(200, FastMs);
         Run(minutes: 25, StorageChallengeOutcome.Proven);
 
         _rig.Frame(_holders[0].Session, new V1.Frame { Neighbour = new V1.Neighbour() });
@@ -87,43 +87,31 @@ public sealed class LargeDrainTests
     [Fact]
     public void Drain_ToAHolderThatProvesNothing_ReleasesNothing()
     {
-        Start(200, scalesLimits: true, FastMs);
+        Start(200, FastMs);
 
         Run(minutes: 60, StorageChallengeOutcome.NotHeld);
 
         Assert.Equal((200, 0), (_announcedMs.Count, _released));
     }
 
-    [Fact]
-    public void Drain_ToAnOlderHolder_StaysWithinItsLimit()
-    {
-        Start(1_000, scalesLimits: false, FastMs);
-
-        Run(minutes: 20, StorageChallengeOutcome.Proven);
-
-        Assert.InRange(_announcedMs.Count, 33, 32 + 16 * 15);
-    }
-
     /// <summary>Starts a drain, with a holder of every slice for each time that one needs to answer.</summary>
-    private void Start(int slices, bool scalesLimits, params int[] answerMs)
+    private void Start(int slices, params int[] answerMs)
     {
         _rig.Publish(ReplicationPolicy.Default with { Domains = FailureDomainRule.Node, Copies = _copies });
         var held = Enumerable.Range(0, slices / 4)
             .ToImmutableSortedDictionary(i => Hash256.Compute(BitConverter.GetBytes(i)), _ => SliceSet.All(4));
-        foreach (var ms in answerMs) AddHolder(held, scalesLimits, ms);
+        foreach (var ms in answerMs) AddHolder(held, ms);
         foreach (var (model, all) in held) _rig.Handle(new CoreInput.HeldSlicesReported(model, all, InPlace: false));
         _rig.Handle(new CoreInput.StartupLoadCompleted());
         _rig.Handle(new CoreInput.FreeUpSpaceRequestsChanged(
             [new FreeUpSpaceRequest("/donation", ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, held)]));
     }
 
-    private void AddHolder(ImmutableSortedDictionary<Hash256, SliceSet> held, bool scalesLimits, int answerMs)
+    private void AddHolder(ImmutableSortedDictionary<Hash256, SliceSet> held, int answerMs)
     {
         var peer = 2 + _holders.Count;
-        var (key, session, hello) = (new SimKey(7, peer), _rig.Open(peer).Session, CoreRig.Hello());
+        var (key, session) = (new SimKey(7, peer), _rig.OpenEstablished(peer));
         _holders.Add(new Holder(key.Id, session, answerMs));
-        hello.Hello.ScalesLimits = scalesLimits;
-        _rig.Frame(session, hello);
         _rig.Frame(session, new V1.Frame { Neighbour = new V1.Neighbour { Active = true } });
         _rig.Frame(session, CoreRig.Push(TestRecords.NodeRecord(key, 1, _rig.Now.UnixMs)));
         foreach (var (model, all) in held)

@@ -11,27 +11,24 @@ public sealed class ReleasePacerTests
     private static readonly ReplicaKey _copy = new(SwarmFixture.Id(2), Model: default, Slice: 0);
     private static readonly ReleaseInput _input = new() { Target = 1, Holders = [new(_copy.Holder, [], Counts: true)] };
 
-    [Theory]
-    [InlineData(true, 1024)]
-    [InlineData(false, 16)]
-    public void MayAnnounce_AfterTheBurstThatTheHolderAccepts_IsFalse(bool scalesLimits, int burst)
+    [Fact]
+    public void MayAnnounce_AfterTheBurstThatTheHolderAccepts_IsFalse()
     {
-        var pacer = new ReleasePacer(_ => scalesLimits);
-        for (var i = 1; i < burst; i++) pacer.OnAnnounced(_input, TimingProfile.Real, nowMs: 0);
+        var pacer = new ReleasePacer();
+        for (var i = 1; i < 1024; i++) pacer.OnAnnounced(TimingProfile.Real, nowMs: 0);
         Assert.True(MayAnnounce(pacer));
 
-        pacer.OnAnnounced(_input, TimingProfile.Real, nowMs: 0);
+        pacer.OnAnnounced(TimingProfile.Real, nowMs: 0);
 
         Assert.False(MayAnnounce(pacer));
     }
 
     [Theory]
-    [InlineData(true, 15, true)]
-    [InlineData(true, 16, false)]
-    [InlineData(false, 1, false)]
-    public void MayAnnounce_HolderHasTooMuchToProve_IsFalseUntilItHas(bool scalesLimits, long gibibytes, bool may)
+    [InlineData(15, true)]
+    [InlineData(16, false)]
+    public void MayAnnounce_HolderHasTooMuchToProve_IsFalseUntilItHas(long gibibytes, bool may)
     {
-        var pacer = new ReleasePacer(_ => scalesLimits);
+        var pacer = new ReleasePacer();
 
         pacer.TryStartFullProof(_copy, gibibytes << 30);
         Assert.Equal(may, MayAnnounce(pacer));
@@ -43,7 +40,7 @@ public sealed class ReleasePacerTests
     [Fact]
     public void IsProving_AttemptThatNeedsOnlySamples_IgnoresAnEarlierFullProof()
     {
-        var pacer = new ReleasePacer(_ => true);
+        var pacer = new ReleasePacer();
         var attempt = new ReleaseAttempt { Model = default, Slice = 0, Reason = ReleaseReason.Drain, DueMs = 0 };
 
         pacer.TryStartFullProof(_copy, bytes: 1);

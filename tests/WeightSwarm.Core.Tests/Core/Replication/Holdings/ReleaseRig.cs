@@ -34,7 +34,7 @@ internal sealed class ReleaseRig
         Replication.AddHeldSlices(Model, SliceSet.All(slices), inPlace: false);
         Manager = new ReleaseManager(
             _parts.Outbox, Replication, new byte[32], new SplitMix64(7), _parts.Publisher,
-            new SurplusTimers(_parts.Outbox, []), new ReleasePacer(scalesLimits: _ => true));
+            new SurplusTimers(_parts.Outbox, []), new ReleasePacer());
     }
 
     public static TimingProfile Timings => TimingProfile.Real;

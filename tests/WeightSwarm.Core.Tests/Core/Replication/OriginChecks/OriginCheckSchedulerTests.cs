@@ -26,16 +26,14 @@ public sealed class OriginCheckSchedulerTests
     }
 
     /// <summary>Renewing every 36 hours takes 9.3 reports a minute, and checking weekly takes 2 checks.</summary>
-    [Theory]
-    [InlineData(false, 41, 9)]
-    [InlineData(true, 1, 1)]
-    public void TwentyThousandModels_AreKeptCurrent_UnlessAMemberIsOlder(bool isOlder, int reports, int checks)
+    [Fact]
+    public void TwentyThousandModels_AreKeptCurrent()
     {
         var model = new WatchedModel(holders: 1);
         model.Advance(Day);
         var (one, self) = (model.View.Models[0], model.Holders[0].Id);
         var ids = Enumerable.Range(0, 20_000).Select(i => Hash256.Compute(BitConverter.GetBytes(i))).Order().ToList();
-        var member = new NodeView { Id = self, DonatedBytes = 0, FreeBytes = 0, IsBeforeVersion05 = isOlder };
+        var member = new NodeView { Id = self, DonatedBytes = 0, FreeBytes = 0 };
         var view = model.View with
         {
             Self = self,
@@ -45,7 +43,7 @@ public sealed class OriginCheckSchedulerTests
 
         var tasks = new OriginCheckScheduler().TakeTasks(view, model.Now.Plus(8 * Day));
 
-        Assert.Equal((reports, checks), (tasks.Count, tasks.Count(task => task.IsCheck)));
+        Assert.Equal((41, 9), (tasks.Count, tasks.Count(task => task.IsCheck)));
     }
 
     [Fact]
