@@ -81,9 +81,6 @@ public sealed class ModelCommandHandler(
         ImmutableArray<ModelCommit> named)
     {
         reply.Holders.AddRange(ModelReplyMapper.MapHolders(report.View, model, report.Reach.Now));
-        var old = model.Holders.Count(one => report.View.Nodes.GetValueOrDefault(one.Node)?.IsBeforeVersion05 == true);
-        if (old > 0 && !model.Entry.Attachments.IsEmpty)
-            reply.Notes.Add($"warning: only the first commit is kept on {Plural.Format(old, "node")} older than 0.5");
         if (named.IsEmpty || ModelLookup.IsCatalogued(commit, report.View))
             reply.Notes.AddRange(CommitMessages.Explain(report.Reach, model, named).Select(note => $"warning: {note}"));
         else

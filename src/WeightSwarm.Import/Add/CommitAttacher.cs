@@ -167,11 +167,8 @@ public sealed class CommitAttacher(
     {
         if (curator.CanAttach(entry, model)) return true;
         // A curator of only the new name can catalogue the commit as a model, without waiting for anyone.
-        if (snapshot.Charter is not { } charter || charter.IsCurator(snapshot.Self, model, clock.Now.UnixMs))
-            return false;
-        // An older founder would not see the proposal of a commit.
-        return charter.FounderNode is { } founder
-            && snapshot.View?.Nodes.GetValueOrDefault(founder)?.IsBeforeVersion06 != true;
+        return snapshot.Charter is { FounderNode: not null } charter
+            && !charter.IsCurator(snapshot.Self, model, clock.Now.UnixMs);
     }
 
     /// <summary>Tells the user what attaching a commit means.</summary>

@@ -260,8 +260,6 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         Country = node.Country,
         IsDialable = NodeRecordAddresses.GetGossip(node).Any(),
         UsesRelays = node.UsesRelays,
-        IsBeforeVersion05 = node.Version is ['0', '.', < '5', '.', ..],
-        IsBeforeVersion06 = node.Version is ['0', '.', < '6', '.', ..],
         IsRelay = node.OffersRelay && NodeRecordAddresses.GetGossip(node).Any(),
         Subnets = MemberLocation.FormatSubnets(MemberLocation.GetDeclared(node).Select(end => end.Address)),
         Draining = node.Draining,

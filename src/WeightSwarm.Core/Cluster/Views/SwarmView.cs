@@ -107,13 +107,9 @@ public sealed record NodeView
     public string Country { get; init; } = "";
     /// <summary>Whether the node publishes a gossip address that any other node can dial.</summary>
     public bool IsDialable { get; init; } = true;
-    /// <summary>Whether the node can connect, and be connected to, through a relay. Older daemons cannot.</summary>
+    /// <summary>Whether the node can connect, and be connected to, through a relay.</summary>
     public bool UsesRelays { get; init; }
-    /// <summary>Whether the daemon is older than 0.5, which has fixed rate limits and no attachments.</summary>
-    public bool IsBeforeVersion05 { get; init; }
 
-    /// <summary>Whether the daemon is older than 0.6, and so does not say which attached commits it has.</summary>
-    public bool IsBeforeVersion06 { get; init; }
     /// <summary>Whether the node is dialable and currently relays for members that cannot reach each other.</summary>
     public bool IsRelay { get; init; }
     /// <summary>The subnets in which it is ("v4:203.0.113.0/24", "v6:2001:db8:1::/48"); may be empty.</summary>
@@ -148,7 +144,7 @@ public sealed record NodeView
 
     /// <summary>
     /// How long the member's machine is regularly off or asleep, by its own account (<see cref="AbsenceHistory"/>).
-    /// It is 0 for a machine that is always on, a new member and an older daemon.
+    /// It is 0 for a machine that is always on and for a new member.
     /// </summary>
     public long UsualAbsenceMs { get; init; }
 

@@ -84,8 +84,7 @@ public sealed record ModelBlockingDrain(CatalogueEntry Entry, int Target, int Re
             homes => !homes.Exists(home => group.Confirmed.Contains(home.Node) || WillReport(home))));
         return stranded is null ? null : new ModelCommit(model.Entry, stranded.Newest);
 
-        bool WillReport(PeerReplica home) =>
-            model.Holders.BinarySearch(home.Node) is null && !view.Nodes[home.Node].IsBeforeVersion06;
+        bool WillReport(PeerReplica home) => model.Holders.BinarySearch(home.Node) is null;
     }
 
     /// <summary>Returns a slice's present and future replicas elsewhere. Charges the donors for the latter.</summary>

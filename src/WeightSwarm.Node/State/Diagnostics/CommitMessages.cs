@@ -33,9 +33,8 @@ public static class CommitMessages
     public static string ExplainHandover(IReadOnlyList<ModelCommit> commits) =>
         "This node may have the last copy of " +
         $"{SentenceFormatter.JoinFirst([.. commits.Select(one => one.ShortName)])}, and is needed " +
-        "until another node with the weights confirms its own. Such a node must be online, not be paused, and run " +
-        "version 0.6 or later. Resume or upgrade one, or run " +
-        $"`weightswarm pin {commits[0].ModelId.ToString()[..12]}` on another node";
+        "until another node with the weights confirms its own. Such a node must be online and not paused. " +
+        $"Resume one, or run `weightswarm pin {commits[0].ModelId.ToString()[..12]}` on another node";
 
     /// <summary>Describes a commit's copies, starting with its name.</summary>
     internal static string Describe(CommitHealth health, SwarmView view)
@@ -55,16 +54,13 @@ public static class CommitMessages
             .Or(RiskyRemedy.WithdrawCommit($"{commit.Model}@{commit.Revision}").WithButtonsIf(canWithdraw));
         if (health.Risk == ModelLossRisk.Lost) return recovery;
 
-        var awaited = health.Awaited.Select(reach.View.FindMember).OfType<NodeView>()
-            .ToLookup(node => node.IsBeforeVersion06);
-        var online = awaited[false].ToLookup(node => reach.IsOnline(node.Id));
+        var online = health.Awaited.Select(reach.View.FindMember).OfType<NodeView>()
+            .ToLookup(node => reach.IsOnline(node.Id));
         var hasSource = health.Group.Confirmed.Any(reach.IsOnline);
         // A node that lacks history reports no problem.
         var otherCause = commit.IsHistory ? "it may have no spare space for earlier commits"
             : "`weightswarm status` there shows why";
         List<RemedyList> steps = [];
-        if (awaited[true].Any())
-            steps.Add($"Upgrade {FormatNodes(awaited[true])}: versions before 0.6 do not confirm commits");
         if (online[false].Any()) steps.Add($"It waits for {FormatNodes(online[false])} to come back online");
         if (online[true].Any() && hasSource)
             steps.Add($"It has yet to reach {FormatNodes(online[true])}. If a node is paused, run " +

@@ -172,7 +172,7 @@ public sealed class AlertEvaluator(PeerReachability reach)
         var sourceReturns = !sources.Any(reach.IsOnline) && sources.Any(later.IsOnline);
         bool GetsNewChance(NodeId node) => sourceReturns || !reach.IsOnline(node);
         var fetchers = commit.Awaited.Where(node => later.IsOnline(node) && GetsNewChance(node))
-            .Where(node => reach.View.FindMember(node) is { IsBeforeVersion06: false });
+            .Where(node => reach.View.FindMember(node) is not null);
         var group = commit.Group with { Confirmed = [.. sources.Concat(fetchers).Order()] };
         return CommitHealth.Rate(later, nodes, commit.Model, group).Expected;
     }

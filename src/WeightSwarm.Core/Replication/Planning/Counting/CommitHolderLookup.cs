@@ -54,13 +54,8 @@ public static class CommitHolderLookup
             : view.ListOwnCommits(model).Where(group => !view.IsKept(model, group, [slice]));
 
     /// <summary>Whether any node that is online, or within the grace period, may have the commits.</summary>
-    internal static bool MayExist(this SwarmView view, CommitGroup group, Instant now)
-    {
-        // Version 0.5 keeps the commits that it added, and other small ones, even without a holding.
-        var silent = view.Nodes.Values.Where(node => node.IsBeforeVersion06).Select(node => node.Id);
-        return group.Confirmed.Concat(group.Unknown).Concat(silent)
-            .Any(node => view.IsWithinGrace(node, now) && !view.FindMember(node)!.IsBeforeVersion05);
-    }
+    internal static bool MayExist(this SwarmView view, CommitGroup group, Instant now) =>
+        group.Confirmed.Concat(group.Unknown).Any(node => view.IsWithinGrace(node, now));
 
     /// <summary>Whether all of the commits were added within the last <paramref name="periodMs"/>.</summary>
     internal static bool IsNewerThan(this CommitGroup group, long periodMs, Instant now) =>

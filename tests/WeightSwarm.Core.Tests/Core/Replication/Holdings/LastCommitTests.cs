@@ -19,7 +19,7 @@ public sealed class LastCommitTests
     [InlineData("12 1 1 1 1", true)]
     [InlineData("12 2 2 2 2", true)]
     [InlineData("? 1 1 1 1", true)]
-    [InlineData("12 old old old old", true)]
+    [InlineData("12 ? ? ? ?", true)]
     public void EveryWayOut_RespectsTheLastCopyOfEachCommit(string reports, bool isLast)
     {
         var view = FiveHolders().SeenBy(1).WithCommits(reports);

@@ -23,7 +23,7 @@ internal static class CommitFixture
 
     /// <summary>
     /// Attaches commits 1 and 2 to the only model. <paramref name="reports"/> has a word for each node from 1: the
-    /// commits that it has, "-" for none, "?" for no report, or "old" for version 0.5.
+    /// commits that it has, "-" for none, or "?" for no report.
     /// </summary>
     public static SwarmView WithCommits(this SwarmView view, string reports, long ageMs = 100 * HourMs)
     {
@@ -31,14 +31,9 @@ internal static class CommitFixture
         var entry = view.Models[0].Entry with { Attachments = [Commit(1, addedMs - 1), Commit(2, addedMs)] };
         var words = reports.Split(' ').Index().ToDictionary(word => SwarmFixture.Id(word.Index + 1), word => word.Item);
         var holdings = new CommitHoldings(entry, words.ToImmutableSortedDictionary(w => w.Key, w => Encode(w.Value)));
-        return view with
-        {
-            Models = [view.Models[0] with { Entry = entry, Commits = holdings }],
-            Nodes = view.Nodes.Values.ToImmutableSortedDictionary(
-                node => node.Id, node => node with { IsBeforeVersion06 = words.GetValueOrDefault(node.Id) == "old" }),
-        };
+        return view with { Models = [view.Models[0] with { Entry = entry, Commits = holdings }] };
 
-        ByteString Encode(string word) => word is "old" or "?" ? ByteString.Empty
+        ByteString Encode(string word) => word == "?" ? ByteString.Empty
             : HeldCommitsCodec.Write(entry, word.Select(digit => Hash(digit - '0')).ToHashSet());
     }
 }

@@ -15,8 +15,8 @@ public sealed class CommitHealthTests
     [InlineData("12 2", ModelLossRisk.Safe, AlertState.None)]
     [InlineData("2 2", ModelLossRisk.Safe, AlertState.Due)]
     [InlineData("12 1", ModelLossRisk.Critical, AlertState.Due)]
-    [InlineData("12 old", ModelLossRisk.Critical, AlertState.Due)]
-    [InlineData("- old", ModelLossRisk.Critical, AlertState.Due)]
+    [InlineData("12 ?", ModelLossRisk.Critical, AlertState.Due)]
+    [InlineData("- ?", ModelLossRisk.Critical, AlertState.Due)]
     [InlineData("12 1 12", ModelLossRisk.Critical, AlertState.Due)]
     [InlineData("1 1 12", ModelLossRisk.Critical, AlertState.Due)]
     [InlineData("1 1", ModelLossRisk.Lost, AlertState.Due)]
@@ -76,7 +76,7 @@ public sealed class CommitHealthTests
 
     [Theory]
     [InlineData("1 1", true)]
-    [InlineData("old old", true)]
+    [InlineData("? ?", true)]
     [InlineData("12 1", false)]
     public void NodeWithoutWeights_ReportsOnlyWhatNoHolderConfirms(string reports, bool isNeeded) =>
         Assert.Equal(isNeeded, HasNeededSpare(TwoHolders().SeenBy(3).WithCommits(reports)));
@@ -127,16 +127,6 @@ public sealed class CommitHealthTests
     [InlineData("1 1 1", -100 * HourMs)]
     public void RecentOrFutureDate_DoesNotHideALostCommit(string reports, long ageMs) => Assert.Equal(
         ModelLossRisk.Lost, Rate(TwoHolders().Node(3, 73 * HourMs).SeenBy(1).WithCommits(reports, ageMs)).Risk);
-
-    [Theory]
-    [InlineData(false, ModelLossRisk.Critical)]
-    [InlineData(true, ModelLossRisk.Lost)]
-    public void SilentOlderNode_MayHaveTheCommit_UnlessItPredatesAttachments(bool predates, ModelLossRisk risk)
-    {
-        var view = TwoHolders().SeenBy(1).WithCommits("1 1 old");
-
-        Assert.Equal(risk, Rate(view.WithNode(3, node => node with { IsBeforeVersion05 = predates })).Risk);
-    }
 
     private static bool HasNeededSpare(SwarmView view) =>
         view.HasNeededSpare(view.Models[0], new HashSet<Hash256> { Hash(2) }, SwarmFixture.Now);

@@ -12,7 +12,7 @@ public sealed class NamedCommitHealthTests
     [Theory]
     [InlineData("12 12", 1, ModelLossRisk.Safe)]
     [InlineData("12 2", 1, ModelLossRisk.Critical)]
-    [InlineData("12 old", 1, ModelLossRisk.Critical)]
+    [InlineData("12 ?", 1, ModelLossRisk.Critical)]
     [InlineData("2 2 12", 1, ModelLossRisk.Critical)]
     [InlineData("2 2", 1, ModelLossRisk.Lost)]
     [InlineData("1 1", 1, ModelLossRisk.Safe)]
