@@ -44,7 +44,6 @@ public sealed class AuditVectorTests
                 vector.GetProperty("auditors").EnumerateArray().Select(a => new NodeId(new Hash256(Vectors.Bytes(a)))),
                 schedule.GetAuditors(copy, epoch).AsEnumerable());
             Assert.Equal((long)vector.Number("start_ms"), AuditSchedule.GetStartMs(copy, epoch, TimingProfile.Real));
-            Assert.Equal((long)vector.Number("first_due_ms"), OlderAuditor.GetDueMs(copy, epoch, rank: 0));
         }
     }
 

@@ -211,8 +211,6 @@ def auditors(holder, model, number, epoch, members):
     return sorted((m for m in members if m != holder), key=lambda m: (draw_of(order, m), m))[:3]
 
 
-def audit_times(holder, model, number, epoch, period):
-    """When the epoch of a copy begins, and when the first auditor's turn comes."""
-    lot_ = copy_lot(holder, model, number)
-    start = epoch * period + lot_ % 6 * period // 6
-    return start, start + (mix(lot_) * (period // 3) >> 64)
+def epoch_start(holder, model, number, epoch, period):
+    """When the epoch of a copy begins."""
+    return epoch * period + copy_lot(holder, model, number) % 6 * period // 6

@@ -113,8 +113,8 @@ def audits(cast):
     period, duties = DAY_MS, []
     for holder, number, epoch in [(members[0], 0, 20833), (members[0], 1, 20833), (members[1], 0, 20833),
                                   (members[0], 0, 20834), (members[23], 4095, 0)]:
-        start, due = content.audit_times(holder, cast.model, number, epoch, period)
-        duties.append({"holder": holder, "slice": number, "epoch": epoch, "start_ms": start, "first_due_ms": due,
+        start = content.epoch_start(holder, cast.model, number, epoch, period)
+        duties.append({"holder": holder, "slice": number, "epoch": epoch, "start_ms": start,
                        "auditors": content.auditors(holder, cast.model, number, epoch, members)})
     return {"nonce": nonce, "model": cast.model, "draws": draws, "members": members, "duties": duties,
             "answers": [answer(cast, nonce, 0, 3, 0), answer(cast, nonce, 1, 1, 0), answer(cast, nonce, 3, 1, 5)]}

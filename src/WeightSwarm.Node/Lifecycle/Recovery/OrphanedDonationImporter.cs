@@ -67,7 +67,7 @@ public sealed class OrphanedDonationImporter(
     {
         // No daemon uses a folder without a readable marker.
         if (folder.Marker is not { } marker) return;
-        // Older daemons ignore the probe, so an open connection to the marker's node counts too.
+        // A busy daemon may miss the probe, so an open connection to the marker's node counts too.
         if (await DonationInUseCheck.IsAnsweredAsync(folder.Path, clock.Time, cancellation)
             || streams.Peers.Any(peer => peer.ToString() == marker.Node))
             throw new CommandException(

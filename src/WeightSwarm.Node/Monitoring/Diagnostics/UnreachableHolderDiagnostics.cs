@@ -72,9 +72,7 @@ public sealed class UnreachableHolderDiagnostics(PortForwardingAdvice ports) : I
 
     /// <summary>Says how to get a path to holders that this node cannot reach.</summary>
     public static string GetRemedy(PeerReachability reach, string portAdvice) =>
-        reach.Connectivity.HasRelay
-            ? "Ask the owners of nodes with an older version to upgrade, or to forward their ports"
+        reach.Connectivity.HasRelay ? "Ask the owners of these nodes to forward their ports"
             : (portAdvice.Length > 0 ? $"{portAdvice}. " : "")
-                + "A node with open ports relays for the others, unless it runs an older version or has " +
-                "turned the setting relay.enabled off";
+                + "A node with open ports relays for the others, unless it has turned the setting relay.enabled off";
 }

@@ -10,11 +10,8 @@ internal sealed class VersionDiagnostics : IDiagnosticSource
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (snapshot is null) yield break;
-        var others = snapshot.Nodes.Where(node => node.Key != snapshot.Self).ToList();
-        if (CheckOldVersion(DaemonVersion.Text, others.ConvertAll(node => node.Value.Version)) is { } old)
-            yield return old;
-        if (snapshot.Charter is { Policy.IsPrivate: true } && CheckPrivateLeaks(others) is { } leaks)
-            yield return leaks;
+        var others = snapshot.Nodes.Where(node => node.Key != snapshot.Self).Select(node => node.Value.Version);
+        if (CheckOldVersion(DaemonVersion.Text, [.. others]) is { } old) yield return old;
     }
 
     /// <summary>
@@ -34,15 +31,5 @@ internal sealed class VersionDiagnostics : IDiagnosticSource
                 ? "Create the container again from a newer image, with the same volumes; the node keeps its data"
                 : "Upgrade the same way you installed, for example with `sudo apt install --only-upgrade " +
                     "weightswarm`; the node keeps its data");
-    }
-
-    /// <summary>Reports nodes whose old version would leak a private network's models; null if none.</summary>
-    internal static Diagnostic? CheckPrivateLeaks(IEnumerable<KeyValuePair<NodeId, V1.Node>> others)
-    {
-        var older = others.Where(n => !n.Value.KeepsPrivate).Select(n => n.Key.ShortId).ToList();
-        return older.Count == 0 ? null : new Diagnostic(
-            DiagnosticKinds.PrivateLeaks, "",
-            "This network is private, but these nodes run versions too old to support that, and announce its models " +
-            $"publicly: {string.Join(", ", older)}", "Ask the owners of these nodes to upgrade WeightSwarm");
     }
 }

@@ -45,7 +45,7 @@ public sealed class FindableModels(
         var (snapshot, commit) = (await swarm.GetSnapshotAsync(cancellation), query.Commit);
         bool IsOnline(ModelView model) =>
             ModelSourceFinder.GetSlicesWithoutSource(snapshot, model.Entry.ModelId).IsEmpty;
-        Predicate<ModelView>? isPassedOn = gateway.Serves(query) ? IsOnline : null;
+        Predicate<ModelView>? isPassedOn = gateway.IsOn ? IsOnline : null;
         var served = await ListServedAsync(snapshot, query.Name, isPassedOn, cancellation);
         // The newest commits, or the fullest copies of one.
         var ordered = served.OrderByDescending(

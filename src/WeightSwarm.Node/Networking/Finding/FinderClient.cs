@@ -33,7 +33,7 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
     public async Task<FinderListing?> ListAsync(
         GrpcChannel holder, string name, string commit, CancellationToken cancellation)
     {
-        var query = new V1.FinderQuery { Name = name, Commit = commit, AcceptsGateway = true };
+        var query = CreateQuery(name, commit);
         var answer = await CallAsync(
             async (_, token) => await new V1.Finder.FinderClient(holder).ListAsync(query, cancellationToken: token),
             TimeSpan.Zero, cancellation);
@@ -49,12 +49,15 @@ public sealed class FinderClient(DaemonOptions network, TimeProvider time) : IDi
         };
     }
 
+    internal static V1.FinderQuery CreateQuery(string name, string commit) =>
+        new() { Name = name, Commit = commit, AcceptsGateway = true };
+
     /// <summary>Returns a content that matches its hash and size limit.</summary>
     public Task<byte[]?> ReadAsync(
         GrpcChannel holder, string name, string commit, AttachedContent content, CancellationToken cancellation)
     {
-        var hash = ByteString.CopyFrom(content.Hash.ToArray());
-        var query = new V1.FinderQuery { Name = name, Commit = commit, Hash = hash, AcceptsGateway = true };
+        var query = CreateQuery(name, commit);
+        query.Hash = ByteString.CopyFrom(content.Hash.ToArray());
         var fetchTime = TimeSpan.FromSeconds(Math.Min(content.MaxBytes, CommitAttachment.MaxFileBytes) / MinFetchRate);
         return CallAsync(ReceiveAsync, _replyTimeout + fetchTime, cancellation);
 

@@ -28,9 +28,6 @@ public sealed class FinderGateway(DaemonOptions options, NodeStore store, SwarmH
     /// <summary>Records the result of an attempt to open the gateway's port.</summary>
     public void SetListening(bool isListening) => _hasFailed = !isListening;
 
-    /// <summary>Whether a client can get other members' models here. An older one would wait for a seeder.</summary>
-    internal bool Serves(V1.FinderQuery query) => IsOn && query.AcceptsGateway;
-
     /// <summary>Adds the port, and the URLs of the kept site, one of which may be a reverse proxy for it.</summary>
     internal void AddTo(V1.FinderAnswer answer)
     {

@@ -29,7 +29,7 @@ public sealed class FinderService(
             Entries = { entries.Select(entry => RecordBodyCodec.MapBoundedEntry(entry).ToByteString()) },
             TorrentPort = (uint)endpoints().OutsidePorts.Torrent,
         };
-        if (gateway.Serves(request)) gateway.AddTo(answer);
+        if (gateway.IsOn) gateway.AddTo(answer);
         await limiter.SendAsync(answer.CalculateSize(), isAttached: false, context.CancellationToken);
         return answer;
     }
@@ -41,7 +41,7 @@ public sealed class FinderService(
         using var call = await EnterAsync(context);
         if (!ModelName.IsCommit(request.Commit) || !Hash256.TryRead(request.Hash.Span, out var hash)) throw NotFound();
         var entries = await models.FindAsync(request, context.CancellationToken);
-        if (gateway.Serves(request))
+        if (gateway.IsOn)
         {
             await members.FetchAsync(entries, hash, context.CancellationToken);
             // A manifest that has just arrived may list a declined file.

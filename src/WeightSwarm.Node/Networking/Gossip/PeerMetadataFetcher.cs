@@ -117,7 +117,7 @@ public sealed class PeerMetadataFetcher(
         {
             var wanted = PeerMetadataServer.PartBytes;
             if (isLimited) wanted = Math.Min(download.Offset == 0 ? FirstChunkBytes : wanted, throttle.MaxRequestBytes);
-            var onMoved = Admit(download);
+            var onMoved = Admit(download, wanted);
             var part = await RequestPartAsync(peer, download, wanted, cancellation);
             onMoved?.Invoke(part?.Data.Length ?? 0);
             if (part is null) return;
@@ -127,10 +127,8 @@ public sealed class PeerMetadataFetcher(
         }
     }
 
-    // An older peer sends a full chunk, whatever was asked for.
-    private Action<int>? Admit(Download download) => download.Limits != FetchLimits.RateAndPause ? null
-        : gate.TryAdmit(download.TotalBytes, PeerMetadataServer.PartBytes)
-            ?? throw new TransferPausedException("this node is paused");
+    private Action<int>? Admit(Download download, int bytes) => download.Limits != FetchLimits.RateAndPause ? null
+        : gate.TryAdmit(download.TotalBytes, bytes) ?? throw new TransferPausedException("this node is paused");
 
     private async Task<ContentPart?> RequestPartAsync(
         NodeId peer, Download download, int maxBytes, CancellationToken cancellation)

@@ -45,7 +45,7 @@ internal sealed class HolderPipeline(NodeId id, TimeProvider time)
     /// <summary>Whether a connection has failed, and no block has arrived since.</summary>
     public bool HasFailed { get; set; }
 
-    /// <summary>Whether the last request for block hashes failed, as it does with an older daemon.</summary>
+    /// <summary>Whether the last request for block hashes failed.</summary>
     public bool LacksLeaves { get; set; }
 
     /// <summary>The age at which another holder's request is worth repeating to this one.</summary>

@@ -182,12 +182,6 @@ public static class DiagnosticKinds
     /// <summary>Other nodes run a newer version of WeightSwarm than this one.</summary>
     public static readonly DiagnosticKind OldVersion = new("old-version", Attention, "a newer version is available");
 
-    /// <summary>
-    /// The network is private, but some nodes are too old to know that, and announce its models publicly.
-    /// </summary>
-    public static readonly DiagnosticKind PrivateLeaks =
-        new("private-leaks", Attention, "outdated nodes expose private models") { IsWarning = true };
-
     /// <summary>A download that you started with <c>add</c> has failed, or is waiting for space.</summary>
     public static readonly DiagnosticKind ModelNotAdded =
         new("model-not-added", Attention, "a model could not be fetched") { IsWarning = true };

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 internal sealed class IdleStateLoop(SwarmHandle swarm, DonationLedger ledger, TorrentEngineHost host, Clock clock)
     : PeriodicLoop(clock)
 {
-    // A daemon of version 0.4 takes a donated folder for unused if nobody probes it for five seconds.
+    // A missing disk or a suspension should be noticed within seconds.
     private static readonly TimeSpan _probeInterval = TimeSpan.FromSeconds(4);
 
     protected override long IntervalMs => 1_000;

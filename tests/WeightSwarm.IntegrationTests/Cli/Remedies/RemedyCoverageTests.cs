@@ -9,7 +9,6 @@ public sealed class RemedyCoverageTests
 {
     private static readonly Dictionary<string, string> _withoutFix = new()
     {
-        ["private-leaks"] = "other people must upgrade",
         ["checking"] = "it ends by itself",
         ["machine-busy"] = "it ends by itself",
         ["task-failing"] = "the node retries, and the fix depends on the error",

@@ -19,22 +19,17 @@ public sealed class DiskSleepTests(ITestOutputHelper output)
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public void Day_WithCurrentAuditors_HasThreeLongIdleStretches(int offline)
+    public void Day_HasThreeLongIdleStretches(int offline)
     {
-        var idle = SimulateDay(older: 0, offline);
+        var idle = SimulateDay(offline);
         Assert.All(idle.Take(3), ms => Assert.InRange(ms, 6 * Hour, Day));
         Assert.InRange(idle.Take(3).Sum(), 21 * Hour, Day);
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(Nodes - 1)]
-    public void Day_WithOlderAuditors_HasNone(int older) => Assert.InRange(SimulateDay(older, offline: 0)[0], 0, Hour);
-
     /// <summary>Returns the idle stretches of the second day, longest first.</summary>
-    private List<long> SimulateDay(int older, int offline)
+    private List<long> SimulateDay(int offline)
     {
-        var network = new AuditedNetwork(Nodes, Slices, Copies, older) { IsOn = (node, _) => node < Nodes - offline };
+        var network = new AuditedNetwork(Nodes, Slices, Copies) { IsOn = (node, _) => node < Nodes - offline };
         network.Run(2 * Day);
         var volume = new VirtualVolume(Holder, StartMs - 100 * Day, Slices, SliceBytes, bytesPerSecond: 150_000_000);
         volume.Run(102 * Day);
@@ -51,7 +46,7 @@ public sealed class DiskSleepTests(ITestOutputHelper output)
         idle.Sort((a, b) => b.CompareTo(a));
         var longest = string.Join(", ", idle.Take(3).Select(ms => Format(ms, Minute)));
         output.WriteLine(
-            $"{older} older, {offline} offline: {network.Audits.Count(ms => ms >= Day)} audits, " +
+            $"{offline} offline: {network.Audits.Count(ms => ms >= Day)} audits, " +
             $"scrub {Format(scrubs.Sum(run => run.UntilMs - run.FromMs), Minute)} min; longest idle {longest} min; " +
             $"asleep {Format(idle.Sum(ms => Math.Max(0, ms - SpinDownMs)), Hour)} h");
         return idle;

@@ -78,8 +78,8 @@ public sealed class ReachabilityDiagnosticsTests
     }
 
     [Fact]
-    public void HolderThatCannotUseTheRelay_NeedsAnUpgrade() => Assert.Contains(
-        "upgrade", Diagnose(CreateHomes(relays: true).BehindNat(usesRelays: false, 2).Holds(2, 0, 1))!.Remedy,
+    public void HolderThatCannotUseTheRelay_NeedsOpenPorts() => Assert.Contains(
+        "forward", Diagnose(CreateHomes(relays: true).BehindNat(usesRelays: false, 2).Holds(2, 0, 1))!.Remedy,
         StringComparison.Ordinal);
 
     [Fact]

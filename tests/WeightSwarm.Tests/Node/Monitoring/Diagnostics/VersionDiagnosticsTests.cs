@@ -6,19 +6,6 @@ namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
 public sealed class VersionDiagnosticsTests
 {
-    [Fact]
-    public void CheckPrivateLeaks_ListsNodesWithoutPrivateModelSupport()
-    {
-        NodeId older = new SimKey(7, 1).Id, newer = new SimKey(7, 2).Id;
-        KeyValuePair<NodeId, V1.Node> compliant = new(newer, new V1.Node { KeepsPrivate = true });
-
-        var diagnostic = VersionDiagnostics.CheckPrivateLeaks([new(older, new V1.Node()), compliant]);
-
-        Assert.Contains(older.ShortId, diagnostic?.Text, StringComparison.Ordinal);
-        Assert.DoesNotContain(newer.ShortId, diagnostic?.Text, StringComparison.Ordinal);
-        Assert.Null(VersionDiagnostics.CheckPrivateLeaks([compliant]));
-    }
-
     [Theory]
     [InlineData("0.2.0", "0.2.0 0.1.0 0.2.0", false)]
     [InlineData("0.2.0", "0.10.0 0.1.0 0.2.0", true)]

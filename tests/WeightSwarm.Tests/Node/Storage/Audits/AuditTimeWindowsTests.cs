@@ -46,11 +46,11 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void TwentyTerabytes_OnAnOlderHolder_AreAuditedAtItsLowerRate(int nodes)
+    public void TwentyTerabytes_OnAHolderThatDropsChallenges_AreAuditedAtItsLowerRate(int nodes)
     {
-        var network = new AuditedNetwork(nodes, TwentyTerabytes) { IsHolderOlder = true };
+        var network = new AuditedNetwork(nodes, TwentyTerabytes) { IsHolderStrict = true };
         network.Run(Day);
-        output.WriteLine($"{nodes} nodes, older holder: the last audit is {network.Audits.Max() / Minute} min in");
+        output.WriteLine($"{nodes} nodes, strict holder: the last audit is {network.Audits.Max() / Minute} min in");
         AssertStaysFresh(network, days: 2);
         // Each auditor hits the rate limit at most once per window.
         Assert.InRange(network.Dropped, 1, 3 * 3 * (nodes - 1));
@@ -130,10 +130,6 @@ public sealed class AuditTimeWindowsTests(ITestOutputHelper output)
         AssertStaysFresh(network);
         Assert.Equal([0, 8, 16], network.Audits.Select(ms => ms % Day / Hour).Distinct().Order());
     }
-
-    [Fact]
-    public void OlderAndNewerAuditors_Together_KeepReplicasFresh() =>
-        AssertStaysFresh(new AuditedNetwork(12, Small, older: 6));
 
     [Fact]
     public void Results_AreSavedAndReportedInBatches_DuringTheWindow()

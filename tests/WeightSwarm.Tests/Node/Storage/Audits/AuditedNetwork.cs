@@ -25,7 +25,7 @@ internal sealed class AuditedNetwork
 {
     public const long Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour, SliceBytes = 1 << 30;
 
-    private const int Models = 190, MaxDays = 8;
+    private const int Models = 190;
 
     private static readonly TimingProfile _timings = TimingProfile.Real;
 
@@ -37,19 +37,13 @@ internal sealed class AuditedNetwork
     private readonly ChallengeRateLimiter _limit;
     private readonly PriorityQueue<(Member Auditor, CoreOutput.AuditChallengeRequest Request), long> _timeouts = new();
 
-    /// <summary>
-    /// Creates a network whose holder stores all <paramref name="slices"/>, a multiple of 190. The last
-    /// <paramref name="older"/> nodes audit like older daemons.
-    /// </summary>
-    public AuditedNetwork(int nodes, int slices, int copies = 1, int older = 0)
+    /// <summary>Creates a network whose holder stores all <paramref name="slices"/>, a multiple of 190.</summary>
+    public AuditedNetwork(int nodes, int slices, int copies = 1)
     {
         _members = [.. Enumerable.Range(0, nodes).Select(n => new Member(new SimKey(7, n)))];
         _limit = new ChallengeRateLimiter(_time);
         _models = [.. Enumerable.Range(0, Models).Select(n => CreateModel(n, slices / Models, copies))];
         UpdateViews();
-        foreach (var member in _members[(nodes - older)..])
-            member.Older = new OlderAuditor(
-                member.Key.Id, new AuditSchedule(member.View, Now), Copies, Now.UnixMs, MaxDays);
     }
 
     public static NodeId Holder { get; } = new SimKey(7, 0).Id;
@@ -64,8 +58,8 @@ internal sealed class AuditedNetwork
     /// <summary>Whether nodes are suspended while they are off, so that they do not restart.</summary>
     public bool Suspends { get; init; }
 
-    /// <summary>Whether the holder limits every challenge like one for eight leaves, as older daemons do.</summary>
-    public bool IsHolderOlder { get; init; }
+    /// <summary>Whether the holder limits every challenge like one for eight leaves.</summary>
+    public bool IsHolderStrict { get; init; }
 
     /// <summary>When the holder answered an audit.</summary>
     public List<long> Audits { get; } = [];
@@ -92,7 +86,7 @@ internal sealed class AuditedNetwork
         return Copies.Where((_, n) => n % 37 == 0).Count(copy => !freshness.IsVerified(copy));
     }
 
-    /// <summary>Counts the holder's replicas that no current auditor has challenged in the given past time.</summary>
+    /// <summary>Counts the holder's replicas that no auditor has challenged in the given past time.</summary>
     public int CountNotAuditedFor(long ms) =>
         Copies.Count(copy => !_auditedMs.TryGetValue(copy, out var atMs) || atMs < ElapsedMs - ms);
 
@@ -108,8 +102,7 @@ internal sealed class AuditedNetwork
                 End(open.Auditor, open.Request, StorageChallengeOutcome.Offline);
             }
             foreach (var member in _members)
-                if (member.Older is { } older) TickOlder(member, older);
-                else if (member.IsOn) Tick(member);
+                if (member.IsOn) Tick(member);
         }
     }
 
@@ -156,13 +149,6 @@ internal sealed class AuditedNetwork
             });
     }
 
-    private void TickOlder(Member member, OlderAuditor older)
-    {
-        Audits.AddRange(Enumerable.Repeat(ElapsedMs, older.Audit(Now.UnixMs, _reports)));
-        if (ElapsedMs % (Day / 4) == Array.IndexOf(_members, member) * Minute)
-            Publish(member, AuditReportCodec.Write(older.Tracker.Copies, Now.UnixMs, _timings));
-    }
-
     private void Tick(Member member)
     {
         var (runner, now) = (member.Runner, Now);
@@ -184,7 +170,7 @@ internal sealed class AuditedNetwork
                 member.Saved[save.Copy] = audits;
                 break;
             case CoreOutput.AuditChallengeRequest audit when audit.Copy.Holder == Holder
-                && !_limit.TryTake(member.Key.Id, IsHolderOlder ? 8 : audit.Leaves):
+                && !_limit.TryTake(member.Key.Id, IsHolderStrict ? 8 : audit.Leaves):
                 Dropped++;
                 _timeouts.Enqueue((member, audit), ElapsedMs + audit.TimeoutMs);
                 break;
@@ -214,7 +200,6 @@ internal sealed class AuditedNetwork
         public CoreOutbox Outbox { get; } = new();
         public Dictionary<ReplicaKey, ReplicaAuditHistory> Saved { get; } = [];
         public AuditRunner Runner { get; set; } = null!;
-        public OlderAuditor? Older { get; set; }
         public SwarmView View { get; set; } = null!;
         public bool HasNewView { get; set; }
         public bool IsOn { get; set; }
