@@ -7,8 +7,8 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// Periodically renews the network rules and catalogue entries signed by this node's keys. On the node of the network's
-/// founder, also removes expired curators (keys allowed to add models). Runs only while
+/// Renews the network rules, and those of this node's catalogue records that are dated in the future. On the founder's
+/// node, also removes expired curators (keys allowed to add models). Runs only while
 /// <see cref="SwarmCore.IsCaughtUp"/>.
 /// </summary>
 internal sealed partial class CatalogueRecordRenewer(

@@ -18,7 +18,6 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly ConcurrentDictionary<RecordKey, Record> _signedRules = [];
-    private long _renewedMs;
 
     /// <inheritdoc/>
     public void Dispose() => _writing.Dispose();
@@ -215,30 +214,28 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
     }
 
     /// <summary>
-    /// Renews the expiring records that this node signed as <paramref name="curator"/> or, if that is null, as the
+    /// Renews the due records that this node signed as <paramref name="curator"/> or, if that is null, as the
     /// founder. Returns their number.
     /// </summary>
     internal async Task<int> RenewDueAsync(Curator? curator, CancellationToken cancellation)
     {
         var skewMs = swarm.Timings.ClockSkewMs;
-        var (records, unixMs) = await swarm.QueryNetworkAsync(
-            core => (ListIfAnyIsDue(core, curator?.Key ?? new NodeId(core.Network.Hash), skewMs), core.Now.UnixMs),
-            cancellation);
-        var due = ExpiringCatalogueRecordSelector.SelectDue(records, unixMs, skewMs);
+        var due = await swarm.QueryNetworkAsync(core =>
+        {
+            var author = curator?.Key ?? new NodeId(core.Network.Hash);
+            return core.ListRecords(
+                    r => r.Author == author && ExpiringCatalogueRecordSelector.IsDue(r, core.Now.UnixMs, skewMs))
+                .Take(ExpiringCatalogueRecordSelector.BatchSize).ToList();
+        }, cancellation);
         if (due.Count == 0) return 0;
         using var key = curator is null ? keys.LoadFounder() : keys.AsCurator(curator);
         foreach (var record in due) await RenewAsync(key, record, cancellation);
         return due.Count;
     }
 
-    // Listing sorts the records, and nearly always none is due.
-    private static IReadOnlyList<Record> ListIfAnyIsDue(SwarmCore core, NodeId author, long skewMs) =>
-        core.ListRecords(r => r.Author == author && ExpiringCatalogueRecordSelector.IsDue(r, core.Now.UnixMs, skewMs))
-            is [] ? [] : core.ListRecords(author);
-
     /// <summary>
-    /// Re-signs the network rules or a catalogue entry to extend the record's lease. Does nothing if the record has
-    /// been replaced, this node is not caught up with the network, or the system clock is no longer trusted.
+    /// Re-signs the network rules or a catalogue entry with today's date. Does nothing if the record has been
+    /// replaced, this node is not caught up with the network, or the system clock is no longer trusted.
     /// </summary>
     private Task RenewAsync(CatalogueSigningKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
@@ -246,9 +243,7 @@ public sealed class CatalogueService(SigningKeySelector keys, SwarmHandle swarm,
             var (isDue, nowMs, timings) = await swarm.QueryNetworkAsync(
                 core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
                     core.Charter?.Policy.Timings ?? TimingProfile.Real), cancellation);
-            // Distinct times keep revisions in order when only the envelope's time is available.
-            _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + timings.ClockSkewMs / 2);
-            return isDue ? key.Author.Renew(record, _renewedMs, timings.ClockSkewMs) : null;
+            return isDue ? key.Author.Renew(record, nowMs, timings.ClockSkewMs) : null;
         },
         cancellation);
 

@@ -5,7 +5,7 @@ namespace WeightSwarm.IntegrationTests.Node.Clocks;
 public sealed class CuratorTermTests
 {
     [Fact]
-    public async Task Curator_ReSignsDuringTerm_AndFounderTakesOverAfterwards()
+    public async Task CuratorsTermEnds_AndTheFounderTakesOver()
     {
         using var calendar = new ShiftedWallClock();
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, start: calendar.Start);
@@ -19,10 +19,6 @@ public sealed class CuratorTermTests
         await curator.AskAsync("withdraw", "org/gone");
         var addedAt = await curator.ListAsync("added_at");
         await swarm.AddNodesAsync(1, calendar.Start);
-
-        await calendar.RestartOnAsync(201, curator, swarm[2]);
-        await curator.WaitForLogAsync("Re-signed 2 catalogue records");
-        Assert.Equal(addedAt, await curator.ListAsync("added_at"));
 
         await calendar.RestartOnAsync(366, curator, swarm[2]);
         Assert.True((await ListCuratorsAsync(curator))[1].GetProperty("expired").GetBoolean());

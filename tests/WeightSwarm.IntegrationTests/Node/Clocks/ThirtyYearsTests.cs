@@ -40,9 +40,9 @@ public sealed class ThirtyYearsTests
         await swarm.WaitForCopyCountAsync(swarm[3], Model, 2);
         Assert.Equal(0, await swarm[4].GetReceivedBytesAsync());
 
-        // Year 30: the new founder re-signs, and a newcomer restores.
+        // Year 30: the new founder re-signs the rules, and a newcomer restores.
         await calendar.RestartOnAsync(30 * Year, swarm[3], swarm[4]);
-        await swarm[3].WaitForLogAsync("Re-signed 2 catalogue records");
+        await swarm[3].WaitForLogAsync("Re-signed 1 catalogue records");
         await swarm.AddNodesAsync(1, calendar.Start);
         await swarm[4].InviteAsync(swarm[5]);
         await swarm.WaitForCopyCountAsync(swarm[5], Model, 2);

@@ -16,29 +16,16 @@ public sealed class ExpiringCatalogueRecordSelectorTests
     private readonly RecordSigner _founder = new(Founder, Network, new SimDisk(0));
 
     [Fact]
-    public void Records_AreDue_AtHalfTheLease_OrWhenDatedInTheFuture()
+    public void OnlyTheRulesAreDueAtHalfTheLease_AndEveryPermanentRecordThatIsDatedInTheFuture()
     {
         Record[] records =
-            [Write("org/a", 1, day: 0), Charter(Founder, ReplicationPolicy.Default), NodeRecord(Founder, 1, 0)];
-        Assert.Empty(ExpiringCatalogueRecordSelector.SelectDue(records, At(200) - 1, Skew));
-        Assert.Equal([records[1], records[0]], ExpiringCatalogueRecordSelector.SelectDue(records, At(200), Skew));
-        Assert.Equal([records[1], records[0]], ExpiringCatalogueRecordSelector.SelectDue(records, At(-1), Skew));
-    }
+            [Charter(Founder, ReplicationPolicy.Default), Write("org/a", 1, day: 0), NodeRecord(Founder, 1, 0)];
+        IEnumerable<Record> SelectDue(long ms) =>
+            records.Where(record => ExpiringCatalogueRecordSelector.IsDue(record, ms, Skew));
 
-    [Fact]
-    public void SelectDue_IncludesLaterRevisions_SoThatOldDaemonsKeepTheirOrder()
-    {
-        var (first, other, second) = (Write("org/a", 1, day: 0), Write("org/b", 2, day: 9), Write("org/a", 3, day: 10));
-        Assert.Equal([first, second], ExpiringCatalogueRecordSelector.SelectDue([second, other, first], At(200), Skew));
-    }
-
-    [Fact]
-    public void LargeCatalogue_IsRenewedInBatches()
-    {
-        var records = Enumerable.Range(0, 300).Select(n => Write($"org/m{n}", n, day: 0)).ToList();
-        Assert.Equal(
-            records[..ExpiringCatalogueRecordSelector.BatchSize],
-            ExpiringCatalogueRecordSelector.SelectDue(records, At(200), Skew));
+        Assert.Empty(SelectDue(At(200) - 1));
+        Assert.Equal(records[..1], SelectDue(At(200)));
+        Assert.Equal(records[..2], SelectDue(At(-1)));
     }
 
     [Fact]
