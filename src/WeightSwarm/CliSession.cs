@@ -70,8 +70,25 @@ internal sealed class CliSession(
     public void BeginChange(string check) =>
         AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
 
+    /// <exception cref="CommandException">The daemon is unreachable or too old.</exception>
+    public async Task<DaemonConnection> ConnectAsync()
+    {
+        var daemon = await ConnectToAnyVersionAsync();
+        try
+        {
+            await daemon.CheckVersionAsync(() => ServiceAdvice.Restart(Machine));
+            return daemon;
+        }
+        catch
+        {
+            daemon.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects without any call, for the commands that examine an old or unresponsive daemon.</summary>
     /// <exception cref="CommandException">The daemon is unreachable.</exception>
-    public Task<DaemonConnection> ConnectAsync() => DaemonConnection.OpenAsync(
+    public Task<DaemonConnection> ConnectToAnyVersionAsync() => DaemonConnection.OpenAsync(
         DaemonFolder, () => ServiceAdvice.Start(Machine), terminal.Clock, cancellation);
 
     /// <summary>Whether a failure to connect means that this machine has no node, not even a stopped one.</summary>

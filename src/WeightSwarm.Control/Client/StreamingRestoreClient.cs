@@ -39,7 +39,7 @@ public sealed class StreamingRestoreClient
         onlyReads ? FileAccessCheck.IsReadDenied(folder) : FileAccessCheck.IsWriteDenied(folder);
 
     /// <summary>Gets a model's metadata on a new call, which must stay open for <see cref="RunAsync"/>.</summary>
-    /// <exception cref="RpcException">The daemon cannot find the model, or is too old for this call.</exception>
+    /// <exception cref="RpcException">The daemon cannot find the model.</exception>
     /// <exception cref="CommandException">The metadata is invalid.</exception>
     public static async Task<StreamingRestoreClient> OpenAsync(
         AsyncDuplexStreamingCall<TransferRequest, TransferEvent> call, RestoreRequest request,

@@ -119,7 +119,6 @@ public sealed class ModelHealthHandler(
             var verdict = verdicts.Decide(model, health);
             var info = Map(health, verdict, view, withChoices: only is not null);
             info.CommitNotes.AddRange(CommitMessages.Explain(reach, health));
-            info.AwaitsHolders = health.WeightsRisk == ModelLossRisk.Lost && moved.Value.Contains(health.Entry.ModelId);
             info.Verified = (uint)audits.CountMinVerified(model);
             info.Origin = OriginStatusMapper.Map(model, view.Policy);
             info.MakingRoom = model.Origin.HasVanished && health.Counted < health.Target

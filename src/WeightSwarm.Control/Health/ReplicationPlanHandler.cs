@@ -64,7 +64,6 @@ public sealed class ReplicationPlanHandler(
             Model = ModelReplyMapper.MapCatalogued(report!.Swarm, name.Commit!),
             Origin = OriginStatusMapper.Map(model, report.View.Policy) is { ExtraCopies: > 0 } changed
                 ? $"changed: the model {changed.Words}" : webSeeds.Describe(model.Entry),
-            AwaitsHolders = store.Membership.ListRecentlyMoved().Contains(entry.ModelId),
             CommitNotes = { CommitMessages.Explain(report.Reach, model, name.NamedCommits) },
         };
         ModelReplyMapper.AddOthers(reply.Model, name);
@@ -72,11 +71,12 @@ public sealed class ReplicationPlanHandler(
         AuditReplyMapper.AddTo(reply, report.Audits, model);
         ExplainObstacles(report.Reach, model, reply);
         var context = new AdviceContext(network.IsFounder, ports.Text, AdviceContext.Curates(report.Swarm, clock.Now));
-        reply.Verdict = FindVerdict(report.Reach, model, context, reply.AwaitsHolders);
+        var awaitsHolders = store.Membership.ListRecentlyMoved().Contains(entry.ModelId);
+        reply.Verdict = FindVerdict(report.Reach, model, context, awaitsHolders);
         foreach (var slice in reply.Slices.Where(HasOwnAction))
         {
             slice.OwnReason = slice.Next;
-            // Scripts and older CLIs read the action from this sentence.
+            // Scripts read the action from this sentence.
             slice.Next = $"here: {slice.OwnAction}: {slice.OwnReason}";
         }
         return reply;
@@ -142,7 +142,6 @@ public sealed class ReplicationPlanHandler(
                 Online = (uint)count.Online,
                 Claims = (uint)count.Claims,
                 Need = (uint)count.Need,
-                Restorable = !count.IsLost || isUnchecked || checker is not null,
                 OwnAction = ownAction,
                 Next = next,
                 Copies =

@@ -19,7 +19,11 @@ public sealed class SwarmStatusHandler(
     FindableSetting findable, Clock clock) : IControlHandler, IStatusSource
 {
     /// <inheritdoc/>
-    public IEnumerable<Rpc> Rpcs => [new("Ping", PingAsync), new("Peers", PeersAsync)];
+    public IEnumerable<Rpc> Rpcs =>
+    [
+        new("Ping", PingAsync), new("Peers", PeersAsync),
+        new("ShowVersion", () => new ShowVersionReply { Version = DaemonVersion.Text }),
+    ];
 
     /// <summary>Reads no disk, so that frequent health checks let disks sleep.</summary>
     internal async Task<PingReply> PingAsync(CancellationToken cancellation)

@@ -20,7 +20,7 @@ public static class DiagnosticGrouper
         foreach (var diagnostic in diagnostics.Where(t => t.Gravity != Note))
             if (diagnostic is { About.Length: 0, Remedy.Length: > 0 }
                 && items.Find(item => item[0].About.Length == 0 && item[0].Remedy == diagnostic.Remedy) is { } same)
-                same.Insert(diagnostic.NextStep ? 0 : same.Count, diagnostic);
+                same.Add(diagnostic);
             else items.Add([diagnostic]);
         return items;
     }

@@ -128,13 +128,7 @@ public static class ModelStatusText
     /// Returns the remedy as a sentence with commands; empty if there is none. The dashboard shows the verdict's
     /// choices as buttons instead.
     /// </summary>
-    public static string DescribeRemedy(ModelHealth model)
-    {
-        if (model.Verdict is { } verdict) return verdict.Remedy;
-        // An older daemon sends no verdict.
-        return model.GetCondition() == ModelCondition.Lost
-            ? LostModelRemedy.Format(model.InfoHashV2, model.AwaitsHolders).Text : "";
-    }
+    public static string DescribeRemedy(ModelHealth model) => model.Verdict?.Remedy ?? "";
 
     private static string DescribeStateAsSentence(ModelHealth model)
     {

@@ -7,7 +7,7 @@ namespace WeightSwarm.Control.Replies;
 /// <summary>Puts the daemon's verdict on a model into a reply, and reads it again.</summary>
 public static class ModelVerdictMapper
 {
-    /// <summary>Returns the model's state. An older daemon sends only the numbers that it follows from.</summary>
+    /// <summary>Returns the model's state. The numbers decide if this version lacks the verdict's name.</summary>
     public static ModelCondition GetCondition(this ModelHealth model) =>
         EnumNames.Parse<ModelCondition>(model.Verdict?.Condition) ?? ModelVerdict.Classify(
             model.GetWeightsRisk(), (model.Counted, model.Online, model.Leaving, model.TargetCopies),

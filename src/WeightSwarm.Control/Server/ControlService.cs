@@ -82,6 +82,7 @@ public sealed class ControlService(
     private async Task<TTask> InvokeAsync<TTask>(IMethod method, object? request, Func<TTask> handler)
         where TTask : Task
     {
+        if (request is V1.ShowVersionRequest) return handler();
         await startup.Ready.WaitAsync(_startupWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Scripts wait for a daemon by retrying until a command succeeds, so this must fail as it does without one.
         if (!startup.Ready.IsCompleted)

@@ -43,7 +43,7 @@ public enum ErrorCode
     MountFailed,
     /// <summary>The daemon ended the call without a result.</summary>
     NoResult,
-    /// <summary>The running daemon lacks the feature.</summary>
+    /// <summary>The running daemon is of an earlier minor version than the CLI.</summary>
     OldDaemon,
     /// <summary>The daemon cannot start as it is set up.</summary>
     Setup,

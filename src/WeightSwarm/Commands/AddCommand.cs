@@ -196,9 +196,7 @@ internal static class AddCommand
         using var daemon = await session.ConnectAsync();
         if (options.Request.Name.Length == 0) options.Request.Hub = LocalModelSurvey.ReadHubEnvironment(session);
         var shouldConfirm = ShouldConfirm(options, session);
-        // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
-        var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Request.Name.Length == 0
-            || options.Request.Include.Count + options.Request.Exclude.Count > 0;
+        var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Request.Name.Length == 0;
         if (!needsPreview)
             return AddedModelsReport.Print(
                 session, [await AddAsync(daemon, session, options.Request)]);

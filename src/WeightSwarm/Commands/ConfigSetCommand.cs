@@ -149,9 +149,7 @@ internal static class ConfigSetCommand
         }
         if (daemon is null) return null;
         var reply = await daemon.Client.ReloadSettingsAsync(new(), daemon.Unary());
-        // An older daemon ignores the list, which would take effect unexpectedly after an upgrade.
-        if (IsOverridden(reply)) SupersededLimits.Delete(session.DaemonFolder);
-        else session.PrintHint($"This replaces the value that `weightswarm limits set` gave {setting.Name}.");
+        session.PrintHint($"This replaces the value that `weightswarm limits set` gave {setting.Name}.");
         return reply;
 
         bool IsOverridden(SettingsReply settings) =>

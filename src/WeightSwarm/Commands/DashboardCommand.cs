@@ -80,10 +80,7 @@ internal static class DashboardCommand
         string[] values, DaemonConnection daemon, CliSession session)
     {
         var settings = await daemon.Client.ShowSettingsAsync(new(), daemon.Unary());
-        var listen = settings.Settings.FirstOrDefault(info => info.Name == SettingTable.DashboardListen.Name)
-            ?? throw new CommandException(
-                ExitCode.Refused, ErrorCode.OldDaemon,
-                "the running daemon has no remote dashboard: upgrade and restart it");
+        var listen = settings.Settings.First(info => info.Name == SettingTable.DashboardListen.Name);
         return listen.Source is "flag" or "environment" ? throw new CommandException(
                 ErrorCode.Overridden,
                 $"nothing was changed: the daemon was started with {listen.Place}={listen.Value}. Restart it without " +

@@ -68,7 +68,8 @@ internal static class DoctorCommand
         var warnings = (await check.CheckEnabledAsync()).Select(DiagnosticMapper.Map);
         try
         {
-            var reply = await session.CallAsync(daemon => daemon.Client.StatusAsync(new(), daemon.Unary(_timeout)));
+            using var daemon = await session.ConnectToAnyVersionAsync();
+            var reply = await daemon.Client.StatusAsync(new(), daemon.Unary(_timeout));
             return new Findings([.. reply.Troubles, .. CheckDaemonVersion(reply, check), .. warnings], []);
         }
         catch (CommandException e) when (e.ExitCode == ExitCode.DaemonUnreachable)

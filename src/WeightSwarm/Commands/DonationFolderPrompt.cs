@@ -39,7 +39,6 @@ internal static class DonationFolderPrompt
             $"{ByteSize.FormatCompact(other.QuotaBytes)}. To change that one: " +
             $"`weightswarm donate SIZE {ShellQuoting.Quote(other.Path)}`";
 
-    // An older daemon does not report its default folder.
     private static DonationInfo? FindOther(DonationsReply reply) =>
-        reply.Donations.FirstOrDefault(one => reply.DefaultPath.Length > 0 && one.Path != reply.DefaultPath);
+        reply.Donations.FirstOrDefault(one => one.Path != reply.DefaultPath);
 }

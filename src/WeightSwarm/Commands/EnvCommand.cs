@@ -1,4 +1,3 @@
-using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
@@ -54,7 +53,7 @@ internal static class EnvCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary());
         var user = RemoteAccessReport.LocateUser(session);
-        var access = await GetRemoteAccessAsync(daemon, user);
+        var access = await daemon.Client.ShowDashboardAsync(new ShowDashboardRequest { User = user }, daemon.Unary());
         // The programs that load models run outside the node's container.
         var url = user.InContainer && access is { EndpointUrl.Length: > 0, EndpointPrivate: false } ? access.EndpointUrl
             : reply.Ports.Http > 0 ? RemoteAccessReport.GetLocalUrl(reply.Ports.Http)
@@ -83,34 +82,11 @@ internal static class EnvCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Returns the URLs at which other machines reach the daemon; an older daemon reports none.</summary>
-    private static async Task<DashboardReply> GetRemoteAccessAsync(DaemonConnection daemon, UserLocation user)
-    {
-        try
-        {
-            return await daemon.Client.ShowDashboardAsync(new ShowDashboardRequest { User = user }, daemon.Unary());
-        }
-        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
-        {
-            return new DashboardReply();
-        }
-    }
-
-    /// <summary>
-    /// Returns the URL of the server that handles requests for models not in the catalogue (hub.fallback). Empty if
-    /// none is set or the daemon does not report its settings.
-    /// </summary>
+    /// <summary>Returns the server for models that are not in the catalogue (hub.fallback); empty for none.</summary>
     private static async Task<string> GetFallbackHubAsync(DaemonConnection daemon)
     {
-        try
-        {
-            var reply = await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
-            return reply.Settings.FirstOrDefault(one => one.Name == SettingTable.HubFallback.Name)?.Value ?? "";
-        }
-        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
-        {
-            return "";
-        }
+        var reply = await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
+        return reply.Settings.FirstOrDefault(one => one.Name == SettingTable.HubFallback.Name)?.Value ?? "";
     }
 
     private static string[] ForPython(string url) =>

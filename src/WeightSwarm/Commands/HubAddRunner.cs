@@ -61,14 +61,10 @@ internal static class HubAddRunner
         var requests = options.Models
             .Select(model => CreateRequest(options, model, session)).ToList();
         var asks = AddCommand.ShouldConfirm(options, session);
-        if (!options.DryRun && !asks && !options.WithNeeded && options.Request.Exclude.Count == 0)
+        if (!options.DryRun && !asks && !options.WithNeeded)
             return await FetchAsync(daemon, session, requests, []);
         var (preview, failures) = await PreviewAsync(
             daemon, session, requests.ConvertAll(one => MissingModelDependencies.Include(one, options, session)));
-        if (options.Request.Exclude.Count > 0 && !preview.HubExclude)
-            throw CommandException.Usage(
-                "the running daemon is too old for --exclude, and would publish every file. Restart it: " +
-                ServiceAdvice.Restart(session.Machine));
         var needed = MissingModelDependencies.Read(preview, options, session);
         if (options.WithNeeded) preview.Models.AddRange(needed);
         // A catalogued model is already public and needs no confirmation.

@@ -1,8 +1,6 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Cli.Service;
 using WeightSwarm.Control.Adding;
 using WeightSwarm.Import.Dependencies;
-using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -20,13 +18,8 @@ internal static class MissingModelDependencies
     }
 
     /// <summary>Returns those that can be added, from one or more merged previews, and warns about the rest.</summary>
-    /// <exception cref="CommandException">The daemon is too old to find them.</exception>
     public static IReadOnlyList<PreviewInfo> Read(PreviewReply preview, AddCommand.Options options, CliSession session)
     {
-        if (preview.Needed is null && options.WithNeeded && preview.Models.Any(model => model.Needed.Count > 0))
-            throw CommandException.Usage(
-                "the running daemon is too old to find the models that this one needs. Restart it: " +
-                ServiceAdvice.Restart(session.Machine));
         if (preview.Needed is not { } needed) return [];
         foreach (var problem in needed.Problems.Distinct()) session.PrintMessage(problem);
         var named = options.Models.Select(DependencyWalk.GetKey);

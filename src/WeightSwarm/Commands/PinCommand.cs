@@ -46,9 +46,6 @@ internal static class PinCommand
         var request = names is [var only] ? new PinRequest { Model = only } : new PinRequest { Models = { names } };
         var reply = await session.CallAsync(daemon =>
             pin ? daemon.Client.PinAsync(request, daemon.Unary()) : daemon.Client.UnpinAsync(request, daemon.Unary()));
-        if (names.Length > 1 && reply.Changed.Count == 0)
-            throw new CommandException(
-                ErrorCode.OldDaemon, "the running daemon takes one model: restart it with this version");
         return session.Print(reply, text =>
         {
             if (reply.Model is null) WriteList(text, reply);

@@ -27,9 +27,9 @@ internal static class PingCommand
         var seconds = requestedSeconds == 0 ? DefaultSeconds : Math.Min(requestedSeconds, MaxSeconds);
         try
         {
-            return await session.PrintReplyAsync(
-                daemon => daemon.Client.PingAsync(new(), daemon.Unary(TimeSpan.FromSeconds(seconds))),
-                (text, _) => text.Line("The daemon is responding."));
+            using var daemon = await session.ConnectToAnyVersionAsync();
+            var reply = await daemon.Client.PingAsync(new(), daemon.Unary(TimeSpan.FromSeconds(seconds)));
+            return session.Print(reply, text => text.Line("The daemon is responding."));
         }
         catch (CommandException e)
         {

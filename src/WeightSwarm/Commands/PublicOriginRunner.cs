@@ -21,7 +21,6 @@ internal static class PublicOriginRunner
         List<AddResult> results = [];
         foreach (var model in options.Models)
         {
-            // An older daemon rejects the relative path.
             var request = new AddRequest(plain) { Path = model };
             results.Add(await AddCommand.FollowAsync(session, () => daemon.Client.Add(request, daemon.Streaming())));
         }

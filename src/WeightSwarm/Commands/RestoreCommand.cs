@@ -219,15 +219,8 @@ internal static class RestoreCommand
         var isUnsafeForDaemon = writer.HasUserLink || wouldWriteAsRoot;
         if (writer.IsDenied && !request.Verify && isUnsafeForDaemon) throw writer.CreateDeniedError();
         var isDaemonsFolder = daemonUser != 0 && writer.FolderOwner == daemonUser && !writer.HasUserLink;
-        try
-        {
-            if (!writer.IsDenied && !isDaemonsFolder)
-                return await RestoreHereAsync(daemon, request, writer.User, session, report);
-        }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older daemon can only write the files itself.
-        }
+        if (!writer.IsDenied && !isDaemonsFolder)
+            return await RestoreHereAsync(daemon, request, writer.User, session, report);
         var created = CliSession.IsRoot && !request.Verify ? new RestoredFileOwnerChanger(request.Folder) : null;
         try
         {

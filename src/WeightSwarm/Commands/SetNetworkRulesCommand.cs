@@ -63,12 +63,7 @@ internal static class SetNetworkRulesCommand
         if (options.Rescue is not null) request.Rescue = options.Rescue == "on";
         if (options.Approval is not null) request.Approval = options.Approval == "on";
         var reply = await session.CallAsync(daemon => daemon.Client.SetNetworkAsync(request, daemon.Unary()));
-        var ignored = request.MakeRoom && !reply.Network.MakeRoom ? "--make-room"
-            : request.Rescue && !reply.Network.Rescue ? "--rescue"
-            : request.Approval && !reply.Network.Approval ? "--approval" : null;
-        return ignored is null ? NetworkCommand.Print(session, reply)
-            : throw new CommandException(ErrorCode.OldDaemon,
-                $"the running daemon is too old for {ignored}. Restart it with this version, then repeat the command");
+        return NetworkCommand.Print(session, reply);
     }
 
     private static async Task<ExitCode> SetModelAsync(Options options, CliSession session)

@@ -41,9 +41,9 @@ internal sealed class UnreadableModelCheck(CliSession session, bool asksUser)
             // On a network share, the service may be able to read what root cannot.
             return e.Code == ErrorCode.Unreadable ? null : e;
         }
-        catch (RpcException e) when (e.StatusCode is StatusCode.Unimplemented or StatusCode.ResourceExhausted)
+        catch (RpcException e) when (e.StatusCode == StatusCode.ResourceExhausted)
         {
-            // The daemon is too old, or the file list is too long for one message. It decides after the restart.
+            // The file list is too long for one message. The daemon decides after the restart.
             return null;
         }
         catch (RpcException e) when (!session.Cancellation.IsCancellationRequested)

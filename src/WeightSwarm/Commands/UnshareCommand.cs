@@ -68,7 +68,6 @@ internal static class UnshareCommand
     }
 
     /// <summary>Resolves every name before anything is changed.</summary>
-    /// <exception cref="CommandException">The daemon is too old.</exception>
     private static async Task<List<UnshareReply>> PreviewAsync(Options options, DaemonConnection daemon)
     {
         List<UnshareReply> previews = [];
@@ -76,10 +75,6 @@ internal static class UnshareCommand
         {
             var preview = await daemon.Client.UnshareAsync(
                 new UnshareRequest { Model = name, Now = options.Now, Preview = true }, daemon.Unary());
-            if (options.Now && !preview.Deletes)
-                throw new CommandException(ErrorCode.OldDaemon,
-                    $"the running daemon is too old for this command: it has stopped sharing {preview.Name}, but " +
-                    "deletes it only after other nodes have copied it. Restart it with this version, then try again");
             if (!previews.Exists(other => other.InfoHashV2 == preview.InfoHashV2)) previews.Add(preview);
         }
         return previews;

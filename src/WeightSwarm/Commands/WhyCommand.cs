@@ -1,6 +1,5 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -50,9 +49,6 @@ internal static class WhyCommand
     private static void WriteVerdict(TextOutput text, WhyReply reply)
     {
         var (obstacle, remedy) = (reply.Verdict?.Obstacle ?? "", reply.Verdict?.Remedy ?? "");
-        // An older daemon sends no verdict.
-        if (reply.Verdict is null && reply.Slices.Any(slice => slice.Durable == 0 && !slice.Restorable))
-            remedy = LostModelRemedy.Format(reply.Model.InfoHashV2, reply.AwaitsHolders).Text;
         if (obstacle.Length + remedy.Length > 0) text.Line();
         if (obstacle.Length > 0) text.Line($"{ModelStatusText.DescribeMissingCopies(obstacle)}.");
         if (remedy.Length > 0) text.Line($"{remedy}.");
@@ -98,12 +94,8 @@ internal static class WhyCommand
         _ => slice.Next,
     };
 
-    private static (string Action, string Reason)? GetOwnStep(WhySlice slice)
-    {
-        if (slice.OwnAction.Length > 0) return (slice.OwnAction, slice.OwnReason);
-        // An older daemon sends only the sentence.
-        return slice.Next.Split(": ", 3) is ["here", var action, var reason] ? (action, reason) : null;
-    }
+    private static (string Action, string Reason)? GetOwnStep(WhySlice slice) =>
+        slice.OwnAction.Length > 0 ? (slice.OwnAction, slice.OwnReason) : null;
 
     private static string FormatVerdict(WhyCopy copy)
     {

@@ -67,6 +67,29 @@ internal sealed class DaemonConnection(
             clock, cancellation);
     }
 
+    /// <summary>
+    /// Refuses a daemon of an earlier minor version, which would ignore the options and guards that it does not know.
+    /// </summary>
+    /// <param name="restartService">Says how to restart the daemon, in words that follow "restart it:".</param>
+    /// <exception cref="CommandException">The daemon is too old.</exception>
+    public async Task CheckVersionAsync(Func<string> restartService)
+    {
+        try
+        {
+            var reply = await Client.ShowVersionAsync(new(), Unary());
+            if (!Version.TryParse(reply.Version, out var running) || !Version.TryParse(DaemonVersion.Text, out var own)
+                || running >= new Version(own.Major, own.Minor)) return;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
+        {
+            // Daemons before 0.8 lack the call.
+        }
+        throw new CommandException(
+            ErrorCode.OldDaemon,
+            $"the running daemon is older than this program ({DaemonVersion.Text}), so nothing was done. " +
+            $"Restart it: {restartService()}");
+    }
+
     /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>
     public CallOptions Unary() => Unary(_timeout);
 

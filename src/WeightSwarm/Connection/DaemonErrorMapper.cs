@@ -31,9 +31,6 @@ internal static class DaemonErrorMapper
     {
         // The status was created on the client side, and its detail is not meant for users.
         { DebugException: { } cause } => $"the connection to the daemon failed: {cause.GetBaseException().Message}",
-        { StatusCode: StatusCode.Unimplemented } =>
-            "the running daemon is too old for this command: restart it, for example with 'sudo systemctl restart " +
-            "weightswarm'",
         { Detail: { Length: > 0 } detail } => detail,
         _ => $"the daemon returned {error.StatusCode}",
     };

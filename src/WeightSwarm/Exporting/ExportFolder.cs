@@ -12,7 +12,7 @@ internal sealed class ExportFolder(string root, ExportFolderTree tree)
 {
     private const int MaxTextBytes = 1 << 20;
 
-    // A version 0.1 daemon passes on names from peers without validating them.
+    // Under sudo, the daemon that supplies the names has fewer rights than this process.
     public string Resolve(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
         ? throw new CommandException(ExitCode.Refused, ErrorCode.BadName, $"'{path}' would be outside '{root}'")
         : Path.Combine(root, path);

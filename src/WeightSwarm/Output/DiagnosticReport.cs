@@ -17,8 +17,6 @@ internal static class DiagnosticReport
     public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => DiagnosticGrouper.Group(diagnostics) switch
     {
         [] => "No problems.",
-        // Older daemons report the next step as a problem.
-        [[{ NextStep: true } step, ..]] => $"Next step: {step.Brief} with {GetNextStep(step)}",
         [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
         [_] => "1 problem needs attention.",
         var groups => FormattableString.Invariant($"{groups.Count} problems need attention."),

@@ -247,8 +247,6 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
         if (next is not null) copies += $", {next}";
         if (model.WantedByNobody.Length > 0) return $"{copies}, and {ModelStatusText.NoNodeCanCopy}{cause}";
         if (next is not null) return copies;
-        // An older daemon sends no remedy.
-        if (model is { Verdict: null, HasSpareNode: false }) return $"{copies}, and no node can take another: {Invite}";
         return copies + (cause.Length > 0 ? cause : $"; {why} shows what happens next");
     }
 

@@ -13,7 +13,8 @@ internal static class NodeDetailsPrinter
         text.Field("Daemon", $"version {reply.Version}, started {DisplayFormatter.FormatAge(reply.StartedMs, now)}");
         text.Field("State in", reply.StateFolder);
         text.Field("Listens on",
-            $"{FormatListenAddresses(reply)}: gossip {reply.Ports?.Gossip}, BitTorrent {reply.Ports?.Torrent}; " +
+            $"{string.Join(" and ", reply.ListenAddresses)}: gossip {reply.Ports?.Gossip}, " +
+            $"BitTorrent {reply.Ports?.Torrent}; " +
             (reply.Ports is { Http: 0 } ? "HTTP unavailable" : $"HTTP {reply.Ports?.Http} (local only)"));
         foreach (var endpoint in reply.Endpoints)
             text.Field("Seen at", endpoint.GossipPort > 0
@@ -52,8 +53,4 @@ internal static class NodeDetailsPrinter
         (0, var torrent) => $"forwards port {torrent} to BitTorrent, but no port for gossip",
         var (gossip, torrent) => $"forwards port {gossip} to the gossip port, and {torrent} to BitTorrent",
     };
-
-    /// <summary>Formats the daemon's listen addresses. An older daemon reports only one.</summary>
-    private static string FormatListenAddresses(StatusReply reply) =>
-        reply.ListenAddresses.Count == 0 ? reply.Listen : string.Join(" and ", reply.ListenAddresses);
 }

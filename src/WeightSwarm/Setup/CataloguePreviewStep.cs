@@ -1,5 +1,4 @@
 using Google.Protobuf.Collections;
-using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.V1;
 
@@ -12,20 +11,11 @@ internal static class CataloguePreviewStep
 
     public static async Task RunAsync(CliSession session)
     {
-        CatalogueSummary summary;
-        try
+        var summary = await ProgressDisplay.ShowAsync(session.Terminal, report =>
         {
-            summary = await ProgressDisplay.ShowAsync(session.Terminal, report =>
-            {
-                report("reading the network's catalogue", 0, 0);
-                return session.CallAsync(daemon => daemon.Client.SummariseCatalogueAsync(new(), daemon.Unary()));
-            });
-        }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older daemon has no summary.
-            return;
-        }
+            report("reading the network's catalogue", 0, 0);
+            return session.CallAsync(daemon => daemon.Client.SummariseCatalogueAsync(new(), daemon.Unary()));
+        });
         var text = session.Terminal.CreateErrorOutput();
         text.Line();
         if (summary.Network.CharterKnown) Write(text, summary);

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Setup;
@@ -9,13 +8,6 @@ internal static class DeclinedDonationStep
     public static async Task RunAsync(StatusReply status, CliSession session)
     {
         if (status.Donations.Count > 0) return;
-        try
-        {
-            await session.CallAsync(daemon => daemon.Client.DeclineDonationAsync(new(), daemon.Unary()));
-        }
-        catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
-        {
-            // An older daemon's dashboard never asks again.
-        }
+        await session.CallAsync(daemon => daemon.Client.DeclineDonationAsync(new(), daemon.Unary()));
     }
 }

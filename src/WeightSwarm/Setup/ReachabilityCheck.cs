@@ -32,7 +32,7 @@ internal static class ReachabilityCheck
             var result = Read(status, join);
             var isPending = (status.NodesOnline > 0 || join is { Reached: true })
                 && (result.State is Untested or NoMember || status.Network is { CharterKnown: false });
-            if (!isPending || status.Inbound is null || clock.GetElapsedTime(started) >= _timeout) return result;
+            if (!isPending || clock.GetElapsedTime(started) >= _timeout) return result;
             if (isFirst) session.PrintHint("Checking whether other nodes can connect to this one.");
             await Task.Delay(_poll, clock, session.Cancellation);
         }
@@ -41,10 +41,7 @@ internal static class ReachabilityCheck
     /// <summary>Returns the daemon's verdict. The advice of a failed join also names the addresses tried.</summary>
     internal static Reachability Read(StatusReply status, JoinOutcome? join)
     {
-        if (status.Inbound is not { } verdict)
-            return status.Reach is null
-                ? new("loopback", $"only from this machine, because the daemon listens on {status.Listen}", [])
-                : new(Untested, "not known, because the daemon runs an older version", []);
+        var verdict = status.Inbound;
         if (verdict.Reachability == NoMember && join is { Reached: false })
             return new(NoMember, verdict.Answer, join.Advice);
         return new(verdict.Reachability, verdict.Answer, verdict.Advice);

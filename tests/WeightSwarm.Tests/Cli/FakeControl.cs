@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli;
@@ -20,11 +21,18 @@ internal sealed class FakeControl : V1.Control.ControlBase
     /// <summary>The result of each <c>Add</c>; null to send <see cref="Replies"/>.</summary>
     public Func<AddRequest, AddResult>? OnAdd { get; set; }
 
-    /// <summary>The reply to <c>CheckAdd</c>; null for a daemon that is too old to have it.</summary>
-    public Func<CheckAddReply>? OnCheckAdd { get; set; }
+    /// <summary>The reply to <c>CheckAdd</c>.</summary>
+    public Func<CheckAddReply> OnCheckAdd { get; set; } = () => new() { IsNew = false };
+
+    /// <summary>The daemon's version; null for one before 0.8, which lacks the call.</summary>
+    public string? Version { get; set; } = DaemonVersion.Text;
+
+    public override Task<ShowVersionReply> ShowVersion(ShowVersionRequest request, ServerCallContext context) =>
+        Version is null ? base.ShowVersion(request, context)
+            : Task.FromResult(new ShowVersionReply { Version = Version });
 
     public override Task<CheckAddReply> CheckAdd(CheckAddRequest request, ServerCallContext context) =>
-        OnCheckAdd is null ? base.CheckAdd(request, context) : Task.FromResult(OnCheckAdd());
+        Task.FromResult(OnCheckAdd());
 
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
         ReplyOnceAsync<StatusReply>(request, context);
@@ -136,6 +144,16 @@ internal sealed class FakeControl : V1.Control.ControlBase
 
     public override Task<LimitsReply> ClearLimits(ClearLimitsRequest request, ServerCallContext context) =>
         ReplyOnceAsync<LimitsReply>(request, context);
+
+    public override Task<DashboardReply> ShowDashboard(ShowDashboardRequest request, ServerCallContext context) =>
+        Task.FromResult(new DashboardReply());
+
+    public override Task<CatalogueSummary> SummariseCatalogue(
+        SummariseCatalogueRequest request, ServerCallContext context) =>
+        Task.FromResult(new CatalogueSummary { Network = new NetworkInfo() });
+
+    public override Task<DeclineDonationReply> DeclineDonation(
+        DeclineDonationRequest request, ServerCallContext context) => Task.FromResult(new DeclineDonationReply());
 
     public override Task<SettingsReply> ShowSettings(ShowSettingsRequest request, ServerCallContext context) =>
         ReplyOnceAsync<SettingsReply>(request, context);

@@ -61,6 +61,12 @@ internal static class Samples
         SlicesBelowTarget = 1,
     };
 
+    public static ModelHealth HealthWithoutASpareNode(string name, string risk, uint counted) =>
+        new(Health(name, risk, counted))
+        {
+            Verdict = new() { Obstacle = "no node can take another", Remedy = "Invite one with `weightswarm invite`" },
+        };
+
     public static NetworkInfo Network() => new()
     {
         NetworkId = NodeB,

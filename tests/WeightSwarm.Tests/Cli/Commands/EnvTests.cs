@@ -11,10 +11,13 @@ public class EnvTests
         Donations = { Samples.Donation() },
     };
 
+    private readonly SettingsReply _settings = new();
+    private CliRun? _run;
+
     [Fact]
     public async Task Env_WithoutTool_PrintsShellExports()
     {
-        var run = await FakeDaemon.Run(_status, "env");
+        var run = await RunAsync(_status, "env");
         Assert.Equal(
             "export HF_ENDPOINT=http://127.0.0.1:7001\nexport HF_HUB_DISABLE_IMPLICIT_TOKEN=1\n" +
             "export HF_HUB_DISABLE_XET=1\n",
@@ -29,21 +32,18 @@ public class EnvTests
     public async Task Env_WithoutADonation_WarnsUnderEval_UnlessAllModelsAreItsOwn(uint nodes, uint held, bool warns)
     {
         var status = new StatusReply { Ports = _status.Ports, NodesKnown = nodes, ModelsHeld = held };
-        var run = await FakeDaemon.Run(status, "env");
-        Assert.Equal((await FakeDaemon.Run(_status, "env")).Out, run.Out);
+        var run = await RunAsync(status, "env");
+        Assert.Equal((await RunAsync(_status, "env")).Out, run.Out);
         Assert.Equal(warns, run.Error.Contains("donate SIZE`", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Env_WithFallbackHub_DoesNotWithholdTheToken()
     {
-        await using var daemon = await FakeDaemon.StartAsync();
         var hub = new SettingInfo { Name = "hub.fallback", Value = "https://hub.example" };
-        daemon.Control.Replies = _ => new IMessage[]
-        {
-            daemon.Control.Requests[^1] is StatusRequest ? _status : new SettingsReply { Settings = { hub } },
-        }.ToAsyncEnumerable();
-        var run = await daemon.RunAsync(new CliRun { IsTerminal = true }, ["env"]);
+        _settings.Settings.Add(hub);
+        _run = new CliRun { IsTerminal = true };
+        var run = await RunAsync(_status, "env");
         Assert.Equal("export HF_ENDPOINT=http://127.0.0.1:7001\nexport HF_HUB_DISABLE_XET=1\n", run.Out);
         Assert.Contains(hub.Value, run.Error, StringComparison.Ordinal);
     }
@@ -51,7 +51,7 @@ public class EnvTests
     [Fact]
     public async Task Env_WithTool_PrintsItsConfiguration()
     {
-        var run = await FakeDaemon.Run(_status, "env", "transformers.js", "--json");
+        var run = await RunAsync(_status, "env", "transformers.js", "--json");
         Assert.Equal("""
             {
               "schema": "weightswarm.env/1",
@@ -62,5 +62,13 @@ public class EnvTests
             }
 
             """, run.Out);
+    }
+
+    private async Task<CliResult> RunAsync(StatusReply status, params string[] args)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Control.Replies = _ =>
+            new IMessage[] { daemon.Control.Requests[^1] is StatusRequest ? status : _settings }.ToAsyncEnumerable();
+        return await daemon.RunAsync(_run ?? new CliRun(), args);
     }
 }

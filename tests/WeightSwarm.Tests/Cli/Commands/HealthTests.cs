@@ -84,7 +84,6 @@ public class HealthTests
     [InlineData("critical")]
     [InlineData("fetching")]
     [InlineData("proposed")]
-    [InlineData("unwatched")]
     [InlineData("a word of a later version")]
     public async Task Health_AvailableDependency_IsNotMentioned(string state)
     {
@@ -123,7 +122,7 @@ public class HealthTests
     [Fact]
     public void OneModel_GetsAVerdictATableAndOneNextStep()
     {
-        var health = Samples.Health("org/model", "critical", 1);
+        var health = Samples.HealthWithoutASpareNode("org/model", "critical", 1);
         (health.LossWithinAYear, health.Whole, health.Online) = (0.9, 0, 1);
         var reply = new HealthReply
         {
@@ -197,10 +196,10 @@ public class HealthTests
     [Fact]
     public async Task Models_WithTheSameShortfall_ShareALine()
     {
-        var models = Enumerable.Range(1, 5).Select(n => Samples.Health($"org/m{n}", "thin", 2));
+        var models = Enumerable.Range(1, 5).Select(n => Samples.HealthWithoutASpareNode($"org/m{n}", "thin", 2));
         var text = (await FakeDaemon.Run(new HealthReply { Models = { models } }, "health")).Out;
         Assert.StartsWith("5 of 5 models are not safe.\n", text);
-        Assert.Contains("org/m1, org/m2 and 3 more: 2 of 3 copies, and no node can", text, StringComparison.Ordinal);
+        Assert.Contains("org/m1, org/m2 and 3 more: 2 of 3 copies: no node can", text, StringComparison.Ordinal);
     }
 
     private static ModelHealth CreateHealth(NeededInfo needed)

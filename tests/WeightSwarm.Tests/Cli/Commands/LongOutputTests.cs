@@ -93,7 +93,7 @@ public sealed class LongOutputTests
             Enumerable.Range(0, 2_000).Select(number => number switch
             {
                 1999 => Samples.Health($"org/m{number}", "lost", 0),
-                1000 => Samples.Health($"org/m{number}", "critical", 1),
+                1000 => Samples.HealthWithoutASpareNode($"org/m{number}", "critical", 1),
                 >= 100 and < 600 => new ModelHealth(Samples.Health($"org/m{number}", "thin", 2))
                 {
                     HasSpareNode = true,

@@ -38,10 +38,6 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public async Task UnshareNow_IgnoredByAnOldDaemon_Fails() =>
-        Assert.Equal(1, (await FakeDaemon.Run(new UnshareReply { SlicesLeft = 1 }, "unshare", "m", "--now")).Code);
-
-    [Fact]
     public async Task Health_WithOnlyUnlistedModels_DoesNotReportNoModels()
     {
         var text = (await FakeDaemon.Run(new HealthReply { ModelsUnlisted = 2 }, "health")).Out;

@@ -55,8 +55,7 @@ public class RequestTests
     [InlineData(5_000, "/d", "50%", "/d")]
     [InlineData(5_000, "/d", "50", "%", "/d")]
     [InlineData(1_250, "", "12,5%")]
-    public async Task Donate_Percentage_SendsASizeThatOldDaemonsReject(
-        uint share, string path, params string[] words) =>
+    public async Task Donate_Percentage_SendsTheShare(uint share, string path, params string[] words) =>
         await AssertRequestAsync(
             new DonateRequest { Bytes = ulong.MaxValue, Share = share, Path = path }, new DonationsReply(),
             ["donate", .. words]);

@@ -131,7 +131,10 @@ public class TextOutputTests
     [Fact]
     public async Task Health_IsBrief_AndWideExplainsTheCounts()
     {
-        var reply = new HealthReply { Models = { Samples.Health("a/a", "thin", 2), Samples.Health("b/b", "safe", 3) } };
+        var reply = new HealthReply
+        {
+            Models = { Samples.HealthWithoutASpareNode("a/a", "thin", 2), Samples.Health("b/b", "safe", 3) },
+        };
         var result = await FakeDaemon.Run(reply, "health");
         Assert.Equal("""
             1 of 2 models is not safe.
@@ -140,7 +143,7 @@ public class TextOutputTests
             a/a     2 of 3   thin   3 GB
             b/b     3 of 3   safe   3 GB
 
-            a/a: 2 of 3 copies, and no node can take another: invite one with `weightswarm invite`
+            a/a: 2 of 3 copies: no node can take another. Invite one with `weightswarm invite`
             b/b: 2 of its 3 copies online, and another copy is in progress
 
             """, result.Out);
@@ -305,9 +308,8 @@ public class TextOutputTests
 
     [Theory]
     [InlineData("wait", "a: b", "reworded", "this node is waiting: a: b")]
-    [InlineData("", "", "here: wait: a: b", "this node is waiting: a: b")]
     [InlineData("check", "a", "here: check: a", "here: check: a")]
-    public async Task Why_OwnAction_ComesFromItsFieldOrAnOlderDaemonsSentence(
+    public async Task Why_OwnAction_ComesFromItsField(
         string action, string reason, string next, string expected)
     {
         var reply = new WhyReply

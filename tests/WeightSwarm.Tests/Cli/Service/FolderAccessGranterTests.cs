@@ -267,7 +267,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
         FailUntilRestart("not-writable", new DonationsReply());
         var donate = _daemon.Control.Replies;
         _daemon.Control.Replies = cancellation => _daemon.Control.Requests[^1] is StatusRequest
-            ? new IMessage[] { new StatusReply { Network = new NetworkInfo() } }.ToAsyncEnumerable()
+            ? new IMessage[] { new StatusReply { Network = new(), Inbound = new() } }.ToAsyncEnumerable()
             : donate(cancellation);
         return RunAsync(answers, ["setup", "--donate", "1GB", "--folder", Disk, .. options]);
     }

@@ -14,7 +14,8 @@ public sealed class SetupTests : IDisposable
     private static readonly string _invite = new NetworkInvite(new NetworkId(Hash256.Compute([1])), []).ToString();
 
     private readonly FakeMachine _machine = new(isRoot: false);
-    private readonly StatusReply _status = new() { StateFolder = "/state" };
+    private readonly StatusReply _status =
+        new() { StateFolder = "/state", Inbound = new() { Reachability = "loopback" } };
     private string _hostName = "";
 
     public SetupTests()
