@@ -6,7 +6,6 @@ using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Downloads;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Platform.Linux;
-using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Adding;
@@ -105,9 +104,6 @@ public sealed class AddHandler(
         var (job, known, shortfall) = await anywhere.AddAsync(query, options, watch, cancellation);
         var result = await replies.MapDownloadAsync(job, known, options, [], cancellation);
         if (shortfall is null) return result;
-        // An older client would report a complete model.
-        if (!request.FromAnywhere.ReadsMissing)
-            throw new CommandException(ErrorCode.Incomplete, $"the available files were added; {shortfall.Note}");
         result.Missing.AddRange(shortfall.Paths);
         result.CanLoad = shortfall.CanLoad;
         result.Notes.Add(shortfall.Note);

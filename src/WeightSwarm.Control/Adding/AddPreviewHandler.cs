@@ -99,7 +99,6 @@ public sealed class AddPreviewHandler(
     public async Task<PreviewReply> PreviewDownloadAsync(AddRequest request, CancellationToken cancellation)
     {
         var reply = await replies.MapAsync([await PlanDownloadAsync(request, cancellation)], cancellation);
-        reply.HubExclude = true;
         reply.FreeBytes = (ulong)ledger.GetRecentStatus().Where(status => status.AcceptsSlices)
             .Sum(status => Math.Max(0, status.AvailableBytes));
         return reply;

@@ -48,7 +48,6 @@ public sealed class StreamingRestoreClient
         try
         {
             var first = new TransferRequest { Model = request.Model, Files = { request.Files }, IsArchive = isArchive };
-            first.ReadsAttachments = first.ReadsPauses = true;
             await call.RequestStream.WriteAsync(first, cancellation);
         }
         catch (Exception e) when (e is RpcException or InvalidOperationException)

@@ -85,16 +85,8 @@ internal sealed class RestoreHandler(
         CheckGlobs(first.Files);
         var (name, proposal) = await WaitForHolderAsync(
             () => files.FindOrProposedAsync(first.Model, first.Files, new(warnings.Add, first.IsArchive), cancellation),
-            () => first.ReadsPauses
-                ? responseStream.WriteAsync(new TransferEvent { HolderPaused = true }, cancellation)
-                : Task.CompletedTask,
-            cancellation);
+            () => responseStream.WriteAsync(new TransferEvent { HolderPaused = true }, cancellation), cancellation);
         var (commit, entry) = (name.Commit!, name.Commit!.Entry);
-        if (commit.IsAttached && !first.ReadsAttachments)
-        {
-            warnings.Add($"this program is too old for commit {commit.Revision}; {entry.Revision} has its weights");
-            commit = entry.FirstCommit;
-        }
         var (content, proof) = await restorer.DescribeAsync(entry, cancellation);
         var model = await lookup.DescribeAsync(commit, cancellation);
         model.Warnings.Add(warnings);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Cli.Service;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
@@ -254,7 +253,6 @@ internal static class HubAddRunner
                 {
                     Model = model,
                     Files = { CommonOptions.SelectFiles(model, options.Files) },
-                    ReadsMissing = true,
                 },
             };
         var isTorrent = TorrentArgument.IsTorrent(model);
