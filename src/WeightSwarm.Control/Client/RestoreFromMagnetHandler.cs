@@ -45,7 +45,7 @@ public static class RestoreFromMagnetHandler
         await downloader.AddSeedersAsync(options.Peers.Concat(link.PeerTexts), _ => true, cancellation);
         var metainfo = await downloader.FetchMetadataAsync(link, cancellation);
         var torrent = Version1Layout.Parse(metainfo) ?? throw new CommandException(
-            ExitCode.Refused, ErrorCode.BadTorrent,
+            ErrorCode.BadTorrent,
             $"the torrent {link.Hashes[0]} was not made by WeightSwarm; download it with a BitTorrent client, or " +
             "preserve it with `weightswarm add`");
 

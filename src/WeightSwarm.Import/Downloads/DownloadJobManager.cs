@@ -328,8 +328,7 @@ public sealed partial class DownloadJobManager(
         catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException)
         {
             Fail(job, e as CommandException ?? new CommandException(
-                Disk.Classify(e) == DiskError.Full ? ExitCode.NoSpace : ExitCode.Failure, ErrorCode.Disk,
-                e.Message));
+                Disk.Classify(e) == DiskError.Full ? ErrorCode.NoSpace : ErrorCode.Disk, e.Message));
         }
         catch (Exception e)
         {

@@ -167,7 +167,7 @@ public sealed record HubAddPlan(
             selected.UnionWith(CompanionFileFinder.SelectPath(paths, choice.Path).Concat(required));
         return selected.Count > 0 || choice.Path.Length == 0 ? files.RemoveAll(file => !selected.Contains(file.Path))
             : throw new CommandException(
-                ExitCode.Usage, ErrorCode.NoSuchFile,
+                ErrorCode.NoSuchFile,
                 $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
     }
 
@@ -176,7 +176,7 @@ public sealed record HubAddPlan(
         if (CompanionFileFinder.SelectQuantisation(paths, choice.Tag) is { IsEmpty: false } selected) return selected;
         var tags = GgufQuantisationSelector.ListTags(paths);
         throw new CommandException(
-            ExitCode.Usage, ErrorCode.NoSuchFile,
+            ErrorCode.NoSuchFile,
             $"{choice.Model} has no quantisation '{choice.Tag}'; " + (tags.IsEmpty
                 ? $"it has no GGUF files, so add {choice.Model}, or {choice.Model}@NAME for a branch or tag"
                 : $"it has {string.Join(", ", tags.Take(MaxListedTags))}"));
@@ -190,7 +190,7 @@ public sealed record HubAddPlan(
         var globs = request.Files.Except(literal).Select(ParseGlob).ToList();
         if (FileGlob.ListUnmatched(globs, files.Select(file => file.Path)) is [var unmatched, ..])
             throw new CommandException(
-                ExitCode.Usage, ErrorCode.NoSuchFile,
+                ErrorCode.NoSuchFile,
                 $"--files '{unmatched.Argument}' matches no file of {request.Model}, which has {FormatNames(files)}");
         return files.RemoveAll(
             file => !literal.Contains($"/{file.Path}") && !globs.Exists(glob => glob.Matches(file.Path)));

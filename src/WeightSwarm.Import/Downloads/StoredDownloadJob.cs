@@ -126,7 +126,7 @@ public abstract record StoredDownloadJob(string Url)
     internal abstract bool IsSame(StoredDownloadJob other);
 
     /// <summary>Recreates the error of a failed job.</summary>
-    internal CommandException GetError() => new((ExitCode)Exit, Code ?? ErrorCode.Failure, Problem);
+    internal CommandException GetError() => new(Code ?? ErrorCode.Failure, Problem);
 
     internal StoredDownloadJob WithError(CommandException error) =>
         this with { Problem = error.Message, CodeName = error.Code.ToName(), Exit = (int)error.ExitCode };

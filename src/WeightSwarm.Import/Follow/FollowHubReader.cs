@@ -94,8 +94,7 @@ public sealed class FollowHubReader(
         {
             if ((name, commit, licence) == (listed.Name, listed.Commit, repository.Licence)) return;
             await listAgain();
-            throw new CommandException(
-                ExitCode.Incomplete, ErrorCode.Changed, "it has changed since it was listed");
+            throw new CommandException(ErrorCode.Changed, "it has changed since it was listed");
         }
 
         // A dependency may not be the head, and only the lookup records the name and revision as they are written.

@@ -61,7 +61,7 @@ internal static class FollowProgress
             ErrorCode.NoSeeder or ErrorCode.SeederLeft or ErrorCode.NotOnSite
                 when repository.Failures < MaxSeederWaits => new(FollowCode.NoSeeder, reason, retryMs),
             ErrorCode.IncompleteUpload => new(FollowCode.Incomplete, reason),
-            _ when error.ExitCode == ExitCode.Usage || error.Code == ErrorCode.BrokenWeights =>
+            _ when error.ExitCode == ExitCode.Usage || error.Code is ErrorCode.BrokenWeights or ErrorCode.NoSuchFile =>
                 new(FollowCode.Unsuitable, reason),
             _ => new(FollowCode.Failed, reason, retryMs),
         };

@@ -84,7 +84,7 @@ public sealed class FollowSiteReader(
     {
         var models = follower.Site?.Models;
         var model = models?.GetValueOrDefault(repository.Key)
-            ?? throw new CommandException(ExitCode.Incomplete, ErrorCode.Changed, "the site no longer lists it");
+            ?? throw new CommandException(ErrorCode.Changed, "the site no longer lists it");
         var (content, _, proof) = await ReadModelAsync(follower, model.Entry, cancellation);
         var entries = (await swarm.ListEntriesAsync(cancellation)).ToList();
         var own = entries.FindAll(one => !IsMirrored(follower, one));

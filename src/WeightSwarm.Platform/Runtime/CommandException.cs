@@ -9,15 +9,7 @@ public class CommandException : Exception
     private const int CodesPerExitCode = 1000;
 
     /// <summary>Creates an error with the exit code that its <paramref name="code"/> implies.</summary>
-    public CommandException(ErrorCode code, string message) : this(GetExitCode(code), code, message)
-    {
-    }
-
-    /// <summary>
-    /// Creates an error with an explicit exit code. This is only for errors that were stored or released with another
-    /// exit code than the one that their <paramref name="code"/> implies.
-    /// </summary>
-    public CommandException(ExitCode exitCode, ErrorCode code, string message) : this(exitCode, code.ToName(), message)
+    public CommandException(ErrorCode code, string message) : this(GetExitCode(code), code.ToName(), message)
     {
     }
 

@@ -69,7 +69,7 @@ internal sealed class DashboardWriteAuthorizer(
                 ErrorCode.NotLetIn,
                 "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in");
         return IsOwnForm(request) ? null : new CommandException(
-            ExitCode.Refused, ErrorCode.TooLarge,
+            ErrorCode.Refused,
             "the form is too large for the dashboard: select fewer items, or use the command line");
     }
 }

@@ -37,10 +37,9 @@ internal static class PingCommand
         }
         catch (RpcException e) when (!session.Cancellation.IsCancellationRequested)
         {
-            throw e.StatusCode != StatusCode.DeadlineExceeded ? ToFailure(DaemonErrorMapper.From(e))
+            throw ToFailure(e.StatusCode != StatusCode.DeadlineExceeded ? DaemonErrorMapper.From(e)
                 : new CommandException(
-                    ExitCode.Failure, ErrorCode.TimedOut,
-                    $"the daemon did not respond within {seconds} s: run `weightswarm doctor`");
+                    ErrorCode.TimedOut, $"the daemon did not respond within {seconds} s: run `weightswarm doctor`"));
         }
     }
 

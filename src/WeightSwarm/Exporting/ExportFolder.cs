@@ -14,7 +14,7 @@ internal sealed class ExportFolder(string root, ExportFolderTree tree)
 
     // Under sudo, the daemon that supplies the names has fewer rights than this process.
     public string Resolve(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
-        ? throw new CommandException(ExitCode.Refused, ErrorCode.BadName, $"'{path}' would be outside '{root}'")
+        ? throw new CommandException(ErrorCode.Refused, $"'{path}' would be outside '{root}'")
         : Path.Combine(root, path);
 
     public ExportFolder GetSubfolder(string path) => new(Resolve(path), tree);

@@ -22,7 +22,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var added = await _swarm[0].AskAsync("add", "--from", _swarm.At("list"));
         // The file and the model card.
         Assert.Equal((2, "selection"), Describe(added));
-        (await _swarm[0].RunAsync("add", $"{page}/absent.bin")).Failed(2, "no-such-file", "absent.bin");
+        (await _swarm[0].RunAsync("add", $"{page}/absent.bin")).Failed(3, "no-such-file", "absent.bin");
 
         CreateCache(repository, First, Second, Card);
         var adopted = (await AdoptAsync("url", $"{page}/{Second}")).GetProperty("models")[0];

@@ -34,7 +34,7 @@ public sealed class ModelDeclineRuleService(
     /// <exception cref="CommandException">The rule is empty, can never match, or exceeds the limit on
     /// rules.</exception>
     public int Decline(ModelDeclineRule rule) => TryDecline(rule) ?? throw new CommandException(
-        ExitCode.Refused, ErrorCode.TooManyRules,
+        ErrorCode.TooManyRules,
         $"there are already {Rules.Count(stored => stored.Hash is null)} rules for declining models; " +
         $"the limit is {ModelDeclineRule.MaxRules} rules " +
         $"and {ModelDeclineRule.MaxBytes} bytes in total: remove rule N with `weightswarm accept N`");

@@ -98,7 +98,7 @@ public static class OfferSelector
                 $"{found.Model} was unshared, so a rule now declines it; find the rule's number with "
                     + "`weightswarm declined`, and remove the rule with `weightswarm accept N`"),
             { Slices: 0 } => throw new CommandException(
-                ExitCode.Incomplete, ErrorCode.NotHeld,
+                ErrorCode.NotHere,
                 $"this node has no verified part of {found.Model}; try again once `weightswarm ls` shows one"),
             var model => model,
         };

@@ -52,7 +52,7 @@ public sealed class NetworkMembershipService(
 
     /// <summary>Creates the error for a command that needs the network rules before they have arrived.</summary>
     internal static CommandException NoCharter() => new(
-        ExitCode.Refused, ErrorCode.NoCharter,
+        ErrorCode.NoCharter,
         "this node has not received the network rules yet: see `weightswarm status`, and try again once it has " +
         "connected to another node");
 

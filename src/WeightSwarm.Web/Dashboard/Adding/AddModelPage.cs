@@ -73,7 +73,7 @@ internal sealed class AddModelPage(AddHandler adder, JobsHandler downloads, Repo
             return DashboardActionResult.Show(page with
             {
                 Problem = new CommandException(
-                    ExitCode.Failure, ErrorCode.Changed,
+                    ErrorCode.Changed,
                     "nothing was added, because the model has changed since you looked it up, or the network has "
                         + "changed between public and private: check again"),
             });

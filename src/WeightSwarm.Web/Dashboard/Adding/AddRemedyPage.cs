@@ -44,7 +44,7 @@ internal sealed class AddRemedyPage(
         var hub = form[RemedyMarkup.ValueField].TrimEnd('/');
         if (hub.Length > 0 && hub != lookup.Hub.AbsoluteUri.TrimEnd('/'))
             throw new CommandException(
-                ExitCode.Refused, ErrorCode.BadName,
+                ErrorCode.AddressRefused,
                 $"this model is on another server, and the dashboard downloads only from {lookup.Hub.Authority}: " +
                 $"run `{action?.Command ?? "weightswarm add"}` on the node");
         var fields = new Dictionary<string, StringValues>

@@ -120,7 +120,7 @@ internal sealed class FollowPage(FollowHandler handler, LiveSettings settings, S
         var rules = (await handler.ListAsync(new FollowRulesRequest(), cancellation)).Rules;
         if (rules.Any(rule => !rule.Once && rule.Source == form["source"]))
             return await FollowAsync(form, isSaved: true, cancellation);
-        throw new CommandException(ExitCode.NotFound, ErrorCode.Changed, "that rule has been removed");
+        throw new CommandException(ErrorCode.NoSuchRule, "that rule has been removed");
     }
 
     /// <summary>Shows a preview, unless the form confirms one that was made in this network.</summary>

@@ -21,7 +21,7 @@ internal static class ModelBatch
                 errors.Add(failure);
             }
         var error = errors is not [var first, ..] ? null : new CommandException(
-            first.ExitCode, first.Code,
+            first,
             $"done for {done.Count} of {ids.Count} models; {string.Join("; ", errors.Select(one => one.Message))}");
         return done.Count > 0 ? (done, error) : throw error!;
     }

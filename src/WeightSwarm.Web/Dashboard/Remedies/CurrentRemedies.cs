@@ -24,5 +24,5 @@ internal sealed class CurrentRemedies(DiagnosticCollector diagnostics)
     public async Task<RemedyAction> RequireAsync(
         RemedyActionKind kind, FormValues form, CancellationToken cancellation) =>
         await FindAsync(kind, form, cancellation) ?? throw new CommandException(
-            ExitCode.Failure, ErrorCode.Changed, "nothing was done, because that problem has changed or gone");
+            ErrorCode.Changed, "nothing was done, because that problem has changed or gone");
 }

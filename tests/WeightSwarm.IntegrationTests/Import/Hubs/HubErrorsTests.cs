@@ -32,7 +32,7 @@ public sealed class HubErrorsTests
         (await AddAsync(repository with { Licence = "no such licence" })).Failed(2, "no-licence", "--licence");
         (await AddAsync(repository)).Failed(8, "no-room", "weightswarm donate");
         (await AddAsync(repository, "--revision", "v9")).Failed(3, "no-such-revision", "v9");
-        (await AddAsync(repository, "--files", "*.gguf")).Failed(2, "no-such-file", "*.gguf", "model-00001");
+        (await AddAsync(repository, "--files", "*.gguf")).Failed(3, "no-such-file", "*.gguf", "model-00001");
         (await AddAsync(repository, "--include", "*.bin")).Failed(2, "usage", "--files");
         Assert.Equal(0, hub.CountRequests("resolve"));
         Assert.Empty((await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray());

@@ -131,7 +131,7 @@ public sealed class DeclinedModelTests
         (await swarm[0].RunAsync("decline", "--file-hash", "abc")).Failed(2, "bad-hash", "abc", "sha256sum");
         (await swarm[0].RunAsync("decline", "--info-hash", new string('a', 40), "--name", "a/*")).Failed(2, "bad-hash");
         for (var n = 0; n < 32; n++) await swarm[0].AskAsync("decline", "--name", $"org{n}/*");
-        (await swarm[0].RunAsync("decline", "--name", "more/*")).Failed(5, "too-many-rules", "32", "accept");
+        (await swarm[0].RunAsync("decline", "--name", "more/*")).Failed(2, "too-many-rules", "32", "accept");
         // Repeating a rule does not add another.
         var again = await swarm[0].AskAsync("decline", "--name", "org5/*");
         Assert.Equal((6, 32), (again.GetProperty("number").GetInt32(), GetItems(again, "rules").Count));

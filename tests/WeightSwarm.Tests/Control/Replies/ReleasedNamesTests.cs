@@ -29,7 +29,7 @@ public sealed class ReleasedNamesTests
         AssertNames<ReportedStanding>("counted unconfirmed unapproved blocked-here blocked over-limit absent");
         AssertNames<DonationState>("present away returning draining");
         AssertNames<FollowStatus>("preserved queued skipped");
-        AssertNames<SharingStatus>("missing few safe shared proposed unknown");
+        AssertNames<SharingStatus>("missing few safe shared proposed");
         AssertNames<FileVerificationStatus>("intact corrupt missing wrong-size unreadable");
         AssertNames<ReplicationPlanAction>("take fetch cancel wait blocked keep");
         AssertNames<ReleasePhase>("waiting announced collecting backing-off");

@@ -137,7 +137,7 @@ internal sealed class ScriptedHolders(NameQuery query)
         File.WriteAllBytes(Path.Combine(root, path), bytes);
     }
 
-    private static CommandException CreateError(ErrorCode code) => new(ExitCode.Failure, code, $"{code}");
+    private static CommandException CreateError(ErrorCode code) => new(code, $"{code}");
 
     private ScriptedHolder Find(FoundCopy copy) => _holders.Single(holder => holder.Copy.Holder.Equals(copy.Holder));
 }

@@ -142,7 +142,7 @@ internal sealed class SimulatedCurator(GeneratedLab lab, FollowRule rule)
         if ((found.Name, found.Head.Id) != (repository.Name, repository.Listed.Commit))
         {
             await CheckAsync();
-            throw new CommandException(ExitCode.Incomplete, ErrorCode.Changed, "changed");
+            throw new CommandException(ErrorCode.Changed, "changed");
         }
         if (repository.Head?.SameAs is { } same)
         {

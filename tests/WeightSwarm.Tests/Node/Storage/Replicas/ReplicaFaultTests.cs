@@ -50,7 +50,7 @@ public sealed class ReplicaFaultTests
     public async Task Policy_ReportsNoFailureForWorkThatOutlivesItsNetwork(ErrorCode code, BackgroundErrorKind expected)
     {
         await using var rig = new ReplicaRig();
-        var error = new CommandException(ExitCode.Refused, code, "refused");
+        var error = new CommandException(code, "refused");
 
         Assert.Equal(expected, rig.Get<IBackgroundErrorPolicy>().Classify(null, error));
     }
