@@ -93,7 +93,7 @@ public sealed class NodeSettings
         ImmutableArray<string> texts = setting.IsList
             ? [.. text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)]
             : [text];
-        return string.IsNullOrWhiteSpace(text) || (setting.IsLenient && setting.Kind.Read(text) is null) ? null
+        return string.IsNullOrWhiteSpace(text) ? null
             : ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Environment, setting.Variable));
     }
 

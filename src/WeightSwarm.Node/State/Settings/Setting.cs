@@ -17,9 +17,6 @@ public sealed record Setting(string Name, SettingValueType Kind, string Default,
     /// <summary>The <c>weightswarm daemon</c> option that sets this setting; empty if there is none.</summary>
     public string Flag { get; init; } = "";
 
-    /// <summary>Whether an invalid value in the environment variable is ignored, for backward compatibility.</summary>
-    public bool IsLenient { get; init; }
-
     /// <summary>Whether the setting accepts several values.</summary>
     public bool IsList { get; init; }
 

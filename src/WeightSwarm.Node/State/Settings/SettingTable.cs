@@ -402,7 +402,6 @@ public static class SettingTable
     {
         Variable = "WEIGHTSWARM_LOG",
         Flag = "--log",
-        IsLenient = true,
     };
 
     /// <summary>All settings, in the order of the sample file.</summary>

@@ -68,12 +68,12 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("debug", LogLevel.Debug)]
     [InlineData("info", LogLevel.Information)]
     [InlineData("3", LogLevel.Warning)]
-    [InlineData("loud", LogLevel.Information)]
-    public void LogLevel_FromEnvironment_IsParsedLeniently(string text, LogLevel level)
+    [InlineData("loud", null)]
+    public void LogLevel_FromEnvironment_IsReadOrReported(string text, LogLevel? level)
     {
         var settings = NodeSettings.Read(DaemonConfigSources.Empty with { Environment = _ => text });
-        Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
-        Assert.DoesNotContain(settings.Errors, fault => fault.Setting == SettingTable.LogLevel.Name);
+        var isReported = settings.Errors.Any(fault => fault.Setting == SettingTable.LogLevel.Name);
+        Assert.Equal(level, isReported ? null : settings.Get<LogLevel>(SettingTable.LogLevel));
     }
 
     [Fact]
