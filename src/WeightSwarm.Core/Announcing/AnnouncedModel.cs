@@ -25,13 +25,12 @@ public sealed record DhtKey(string Hash, DhtKeyKind Kind, Hash256 Model, string 
 {
     private const int Digits = 40;
 
-    /// <summary>Lists the keys that a model's links need, given the engine's keys of its v1-only torrents.</summary>
-    public static IEnumerable<DhtKey> ListForTorrents(
-        CatalogueEntry entry, IEnumerable<string> version1Keys, bool hasOriginChanged)
+    /// <summary>Lists the keys that a model's links need, given the engine's key of its v1-only torrent.</summary>
+    public static IEnumerable<DhtKey> ListForTorrents(CatalogueEntry entry, string? version1Key, bool hasOriginChanged)
     {
         var (model, torrent) = (entry.ModelId, $"{entry.ModelId}");
         yield return new(Convert.ToHexStringLower(entry.InfoHashV1.AsSpan()), DhtKeyKind.Hybrid, model, torrent);
-        foreach (var key in version1Keys) yield return new(key, DhtKeyKind.Version1, model, key);
+        if (version1Key is not null) yield return new(version1Key, DhtKeyKind.Version1, model, version1Key);
         // A model that its origin still serves is not lost in any network.
         if (hasOriginChanged || entry.Origin.Length == 0)
             yield return new(torrent[..Digits], DhtKeyKind.Version2, model, torrent);

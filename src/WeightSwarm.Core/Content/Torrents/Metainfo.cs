@@ -16,10 +16,8 @@ public sealed record MetainfoFileEntry(
 /// <summary>Parsed metainfo with an empty reason, or null with the reason it was rejected.</summary>
 public sealed record MetainfoParseResult(Metainfo? Metainfo, string Reason);
 
-/// <summary>A torrent's info-hashes: v2, v1, and those of the derived v1-only torrents, if known.</summary>
-public sealed record InfoHashes(
-    Hash256 V2, ImmutableArray<byte> V1, ImmutableArray<byte> Version1Only = default,
-    ImmutableArray<byte> LegacyVersion1Only = default);
+/// <summary>A torrent's info-hashes: v2, v1, and that of the derived v1-only torrent, if known.</summary>
+public sealed record InfoHashes(Hash256 V2, ImmutableArray<byte> V1, ImmutableArray<byte> Version1Only = default);
 
 /// <summary>
 /// An immutable, internally consistent .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a v1/v2 hybrid or
@@ -39,9 +37,9 @@ public sealed class Metainfo
 
     private readonly MetainfoHashes? _hashes;
     private readonly Func<Metainfo>? _load;
-    private readonly ImmutableArray<byte> _version1InfoHash, _legacyVersion1InfoHash;
+    private readonly ImmutableArray<byte> _version1InfoHash;
 
-    // The derived v1-only info-hashes may be unset; they are then computed when needed.
+    // The derived v1-only info-hash may be unset; it is then computed when needed.
     internal Metainfo(
         string name, long pieceLength, ImmutableArray<MetainfoFileEntry> files, InfoHashes infoHashes,
         MetainfoHashes hashes)
@@ -49,7 +47,7 @@ public sealed class Metainfo
         (Name, PieceLength, Files, _hashes) = (name, pieceLength, files, hashes);
         Bytes = files.Sum(file => file.Bytes);
         Pieces = files[^1].FirstPiece + files[^1].Pieces;
-        (InfoHashV2, InfoHashV1, _version1InfoHash, _legacyVersion1InfoHash) = infoHashes;
+        (InfoHashV2, InfoHashV1, _version1InfoHash) = infoHashes;
     }
 
     private Metainfo(Metainfo full, Func<Metainfo> load)
@@ -57,7 +55,6 @@ public sealed class Metainfo
         (Name, PieceLength, Files, Bytes, Pieces) = (full.Name, full.PieceLength, full.Files, full.Bytes, full.Pieces);
         (InfoHashV1, InfoHashV2) = (full.InfoHashV1, full.InfoHashV2);
         (_version1InfoHash, _load) = (full.GetVersion1InfoHash(), load);
-        _legacyVersion1InfoHash = full.GetLegacyVersion1InfoHash();
     }
 
     /// <summary>
@@ -165,55 +162,34 @@ public sealed class Metainfo
         return writer.End().ToArray();
     }
 
+    /// <summary>Returns the 20-byte info-hash of <see cref="ToVersion1Bytes"/>; empty if v2 only.</summary>
+    public ImmutableArray<byte> GetVersion1InfoHash() => !_version1InfoHash.IsDefault ? _version1InfoHash
+        : IsHybrid ? [.. Sha1.Compute(WriteVersion1Head(), Hashes.PiecesV1.Span, "e"u8)] : [];
+
     /// <summary>
     /// Derives a v1-only torrent with the same files, pieces and padding, for clients that cannot read hybrids or that
     /// reject two pad files with one name. It has its own info-hash, and every node derives the same one.
     /// </summary>
     /// <param name="hints">DHT nodes and web seeds to add for other BitTorrent clients; null for none.</param>
     /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
-    public byte[] ToVersion1Bytes(TorrentSourceHints? hints = null) => WriteVersion1(hints, hasUniquePads: true);
-
-    /// <summary>
-    /// Derives the v1-only torrent that earlier versions handed out, in which pad files of equal length share a name.
-    /// </summary>
-    /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
-    public byte[] ToLegacyVersion1Bytes() => WriteVersion1(hints: null, hasUniquePads: false);
-
-    /// <summary>Returns the 20-byte info-hash of <see cref="ToVersion1Bytes"/>; empty if v2 only.</summary>
-    public ImmutableArray<byte> GetVersion1InfoHash() =>
-        _version1InfoHash.IsDefault ? HashVersion1(hasUniquePads: true) : _version1InfoHash;
-
-    /// <summary>
-    /// Returns the 20-byte info-hash of <see cref="ToLegacyVersion1Bytes"/>; empty if v2 only, or if it would equal
-    /// <see cref="GetVersion1InfoHash"/>.
-    /// </summary>
-    public ImmutableArray<byte> GetLegacyVersion1InfoHash()
-    {
-        if (!_legacyVersion1InfoHash.IsDefault) return _legacyVersion1InfoHash;
-        var hasEqualPads = Files.CountBy(file => file.PadBytes).Any(pads => pads is { Key: > 0, Value: > 1 });
-        return hasEqualPads ? HashVersion1(hasUniquePads: false) : [];
-    }
-
-    private byte[] WriteVersion1(TorrentSourceHints? hints, bool hasUniquePads)
+    public byte[] ToVersion1Bytes(TorrentSourceHints? hints = null)
     {
         if (!IsHybrid)
             throw new InvalidOperationException($"{Name} is not a hybrid torrent, so no v1 torrent can be derived");
         var hashes = Hashes;
         var writer = new BencodeWriter(hashes.Info.Length + SpareBytes).Dictionary().Bytes("info"u8)
-            .Raw(WriteVersion1Head(hasUniquePads)).Raw(hashes.PiecesV1.Span).End();
+            .Raw(WriteVersion1Head()).Raw(hashes.PiecesV1.Span).End();
         hints?.WriteNodes(writer);
         hints?.WriteWebSeeds(writer);
         return writer.End().ToArray();
     }
 
-    private ImmutableArray<byte> HashVersion1(bool hasUniquePads) =>
-        IsHybrid ? [.. Sha1.Compute(WriteVersion1Head(hasUniquePads), Hashes.PiecesV1.Span, "e"u8)] : [];
-
     /// <summary>Writes the v1 info dictionary up to its first piece hash.</summary>
-    private byte[] WriteVersion1Head(bool hasUniquePads)
+    private byte[] WriteVersion1Head()
     {
         var writer = new BencodeWriter().Dictionary().Bytes("files"u8);
-        MetainfoBuilder.WriteFiles(writer, Files.Select(file => (file.Path, file.Bytes, file.PadBytes)), hasUniquePads);
+        MetainfoBuilder.WriteFiles(
+            writer, Files.Select(file => (file.Path, file.Bytes, file.PadBytes)), hasUniquePads: true);
         return writer.Bytes("name"u8).Text(Name).Bytes("piece length"u8).Number(PieceLength).Bytes("pieces"u8)
             .Raw(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{Pieces * Sha1.Size}:"))).ToArray();
     }

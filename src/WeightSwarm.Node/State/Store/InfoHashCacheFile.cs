@@ -5,13 +5,13 @@ namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
 /// Caches the info-hashes of a stored hybrid .torrent in a file beside it, which more than halves the hashing at
-/// startup. The file holds the torrent's v2 and v1 info-hashes, those of its current and legacy v1-only variants (zeros
-/// for none), and a checksum that also covers the .torrent's SHA-256. A missing or damaged file, or one in an earlier
-/// format, only costs the time to compute them again.
+/// startup. The file holds the torrent's v2 and v1 info-hashes, that of its v1-only variant, and a checksum that also
+/// covers the .torrent's SHA-256. A missing or damaged file, or one in an earlier format, only costs the time to
+/// compute them again.
 /// </summary>
 internal static class InfoHashCacheFile
 {
-    private const int V1Bytes = 20, PayloadBytes = Hash256.Size + 3 * V1Bytes, FileBytes = PayloadBytes + Hash256.Size;
+    private const int V1Bytes = 20, PayloadBytes = Hash256.Size + 2 * V1Bytes, FileBytes = PayloadBytes + Hash256.Size;
 
     /// <summary>Returns the cached info-hashes of the .torrent with this SHA-256; null if there are none.</summary>
     public static InfoHashes? TryRead(string path, Hash256 torrent)
@@ -22,11 +22,9 @@ internal static class InfoHashCacheFile
             var bytes = File.ReadAllBytes(path).AsSpan();
             if (bytes.Length != FileBytes
                 || new Hash256(bytes[PayloadBytes..]) != GetChecksum(bytes[..PayloadBytes], torrent)) return null;
-            var legacy = bytes.Slice(Hash256.Size + 2 * V1Bytes, V1Bytes);
             return new InfoHashes(
                 new Hash256(bytes[..Hash256.Size]), [.. bytes.Slice(Hash256.Size, V1Bytes)],
-                [.. bytes.Slice(Hash256.Size + V1Bytes, V1Bytes)],
-                legacy.ContainsAnyExcept((byte)0) ? [.. legacy] : []);
+                [.. bytes.Slice(Hash256.Size + V1Bytes, V1Bytes)]);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -42,11 +40,7 @@ internal static class InfoHashCacheFile
     {
         if (!metainfo.IsHybrid) return;
         byte[] payload =
-        [
-            .. metainfo.InfoHashV2.ToArray(), .. metainfo.InfoHashV1, .. metainfo.GetVersion1InfoHash(),
-            .. metainfo.GetLegacyVersion1InfoHash(),
-        ];
-        Array.Resize(ref payload, PayloadBytes);
+            [.. metainfo.InfoHashV2.ToArray(), .. metainfo.InfoHashV1, .. metainfo.GetVersion1InfoHash()];
         try
         {
             File.WriteAllBytes(path, [.. payload, .. GetChecksum(payload, torrent).ToArray()]);
@@ -57,6 +51,7 @@ internal static class InfoHashCacheFile
         }
     }
 
+    // The label keeps out an earlier format of the same length, whose last hash is of another torrent.
     private static Hash256 GetChecksum(ReadOnlySpan<byte> payload, Hash256 torrent) =>
-        Hash256.Compute([.. payload, .. torrent.ToArray()]);
+        Hash256.Compute([.. "unique pads"u8, .. payload, .. torrent.ToArray()]);
 }

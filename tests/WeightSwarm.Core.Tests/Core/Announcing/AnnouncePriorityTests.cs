@@ -71,9 +71,9 @@ public sealed class AnnouncePriorityTests
     {
         var entry = SwarmFixture.Model(1, slices: 1) with { Origin = origin };
 
-        var hashes = DhtKey.ListForTorrents(entry, ["v1", "legacy"], hasChanged).Select(key => key.Hash);
+        var hashes = DhtKey.ListForTorrents(entry, "v1", hasChanged).Select(key => key.Hash);
 
-        string[] always = [new('0', 40), "v1", "legacy"];
+        string[] always = [new('0', 40), "v1"];
         Assert.Equal(isAnnounced ? [.. always, $"{entry.ModelId}"[..40]] : always, hashes);
     }
 

@@ -31,8 +31,8 @@ public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
         // rtorrent 0.9.8 misreads the addresses in DHT replies.
         (string Client, string Form)[] cases =
         [
-            ("transmission", "v1"), ("aria2", "v1"), ("aria2", "legacy"),
-            ("qbittorrent", "hybrid"), ("qbittorrent", "v2"), ("qbittorrent", "v1"), ("qbittorrent", "legacy"),
+            ("transmission", "v1"), ("aria2", "v1"),
+            ("qbittorrent", "hybrid"), ("qbittorrent", "v2"), ("qbittorrent", "v1"),
         ];
         // One model with many files fills the memory for loaded torrents, and is announced sooner than many models.
         var models = await AddModelsAsync(cases.Length, otherModels: 1, filesPerOther: 8_000);
@@ -42,7 +42,7 @@ public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
         await using var dht = await StockDht.StartAsync(internet, DhtMachine, nodes: 64);
         await using var holder = await StartHolderAsync(internet, dht);
         // Transmission searches the DHT once, and then not for 25 minutes.
-        foreach (var form in new[] { "hybrid", "v2", "v1", "legacy" })
+        foreach (var form in new[] { "hybrid", "v2", "v1" })
             foreach (var model in models)
                 await dht.WaitForAnnounceAsync(GetHash(model, form)[..40], Holder);
 
@@ -61,7 +61,7 @@ public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
         await using var holder = await StartHolderAsync(internet, dht);
         await Eventually.True(
             async () => (await holder.AskAsync("status")).GetProperty("reach").GetProperty("torrents_announced")
-                .GetInt32() == 3 * (2_000 + clients.Length),
+                .GetInt32() == 2 * (2_000 + clients.Length),
             TimeSpan.FromMinutes(2), () => $"not every torrent is served\n{holder.LogTail}");
         // A tracker leaves out the time that a client needs to join the DHT.
         await using var tracker = StartTracker(internet, holder.TorrentPort);
@@ -79,26 +79,22 @@ public sealed class IdleModelClientTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Add_OfEitherVersion1Link_GivesTheSameModelId()
+    public async Task Add_OfTheVersion1Link_GivesTheSameModelId()
     {
-        var models = await AddModelsAsync(2, otherModels: 0, filesPerOther: 0);
+        var models = await AddModelsAsync(1, otherModels: 0, filesPerOther: 0);
         await using var holder = await DaemonProcess.StartAsync(_work.At("holder"));
         await using var other = await Swarm.StartAsync(nodes: 1, copies: 1);
         await other.DonateAsync(0, "100MB");
 
-        foreach (var (i, form) in new[] { (0, "v1"), (1, "legacy") })
-        {
-            var link = $"magnet:?xt=urn:btih:{GetHash(models[i], form)}&x.pe=127.0.0.1:{holder.TorrentPort}";
-            var added = await other[0].AskAsync("add", link, "--name", $"org/m{i}", "--licence", "MIT");
-            Assert.Equal(GetHash(models[i], "v2"), added.GetProperty("model").GetProperty("info_hash_v2").GetString());
-        }
+        var link = $"magnet:?xt=urn:btih:{GetHash(models[0], "v1")}&x.pe=127.0.0.1:{holder.TorrentPort}";
+        var added = await other[0].AskAsync("add", link, "--name", "org/m0", "--licence", "MIT");
+        Assert.Equal(GetHash(models[0], "v2"), added.GetProperty("model").GetProperty("info_hash_v2").GetString());
     }
 
     private static string GetHash(Metainfo model, string form) => Convert.ToHexStringLower(form switch
     {
         "hybrid" => model.InfoHashV1.AsSpan(),
         "v1" => model.GetVersion1InfoHash().AsSpan(),
-        "legacy" => model.GetLegacyVersion1InfoHash().AsSpan(),
         _ => model.InfoHashV2.ToArray(),
     });
 

@@ -107,10 +107,10 @@ internal sealed class LocalReplica(
     /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
 
-    /// <summary>The engine's keys for the model's v1-only torrents, of which there are up to two.</summary>
-    public IReadOnlyList<string> V1Keys { get; set; } = [];
+    /// <summary>The engine's key for the model's v1-only torrent; null if it has none.</summary>
+    public string? V1Key { get; set; }
 
-    /// <summary>The slices that the model's v1 torrents serve.</summary>
+    /// <summary>The slices that the model's v1 torrent serves.</summary>
     public SliceSet V1Held { get; set; } = SliceSet.Empty;
 
     /// <summary>Attaches the model's download origin to the torrent as a web seed; null until first needed.</summary>

@@ -18,7 +18,7 @@ internal sealed class AnnouncedModelLister(SwarmHandle swarm, ReplicaTable table
         var onlyCached = snapshot?.Cached.RemoveRange(snapshot.Held.Keys);
         var torrents = table.Models.Where(model => IsPublic(model.Value) && onlyCached?.ContainsKey(model.Key) != true)
             .SelectMany(model => DhtKey.ListForTorrents(
-                model.Value.Entry, model.Value.V1Keys, snapshot?.View?.Find(model.Key)?.Origin.HasChanged == true));
+                model.Value.Entry, model.Value.V1Key, snapshot?.View?.Find(model.Key)?.Origin.HasChanged == true));
         var announcers = ListAnnouncers(snapshot);
         return
         [

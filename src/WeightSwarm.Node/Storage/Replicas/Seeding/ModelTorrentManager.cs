@@ -104,12 +104,12 @@ internal sealed partial class ModelTorrentManager(
         Engine.GetPiecesAsync(replica.Key, stopping);
 
     /// <summary>
-    /// Serves a model read-only under its v1-only info-hashes, for clients that cannot read hybrid torrents.
-    /// Those torrents never fetch, and are recreated when the held slices have changed.
+    /// Serves a model read-only under its v1-only info-hash, for clients that cannot read hybrid torrents.
+    /// That torrent never fetches, and is recreated when the held slices have changed.
     /// </summary>
     public async Task UpdateV1Async(LocalReplica replica, CancellationToken stopping)
     {
-        // While slices keep arriving, wait and recreate them once at the end.
+        // While slices keep arriving, wait and recreate it once at the end.
         var isGrowing = replica.IsBusy && replica.Held.Count > replica.V1Held.Count;
         if (replica.V1Held.Equals(replica.Held) || isGrowing) return;
         await RemoveV1Async(replica, stopping);
@@ -117,18 +117,15 @@ internal sealed partial class ModelTorrentManager(
         replica.V1Held = replica.Held;
         try
         {
-            foreach (var torrent in OnDiskMetainfoFactory.DescribeVersion1(replica))
+            var spec = replica.CreateTorrentSpec(OnDiskMetainfoFactory.DescribeVersion1(replica)) with
             {
-                var spec = replica.CreateTorrentSpec(torrent) with
-                {
-                    StartsIdle = true,
-                    HasSaveFolder = true,
-                    PiecePriorities = new byte[replica.Entry.Pieces],
-                    VerifiedPieces = replica.GetVerifiedPieces(),
-                    ReadOnly = true,
-                };
-                replica.V1Keys = [.. replica.V1Keys, await Engine.AddAsync(spec, stopping)];
-            }
+                StartsIdle = true,
+                HasSaveFolder = true,
+                PiecePriorities = new byte[replica.Entry.Pieces],
+                VerifiedPieces = replica.GetVerifiedPieces(),
+                ReadOnly = true,
+            };
+            replica.V1Key = await Engine.AddAsync(spec, stopping);
         }
         catch (TorrentEngineException e)
         {
@@ -138,9 +135,9 @@ internal sealed partial class ModelTorrentManager(
 
     private async Task RemoveV1Async(LocalReplica replica, CancellationToken stopping)
     {
-        var keys = replica.V1Keys;
-        (replica.V1Keys, replica.V1Held) = ([], SliceSet.Empty);
-        foreach (var key in keys) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(key, stopping));
+        var key = replica.V1Key;
+        (replica.V1Key, replica.V1Held) = (null, SliceSet.Empty);
+        if (key is not null) await replica.WaitUnlessHungAsync(Engine.RemoveAsync(key, stopping));
     }
 
     private async Task<bool> TryAddAsync(LocalReplica replica, bool startsIdle, CancellationToken stopping)

@@ -21,14 +21,10 @@ internal static class OnDiskMetainfoFactory
         () => replica.Content is { Metainfo.HasHashes: false } content
             ? stored.ReadBytes(content.Entry.MetainfoHash) : replica.Content.Metainfo.ToEngineBytes());
 
-    /// <summary>Describes the v1 torrent, followed by the one that earlier versions handed out if it differs.</summary>
-    public static IEnumerable<OnDiskMetainfo> DescribeVersion1(LocalReplica replica)
+    public static OnDiskMetainfo DescribeVersion1(LocalReplica replica)
     {
-        var metainfo = replica.Content.Metainfo;
-        var key = ToHex(metainfo.GetVersion1InfoHash());
-        yield return Describe(metainfo, key, key, () => replica.Content.Metainfo.ToVersion1Bytes());
-        if (ToHex(metainfo.GetLegacyVersion1InfoHash()) is { Length: > 0 } legacy)
-            yield return Describe(metainfo, legacy, legacy, () => replica.Content.Metainfo.ToLegacyVersion1Bytes());
+        var key = ToHex(replica.Content.Metainfo.GetVersion1InfoHash());
+        return Describe(replica.Content.Metainfo, key, key, () => replica.Content.Metainfo.ToVersion1Bytes());
     }
 
     /// <summary>Whether each file is long enough for its held and trashed slices, and each empty file exists.</summary>

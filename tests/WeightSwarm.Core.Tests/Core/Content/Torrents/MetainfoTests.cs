@@ -139,21 +139,15 @@ public sealed class MetainfoTests
     [InlineData(new[] { 5 }, "")]
     [InlineData(new[] { 5, 7, 0, 0, 32_768 }, "32763 32761")]
     [InlineData(new[] { 5, 7, 5, 32_773, 7 }, "32763 32761 32763-2 32763-3 32761-2")]
-    public void Version1_HasUniquePadNames_AndTheLegacyFormKeepsTheHybridsFileList(int[] sizes, string pads)
+    public void Version1_HasUniquePadNames(int[] sizes, string pads)
     {
         var metainfo = AssertValid(
             NaiveTorrent.Build("n", 32_768, [.. sizes.Select((size, i) => ($"d/{i}", Repeat('a', size)))]));
-        var hybrid = Encoding.Latin1.GetString(metainfo.ToEngineBytes());
-        var (current, legacy) = (metainfo.ToVersion1Bytes(), metainfo.ToLegacyVersion1Bytes());
+        var current = metainfo.ToVersion1Bytes();
 
-        var version1Keys = hybrid.Split("5:files")[1].Split("12:piece layers")[0]
-            .Replace("12:meta versioni2e", "", StringComparison.Ordinal);
-        Assert.Equal($"d4:infod5:files{version1Keys}e", Encoding.Latin1.GetString(legacy));
         var names = Encoding.Latin1.GetString(current).Split("4:.pad").Skip(1).Select(rest => rest.Split(':', 'e')[1]);
         Assert.Equal(pads, string.Join(' ', names));
         Assert.Equal(Sha1.Compute(current.AsSpan(7..^1)), metainfo.GetVersion1InfoHash());
-        byte[] legacyHash = current.SequenceEqual(legacy) ? [] : Sha1.Compute(legacy.AsSpan(7..^1));
-        Assert.Equal(legacyHash, metainfo.GetLegacyVersion1InfoHash());
     }
 
     [Theory]

@@ -63,7 +63,7 @@ public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
         await _rig.TickAsync();
         await _rig.GetStepsAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
-        Assert.Equal(("", 0, 2), (_rig.Loaded.Key, _rig.Loaded.V1Keys.Count, _rig.Loaded.Held.Count));
+        Assert.Equal(("", null, 2), (_rig.Loaded.Key, _rig.Loaded.V1Key, _rig.Loaded.Held.Count));
     }
 
     [Fact]

@@ -113,18 +113,18 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public void CachedInfoHashes_OfAnEarlierVersion_AreReplacedWithBothVersion1Hashes()
+    public void CachedInfoHashes_OfAnEarlierVersion_AreReplaced()
     {
         var shard = new byte[512 * NaiveTorrent.Leaf + 1];
         var torrent = NaiveTorrent.Build("m", NaiveTorrent.Leaf, ("a", shard), ("b", shard), ("c", [1])).Bytes;
         var (full, hash) = (Metainfo.Parse(torrent).Metainfo!, _rig.Store.Content.Put(torrent));
         var path = _rig.Store.Content.GetInfoHashPath(hash);
-        byte[] old = [.. full.InfoHashV2.ToArray(), .. full.InfoHashV1, .. full.GetLegacyVersion1InfoHash()];
+        byte[] old = [.. full.InfoHashV2.ToArray(), .. full.InfoHashV1, .. new byte[Sha1.Size]];
         File.WriteAllBytes(path, [.. old, .. Hash256.Compute([.. old, .. hash.ToArray()]).ToArray()]);
 
         AssertSameInfoHashes(full, _rig.Store.Content.Metainfos.ReadDetached(hash)!);
 
-        Assert.Equal(Sha1.Size, InfoHashCacheFile.TryRead(path, hash)!.LegacyVersion1Only.Length);
+        Assert.Equal<byte>(full.GetVersion1InfoHash(), InfoHashCacheFile.TryRead(path, hash)!.Version1Only);
         AssertSameInfoHashes(full, _rig.Store.Content.Metainfos.ReadDetached(hash)!);
     }
 
@@ -136,7 +136,6 @@ public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal(expected.InfoHashV2, actual.InfoHashV2);
         Assert.Equal<byte>(expected.InfoHashV1, actual.InfoHashV1);
         Assert.Equal<byte>(expected.GetVersion1InfoHash(), actual.GetVersion1InfoHash());
-        Assert.Equal<byte>(expected.GetLegacyVersion1InfoHash(), actual.GetLegacyVersion1InfoHash());
     }
 
     [Fact]
