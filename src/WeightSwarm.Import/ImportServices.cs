@@ -93,7 +93,6 @@ public static class ImportServices
             .AddSingleton<DownloadJobRunner>()
             .AddSingleton<INetworkChangeListener>(s => s.GetRequiredService<DownloadJobManager>())
             .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DownloadJobManager>())
-            .AddSingleton<IDiagnosticSource, OmittedFileDiagnostics>()
             .AddSingleton<IDiagnosticSource, FollowDiagnostics>()
             .AddSingleton<IDiagnosticSource, MissingDependencyDiagnostics>()
             .AddSingleton<SiteInviteReader>()

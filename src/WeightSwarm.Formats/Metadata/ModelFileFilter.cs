@@ -82,8 +82,8 @@ public sealed record ModelFileFilter
     /// <summary>Whether the file or a parent folder is hidden. <c>.gitattributes</c> does not count.</summary>
     public static bool IsHidden(string path) => path.Split('/').Any(SkippedFileNames.IsHidden);
 
-    /// <summary>Whether versions before 0.3 may have left a file out because of its name, even from a commit.</summary>
-    public static bool WasSkippedByName(string path) => path.Split('/').Any(SkippedFileNames.WasSkipped);
+    /// <summary>Whether the file or a parent folder is hidden, or has a name that is skipped by default.</summary>
+    public static bool IsHiddenOrSkipped(string path) => IsHidden(path) || GetDefaultReason(path, 0) is not null;
 
     // The maximum is Secret, so that a key in a junk folder is still a secret.
     private static FileSkipReason? GetDefaultReason(string path, long? bytes) => GetPathAndParents(path)
@@ -98,7 +98,7 @@ public sealed record ModelFileFilter
     /// ordinary parent folder does not count.
     /// </summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && GetPathAndParents(path).Any(part =>
-        (part == path || WasSkippedByName(part)) && IsNamed(part));
+        (part == path || IsHiddenOrSkipped(part)) && IsNamed(part));
 
     /// <summary>Whether an include pattern matches the path itself.</summary>
     public bool IsNamed(string path) => _included.Any(glob => glob.Matches(path) && SatisfiesDotfileRule(glob, path));

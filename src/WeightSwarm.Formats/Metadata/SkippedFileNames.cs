@@ -75,11 +75,6 @@ internal static class SkippedFileNames
     public static bool IsHidden(string name) =>
         name.StartsWith('.') && !name.Equals(".gitattributes", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether versions before 0.3 may have skipped a file or folder with this name.</summary>
-    public static bool WasSkipped(string name) => IsHidden(name) || GetSkipReason(name, 0) is not null
-        || EndsWithAny(name, [".pem"])
-        || (HasPrefix(name, "id_") && (!name.Contains('.') || EndsWithAny(name, [".pub", ".bak", ".old"])));
-
     /// <summary>Whether a file has the extension of a binary or encrypted container for keys.</summary>
     public static bool IsKeyStore(string name) => EndsWithAny(name, _keyStoreSuffixes);
 

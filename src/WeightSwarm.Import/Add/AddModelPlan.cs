@@ -55,9 +55,6 @@ public sealed record AddModelPlan(
     /// <inheritdoc cref="AddModelRequest.IsUnnamed"/>
     public bool IsUnnamed { get; init; }
 
-    /// <summary>The files of an older entry that lacks only this folder's hidden files; usually null.</summary>
-    internal Manifest? Completes { get; init; }
-
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
     internal string CardProblem => Declared.Problem;
 

@@ -16,7 +16,7 @@ namespace WeightSwarm.Import.Add;
 /// preview start from this decision. Hashes, changes and announces nothing.
 /// </summary>
 public sealed class AddModelPlanner(
-    SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions, SigningKeySelector keys,
+    SwarmHandle swarm, CatalogueMatcher matcher, FilePublishPermissionCheck permissions,
     OriginRegistry origins, LicenceInheritance licences, IPublicModelGuard visibility, Clock clock)
 {
     /// <summary>Plans the <c>add</c> of one model.</summary>
@@ -129,7 +129,7 @@ public sealed class AddModelPlanner(
         if (await swarm.IsSubstituteAsync(plan.Revision, cancellation))
             plan = await DropSubstituteAsync(plan, cancellation);
         if (!request.Provenance.WasReviewed)
-            plan = await CompareWithOlderEntryAsync(plan, cancellation) with
+            plan = plan with
             {
                 // The date of a file in a cache may be in the future.
                 Aliases = plan.Aliases.WithTimes(one => Math.Min(one.SeenMs, clock.Now.UnixMs)),
@@ -169,34 +169,6 @@ public sealed class AddModelPlanner(
             Licence = licence.Id,
             Notes = [.. plan.Notes.Except(LicenceDetector.WarnOfConflict(plan.Declared, given: ""))],
         };
-    }
-
-    /// <summary>
-    /// Adapts a plan to an entry that lacks the folder's hidden files. A node that may catalogue the model completes
-    /// it. Any other node becomes a holder of the entry as it is.
-    /// </summary>
-    private async Task<AddModelPlan> CompareWithOlderEntryAsync(AddModelPlan plan, CancellationToken cancellation)
-    {
-        if (await matcher.FindPredecessorAsync(plan, cancellation) is not var (entry, manifest)) return plan;
-        var paths = manifest.Files.Select(file => file.Path).ToHashSet();
-        var lacks = $"{entry.ShortName} was catalogued without " +
-            ModelFolderComparer.Format([.. plan.Paths.Except(paths).Select(path => $"'{path}'")]);
-        using var key = plan.Name is null ? null : keys.FindForModel(entry.Model);
-        return key is null
-            ? plan with
-            {
-                Scan = plan.Scan.WithFiles(paths),
-                Notes = [.. plan.Notes, $"{lacks}; a curator completes it by adding it with its name"],
-            }
-            : plan with
-            {
-                Completes = manifest,
-                // Under the same revision, the complete model takes over the older entry's name.
-                Revision = plan.Revision.Length == 0 && GitCommitProofVerifier.GetCommitId(entry.Revision) is null
-                    ? entry.Revision : plan.Revision,
-                Licence = plan.Licence.Length > 0 ? plan.Licence : entry.Licence,
-                Notes = [.. plan.Notes, $"{lacks}; the complete model is added as a separate entry"],
-            };
     }
 
     private string ParseOrigin(AddModelRequest request)

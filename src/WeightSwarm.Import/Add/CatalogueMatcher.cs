@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Node.Catalogue.Curation;
@@ -95,26 +94,6 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
             var paths = manifest.Files.Select(f => f.Path).ToHashSet();
             if (scan.Files.All(file => paths.Contains(file.Path))) return scan.WithFiles(paths);
         }
-        return null;
-    }
-
-    /// <summary>
-    /// Finds an entry that a version before 0.3 made of this folder, judging by paths and sizes: it lacks only files
-    /// that were then skipped by name. Returns null if there is none, or if the whole folder seems to be catalogued.
-    /// </summary>
-    internal async Task<(CatalogueEntry Entry, Manifest Manifest)?> FindPredecessorAsync(
-        AddModelPlan plan, CancellationToken cancellation)
-    {
-        var kept = plan.Scan.Files.RemoveAll(file => !file.IsIncluded && ModelFileFilter.WasSkippedByName(file.Path));
-        if (kept.Length == plan.Scan.Files.Length) return null;
-        var whole = await FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
-        if (whole.SameSize.Any(entry => plan.Name is null || whole.Named.Contains(entry))) return null;
-        var scan = plan.Scan with { Files = kept };
-        var found = await FindCandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
-        foreach (var entry in found.SameSize.Where(entry => entry is { Active: true, KeepsHiddenFiles: false }
-            && (plan.Name is null || found.Named.Contains(entry))).Take(MaxCompared))
-            if (await GetManifestAsync(entry, cancellation) is { } manifest
-                && ModelFolderComparer.Compare(manifest, scan).Count == 0) return (entry, manifest);
         return null;
     }
 

@@ -35,10 +35,6 @@ public sealed class ModelAdder(
     private enum IfUnmatched
     {
         Reject,
-
-        /// <summary>They are added if they contain an older entry's files unchanged, and otherwise rejected.</summary>
-        CompleteOlderEntry,
-
         AddAsNew,
     }
 
@@ -143,13 +139,11 @@ public sealed class ModelAdder(
         if (named.IsEmpty) return IfUnmatched.AddAsNew;
 
         // A differing folder is more likely damaged than new, unless the user signals a revision by giving a licence.
-        var isNewRevision = add.Options.Licence.Length > 0;
-        if (!isNewRevision && plan.Completes is null) return IfUnmatched.Reject;
+        if (add.Options.Licence.Length == 0) return IfUnmatched.Reject;
 
         // Only a node that may catalogue this name can add a revision to it.
         using var key = keys.FindForModel(plan.Name.ToString());
-        if (key is null) return IfUnmatched.Reject;
-        return isNewRevision ? IfUnmatched.AddAsNew : IfUnmatched.CompleteOlderEntry;
+        return key is null ? IfUnmatched.Reject : IfUnmatched.AddAsNew;
     }
 
     /// <summary>Rejects a folder that can be neither a copy nor a new model, before hours of hashing.</summary>
@@ -170,8 +164,6 @@ public sealed class ModelAdder(
     {
         if (add.Provenance.SurvivorsOf is { } lost) CheckUndamaged(add, model.Manifest, lost);
         if (decision == IfUnmatched.AddAsNew) return;
-        if (decision == IfUnmatched.CompleteOlderEntry && ContainsUnchanged(model.Manifest, add.Plan.Completes!))
-            return;
         if (add.Plan.Name is null) throw add.Plan.CreateNoNameError();
         throw await matcher.CreateMismatchErrorAsync(add, named, model, cancellation);
     }
@@ -196,15 +188,8 @@ public sealed class ModelAdder(
         AddModelResult result, PendingModelAdd add, ImmutableArray<CatalogueEntry> named, HashedModel model,
         CancellationToken cancellation)
     {
-        if (add.Plan.Completes is not null) return result;
         if (await matcher.DescribeClosestAsync(named, add.Scan, model, cancellation) is not { } other) return result;
         return result with { Notes = [.. result.Notes, $"added as a new revision, because it differs from {other}"] };
-    }
-
-    private static bool ContainsUnchanged(Manifest whole, Manifest part)
-    {
-        var files = whole.Files.Select(file => (file.Path, file.Sha256)).ToHashSet();
-        return part.Files.All(file => files.Contains((file.Path, file.Sha256)));
     }
 
     /// <summary>

@@ -183,7 +183,7 @@ public sealed class ModelFolderScanner(string root, ModelFileFilter filter)
                 var isIncluded = filter.IsIncluded(file.Path);
                 if (secret is null || isIncluded)
                 {
-                    var isForeign = isIncluded && (secret is not null || ModelFileFilter.WasSkippedByName(file.Path));
+                    var isForeign = isIncluded && (secret is not null || ModelFileFilter.IsHiddenOrSkipped(file.Path));
                     _files[kept++] = isForeign ? file with { IsIncluded = true } : file;
                     continue;
                 }

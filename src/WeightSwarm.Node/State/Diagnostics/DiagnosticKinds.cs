@@ -289,9 +289,6 @@ public static class DiagnosticKinds
     public static readonly DiagnosticKind DependencyMissing =
         new("dependency-missing", Note, "a model cannot load without another");
 
-    /// <summary>A model was added without some hidden files that its commit contains.</summary>
-    public static readonly DiagnosticKind FilesOmitted = new("files-omitted", Note, "a model lacks its hidden files");
-
     /// <summary>
     /// One of the daemon's background tasks keeps failing. The daemon retries it, and logs the error.
     /// </summary>

@@ -100,43 +100,6 @@ public sealed class ModelRemedyTests
         await rig.AssertResolvedAsync(problem);
     }
 
-    [RemedyTheory("files-omitted"), EachSurface]
-    [Trait("takes", "long")]
-    public async Task FilesOmitted_ByVersion02_AddAgain(Surface surface)
-    {
-        await using var hub = await HubUnderTest.StartAsync();
-        await using var rig = await RemedyRig.StartAsync(hub: hub.Url);
-        var folders = Enumerable.Range(2, 4).ToDictionary(
-            seed => $"org/m{seed}", seed => ModelFolder.Create(rig.Swarm.At($"model {seed}"), seed, shards: 2, 5000));
-        foreach (var folder in folders.Values) ModelFolder.Write(folder, "notes/.metadata", 100, seed: 1);
-        hub.Add(new HubRepository("org/m2", folders["org/m2"]));
-        await rig.Swarm.DonateAsync(0, "50MB");
-        await rig.RestartAsync(start: rig.Start with { Program = ReleasedProgram.Find("7ae0314e") });
-        var old = (await rig.Node.AskAsync("add", "org/m2", "--hub", hub.Url)).GetProperty("model");
-        await rig.Swarm.AddAsync(0, folders["org/m3"], "org/m3");
-        await rig.Swarm.AddAsync(0, folders["org/m4"], "org/m4", "--revision", "v1");
-        var cache = new HubRepository("org/m5", folders["org/m5"]).ToCache(rig.Swarm.At("cache"));
-        await rig.Node.AskAsync("adopt", GeneratedRepository.WaitUntilClosed(cache), "--licence", "MIT");
-        await rig.RestartAsync();
-
-        ReportedProblem problem = null!;
-        for (var left = folders.Count; left > 0; left--)
-        {
-            problem = await rig.WaitForAsync("files-omitted");
-            // The dashboard cannot add a local folder.
-            var isFromHub = problem.Command.Contains("org/m2@", StringComparison.Ordinal);
-            var command = $"export HF_ENDPOINT={hub.Url}; {problem.Command}";
-            await rig.ApplyAsync(isFromHub ? surface : Surface.Terminal, problem, RemedyActionKind.Add, command);
-            await rig.Swarm.UntilAsync(
-                async () => !(await rig.DiagnoseAsync()).Contains(problem), $"{problem} to clear");
-        }
-
-        await rig.AssertResolvedAsync(problem);
-        foreach (var (name, folder) in folders) await rig.Node.AssertRestoresAsync(name, folder);
-        File.Delete(Path.Combine(folders["org/m2"], "notes/.metadata"));
-        await rig.Node.AssertRestoresAsync(old.GetProperty("info_hash_v2").GetString()!, folders["org/m2"]);
-    }
-
     [RemedyFact("folder-changed")]
     [Trait("takes", "long")]
     public async Task FolderChanged_FileEdited_AddAgain()
