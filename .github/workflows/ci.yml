@@ -17,8 +17,6 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The mixed-version tests build releases from the history.
-          fetch-depth: 0
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - uses: actions/cache@v5

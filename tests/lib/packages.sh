@@ -23,3 +23,20 @@ provide_package() {
 provide_deb() {
   if [ -n "${PACKAGE_UNDER_TEST:-}" ]; then echo "$PACKAGE_UNDER_TEST"; else provide_package deb "$@"; fi
 }
+
+# provide_released_deb: prints the path of the last release's package, 0.7.0, which is built once from the history.
+provide_released_deb() (
+  local commit=b0d87e420 package tree built
+  package=$build_cache/released/$commit.deb
+  if [ ! -f "$package" ]; then
+    git -C "$root" cat-file -e $commit || fail "a shallow clone lacks the last release: run 'git fetch --unshallow'"
+    tree=$(mktemp --directory)
+    trap 'rm -rf "$tree"' EXIT
+    git clone --quiet --no-checkout "$root" "$tree/release" && git -C "$tree/release" checkout --quiet $commit || return
+    # Today's analysers may warn about old code.
+    echo '-p:TreatWarningsAsErrors=false -p:RunAnalyzers=false' >"$tree/Directory.Build.rsp"
+    built=$("$tree/release/deploy/build" deb) && command install -D --mode 644 "$built" "$package.new" &&
+      mv "$package.new" "$package" || return
+  fi
+  echo "$package"
+)

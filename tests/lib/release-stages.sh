@@ -2,7 +2,7 @@
 # shellcheck shell=bash disable=SC2154
 
 # Stages without a function here are the script tests/packaging/STAGE.
-release_stages=(simulations daemons versions clients loaders comparison chaos defaults service packages debian readme
+release_stages=(simulations daemons clients loaders comparison chaos defaults service packages debian readme
   container nas archive arm64 toolchain kernels source)
 
 # The workflow only reports these, because they depend on the runner's speed or on other projects' newest releases.
@@ -12,8 +12,7 @@ advisory_stages=(comparison toolchain)
 # The stages that run a test project, which the others need not wait for.
 declare -A stage_projects=(
   [simulations]=WeightSwarm.Core.Tests [toolchain]=WeightSwarm.Tests [daemons]=WeightSwarm.IntegrationTests
-  [versions]=WeightSwarm.IntegrationTests [clients]=WeightSwarm.IntegrationTests
-  [comparison]=WeightSwarm.IntegrationTests
+  [clients]=WeightSwarm.IntegrationTests [comparison]=WeightSwarm.IntegrationTests
 )
 
 # Pinned, so that another project's release cannot block ours.
@@ -23,16 +22,12 @@ loader_packages=(python=3.13 huggingface_hub=1.32 transformers=5.9 peft=0.18 pyt
 stage_simulations() { start_simulations 'takes=long'; }
 
 stage_daemons() {
-  local other filter=takes=long
-  for other in MixedVersionTests RealClients SimulatorComparison; do filter+="&FullyQualifiedName!~.$other."; done
-  # One remedy concerns models that version 0.2 added.
-  measure Releases build_releases native 7ae0314e
-  run Daemons "$integration" "$filter"
-}
-
-stage_versions() {
-  measure Releases build_releases native d34b1fd 7ae0314e 1a2fcbaf 7fb6795e f7dce066
-  run Versions "$integration" 'FullyQualifiedName~.MixedVersionTests.'
+  local released
+  rm -rf "$root/out/released"
+  if ! released=$(measure Release provide_released_deb) || ! dpkg-deb --extract "$released" "$root/out/released"; then
+    record_failure "the last release does not build"
+  fi
+  run Daemons "$integration" 'takes=long&FullyQualifiedName!~.RealClients.&FullyQualifiedName!~.SimulatorComparison.'
 }
 
 # Installs the real clients once, if micromamba is available.

@@ -1,4 +1,4 @@
-# Builds what tests/run tests: the test projects, the package and earlier releases. Source it after test-results.sh.
+# Builds what tests/run tests: the test projects and the package. Source it after test-results.sh.
 # shellcheck shell=bash disable=SC2154
 
 # shellcheck source=tests/lib/packages.sh
@@ -69,40 +69,4 @@ prepare_packaged() {
   [ $# -eq 0 ] || build Building "${@/#/tests/}"
   build_package
   use_packaged_engine "$@"
-}
-
-# build_release KIND COMMIT TARGET: builds a released program from the history, as managed or native code.
-build_release() {
-  local tree=$folder/$2
-  local -x CMAKE_PREFIX_PATH=$root/out/libtorrent
-  git -C "$root" cat-file -e "$2" || { say "A shallow clone needs 'git fetch --unshallow'"; return 1; }
-  mkdir -p "$tree" "${3%/*}"
-  # A newer compiler may warn about old code.
-  echo '-p:TreatWarningsAsErrors=false -p:RunAnalyzers=false' >"$tree/Directory.Build.rsp"
-  git -C "$root" archive "$2" | tar -x -C "$tree" || return
-  # Old releases drop SQLite if the SDK has a distribution's name for the platform.
-  sed -i s/NETCoreSdkRuntimeIdentifier/NETCoreSdkPortableRuntimeIdentifier/ "$tree"/Directory.Build.*
-  if [ "$1" = native ]; then "$tree/deploy/build"
-  else
-    # MSBuild's workers are shared with other builds, and would not have this one's priority.
-    compile publish "$tree/src/WeightSwarm" --output "$tree/out/weightswarm" --nologo --verbosity quiet -maxcpucount:1
-  fi || return
-  rm -rf "$3.new"
-  mv "$tree/out/weightswarm" "$3.new" && mv -T "$3.new" "$3"
-}
-
-# build_releases KIND COMMIT...: builds each once for this system, for the tests that run it beside the current one.
-# If one does not build, its tests lack a tool.
-build_releases() {
-  local commit target system code=0
-  system=$(cat /etc/os-release /usr/include/libtorrent/version.hpp | sha256sum)
-  mkdir -p "$root/out/released"
-  for commit in "${@:2}"; do
-    target=$build_cache/released/$commit-$1-${system:0:8}
-    [ -d "$target" ] || with_progress "== Building release $commit" build_release "$1" "$commit" "$target" ||
-      { say "Release $commit does not build"; code=1; }
-    rm -rf "$root/out/released/$commit"
-    ln -s "$target" "$root/out/released/$commit"
-  done
-  return $code
 }
