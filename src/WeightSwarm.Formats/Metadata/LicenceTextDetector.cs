@@ -39,7 +39,7 @@ public static class LicenceTextDetector
 
     private static ImmutableArray<string> SplitLines(string text) =>
     [
-        .. text.Split('\n').Select(line => line.Trim().Trim('#', '*', '=', '-', ' ', '\uFEFF'))
+        .. text.Split('\n', '\r').Select(line => line.Trim().Trim('#', '*', '=', '-', ' '))
             .Where(line => line.Length > 0),
     ];
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
@@ -70,7 +71,7 @@ public sealed class RelatedModelsReader(string name, IReadOnlyCollection<string>
         if (content.Length > MaxBytes) return true;
         if (path == Pipeline)
         {
-            ReadSpeechPipeline(Encoding.UTF8.GetString(content.Span));
+            ReadSpeechPipeline(TextDecoder.Decode(content.ToArray()));
             return true;
         }
         try

@@ -53,5 +53,5 @@ internal static class LicenceDetector
         BoundedFileReader.TryRead(path, ModelLicence.MaxFileBytes) is { } bytes ? $"{Hash256.Compute(bytes)}" : "";
 
     private static string ReadText(string path) =>
-        Encoding.UTF8.GetString(BoundedFileReader.ReadStart(path, LicenceTextDetector.MaxBytes));
+        TextDecoder.Decode(BoundedFileReader.ReadStart(path, LicenceTextDetector.MaxBytes));
 }

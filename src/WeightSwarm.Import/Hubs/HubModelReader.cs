@@ -124,7 +124,7 @@ public sealed class HubModelReader(HubClient client, HubModelReference target, b
                 continue;
             }
             var bytes = await client.ReadFileAsync(origin, file, cancellation);
-            texts.Add(Encoding.UTF8.GetString(bytes.Span[..Math.Min(bytes.Length, LicenceTextDetector.MaxBytes)]));
+            texts.Add(TextDecoder.Decode(bytes[..Math.Min(bytes.Length, LicenceTextDetector.MaxBytes)].ToArray()));
             hashes.Add((file.Path, $"{Hash256.Compute(bytes.Span)}"));
         }
 

@@ -42,7 +42,7 @@ public static class BoundedFileReader
 
     /// <summary>As <see cref="ReadStart"/>, split into trimmed lines. There is always at least one.</summary>
     public static string[] ReadLines(string path, int maxBytes = DefaultMaxBytes) =>
-        Encoding.UTF8.GetString(ReadStart(path, maxBytes)).Split('\n', StringSplitOptions.TrimEntries);
+        [.. TextDecoder.ReadLines(ReadStart(path, maxBytes)).Select(line => line.Trim()).DefaultIfEmpty("")];
 
     /// <summary>Reads and trims a file in /proc or /sys; empty if it is missing or unreadable.</summary>
     public static string ReadKernelFile(string path)

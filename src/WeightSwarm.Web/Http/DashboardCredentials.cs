@@ -182,9 +182,9 @@ internal sealed class DashboardCredentials(StateFolder state, LiveSettings setti
 
     private static string Read(StateFolder state, string name) => ReadText(Path.Combine(state.FolderPath, name)) ?? "";
 
-    // Some editors add a byte order mark and a carriage return.
+    // Editors end the line.
     private static string? ReadText(string path) => BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes
-        ? Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF').TrimEnd('\r', '\n') : null;
+        ? TextDecoder.Decode(bytes).TrimEnd('\r', '\n') : null;
 
     private void Write(string name, string? text)
     {

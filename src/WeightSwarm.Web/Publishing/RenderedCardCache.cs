@@ -19,7 +19,7 @@ internal sealed class RenderedCardCache(string folder)
         string? markup = null;
         TryUseDisk(() => markup = File.Exists(path) ? File.ReadAllText(path) : null);
         if (markup is not null) return Html.FromRenderedMarkdown(markup);
-        markup = MarkdownRenderer.Render(Encoding.UTF8.GetString(card));
+        markup = MarkdownRenderer.Render(TextDecoder.Decode(card));
         TryUseDisk(() =>
         {
             Directory.CreateDirectory(folder);

@@ -44,5 +44,5 @@ internal static class HubTokenFinder
 
     // Errors are ignored: most models need no token, and Hugging Face reports it if this one does.
     private static string Read(string path) =>
-        Encoding.UTF8.GetString(BoundedFileReader.TryRead(path, MaxFileBytes) ?? []).TrimStart('\uFEFF').Trim();
+        TextDecoder.Decode(BoundedFileReader.TryRead(path, MaxFileBytes) ?? []).Trim();
 }

@@ -42,8 +42,8 @@ internal sealed class ConfigurationBackup(CliSession session, Action<string> war
     {
         var (own, shared) = (Read(file), sharedFile.Length == 0 ? ByteString.Empty : Read(sharedFile));
         if (own.IsEmpty || shared.IsEmpty) return own.IsEmpty ? shared : own;
-        if (ConfigFileMerger.Merge(own.ToStringUtf8(), shared.ToStringUtf8()) is { } merged)
-            return ByteString.CopyFromUtf8(merged);
+        var merged = ConfigFileMerger.Merge(TextDecoder.Decode([.. own]), TextDecoder.Decode([.. shared]));
+        if (merged is not null) return ByteString.CopyFromUtf8(merged);
         warn($"the backup lacks {sharedFile}, because the configuration has errors: see `weightswarm config check`");
         return own;
     }

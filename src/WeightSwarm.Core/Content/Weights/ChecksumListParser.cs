@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Weights;
 
@@ -35,9 +36,7 @@ public static partial class ChecksumListParser
     /// </summary>
     public static IEnumerable<(string Path, FileChecksum Checksum)> Parse(string path, byte[] content)
     {
-        // Windows PowerShell redirects output as UTF-16.
-        var text = (content is [0xFF, 0xFE, ..] ? Encoding.Unicode : Encoding.UTF8).GetString(content);
-        foreach (var line in text.TrimStart('\uFEFF').Split('\n', StringSplitOptions.TrimEntries))
+        foreach (var line in TextDecoder.ReadLines(content).Select(line => line.Trim()))
         {
             if (line.Length > 2 * ModelPath.MaxPathBytes || LineRegex().Match(line) is not { Success: true } match
                 || match.Groups["hash"].Length is not (32 or 40 or 64 or 128)) continue;

@@ -1,4 +1,3 @@
-using System.Text.Unicode;
 using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
@@ -90,8 +89,9 @@ public sealed class ConfigFileEdit : IDisposable
         var file = ConfigFile.Read(_path, isRequired: false);
         Reject(file.Errors.Select(error => $"{error}"));
         var bytes = file.Exists ? BoundedFileReader.TryRead(_path, int.MaxValue) : [];
-        if (bytes is null || !Utf8.IsValid(bytes)) Reject([$"{_path} is not a UTF-8 text file: save it as UTF-8"]);
-        var text = Encoding.UTF8.GetString(bytes!);
+        var text = TextDecoder.Decode(bytes ?? []);
+        // Writing the text back would lose the characters that could not be decoded.
+        if (bytes is null || text.Contains('\uFFFD')) Reject([$"{_path} is not a UTF-8 text file: save it as UTF-8"]);
         // A daemon must not make root copy from a file that it could not read itself.
         var inherited = UnixUserImpersonation.Run(
             FileOwner.FindWriter(Path.GetDirectoryName(_path)!),
@@ -99,14 +99,13 @@ public sealed class ConfigFileEdit : IDisposable
         var values = change(file.Find(Setting) ?? inherited ?? []).ToList();
         Reject(values.Where(value => Setting.Kind.Read(value) is null)
             .Select(value => $"{Setting.Name}: {Setting.Kind.FormatError(value)}"));
-        var byteOrderMark = text.StartsWith('\uFEFF') ? 1 : 0;
         var isRemoved = values.Count == 0 && inherited is null;
-        var draft = TomlEditor.Apply(text[byteOrderMark..], Setting, isRemoved ? null : values);
+        var draft = TomlEditor.Apply(text, Setting, isRemoved ? null : values);
         var settings = new NodeSettings(DaemonConfigSources.Empty with { File = _path }, draft);
         // A file with several errors can be repaired one setting at a time.
         if (settings.Errors.Count >= NodeSettings.Read(settings.Input).Errors.Count)
             Reject(settings.Errors.Select(error => $"{error}"));
-        (_before, _after) = (file.Exists ? text : null, text[..byteOrderMark] + draft);
+        (_before, _after) = (file.Exists ? text : null, draft);
         ClosesFile = IsChange && settings.GetValue(Setting).IsSecret && SecretFiles.IsOpen(_path);
     }
 

@@ -4,11 +4,10 @@ namespace WeightSwarm.Node.State.Settings;
 public static class ConfigFileMerger
 {
     /// <summary>Returns the node's text with the settings that it inherits; null if either is not valid TOML.</summary>
-    public static string? Merge(string ownText, string sharedText)
+    public static string? Merge(string text, string sharedText)
     {
-        var text = ownText.TrimStart('\uFEFF');
         var own = ConfigFile.Read(DaemonConfigSources.FileName, isRequired: false, text);
-        var shared = ConfigFile.Read(DaemonConfigSources.FileName, isRequired: false, sharedText.TrimStart('\uFEFF'));
+        var shared = ConfigFile.Read(DaemonConfigSources.FileName, isRequired: false, sharedText);
         if (own.Errors.Count + shared.Errors.Count > 0) return null;
         var inherited =
             from entry in shared.Entries

@@ -30,7 +30,7 @@ internal sealed class InviteEnvironmentVariables(Func<string, string?> environme
         if (!IsSet(InviteFile)) return environment(Invite) ?? "";
         var path = environment(InviteFile)!;
         if (IsSet(Invite)) problem = $"{Invite} is set as well; set only one of them";
-        else if (BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes) return Encoding.UTF8.GetString(bytes);
+        else if (BoundedFileReader.TryRead(path, MaxFileBytes) is { } bytes) return TextDecoder.Decode(bytes);
         else if (path.Contains("wsw1", StringComparison.OrdinalIgnoreCase)
             || NetworkInvite.FindSiteLink(path) is not null)
             problem = $"the value is an invite, not the path of a file; set {Invite} to it instead";

@@ -26,7 +26,7 @@ internal static class MarkdownRenderer
     /// <summary>Renders up to 65,536 characters of a text. One that is too complex is shown as it is.</summary>
     public static string Render(string text)
     {
-        text = text[..Math.Min(text.Length, MaxLength)].TrimStart('\uFEFF');
+        text = text[..Math.Min(text.Length, MaxLength)];
         var lines = text.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         if (MarkdownCost.Estimate(lines) > MaxSteps) return RenderPlain(text);
         var pipeline = (long)lines.Length * lines.Max(line => line.Count('|')) <= MaxTableCells ? _withTables : _plain;

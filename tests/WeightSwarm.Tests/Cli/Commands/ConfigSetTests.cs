@@ -16,7 +16,7 @@ public sealed class ConfigSetTests : IDisposable
     [Theory]
     [InlineData("", "set relay.enabled off", "[relay]\nenabled = false\n")]
     [InlineData("# é😀\n[relay]\n rate = '1MB' # x\n", "set relay.rate 5 MB", "# é😀\n[relay]\n rate = \"5 MB\" # x\n")]
-    [InlineData("\uFEFF[relay]\r\n# a\r\n", "set relay.enabled no", "\uFEFF[relay]\r\nenabled = false\r\n# a\r\n")]
+    [InlineData("\uFEFF[relay]\r\n# a\r\n", "set relay.enabled no", "[relay]\r\nenabled = false\r\n# a\r\n")]
     [InlineData("[log]\r\nlevel = 'info'\r\n", "set log.level warn", "[log]\r\nlevel = \"warn\"\r\n")]
     [InlineData("[log]\n# a\n#level = 1\n# b", "set log.level warn", "[log]\n# a\n#level = 1\nlevel = \"warn\"\n# b\n")]
     [InlineData("relay.rate = '1MB'", "set relay.enabled 1", "relay.rate = '1MB'\nrelay.enabled = true\n")]

@@ -7,7 +7,7 @@ public sealed class MarkdownTests
 {
     [Theory]
     [InlineData("---\nlicense: mit\n---\n# Title", "<h3>Title</h3>")]
-    [InlineData("\uFEFF---\r\nlicense: mit\r\n---\r\n###### Deep", "<h6>Deep</h6>")]
+    [InlineData("---\r\nlicense: mit\r\n---\r\n###### Deep", "<h6>Deep</h6>")]
     [InlineData("<script>alert(1)</script>\n\na <img src=x onerror=alert(1)>*b*", "<p>a <em>b</em></p>")]
     [InlineData("> - <iframe src=x></iframe>", "<blockquote><ul><li></li></ul></blockquote>")]
     [InlineData("![a *chart*](https://example.org/a.png)!", "<p>a <em>chart</em>!</p>")]
