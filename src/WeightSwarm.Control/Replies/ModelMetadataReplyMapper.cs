@@ -44,7 +44,7 @@ public static class ModelMetadataReplyMapper
     }
 
     /// <summary>Returns a model's task from its card, or else from its architecture; empty if unknown.</summary>
-    public static string FindTask(CatalogueEntry entry, ReadOnlySpan<byte> card) => InferenceTaskMetadata
+    public static string FindTask(CatalogueEntry entry, byte[] card) => InferenceTaskMetadata
         .Create(ModelCard.Read(card), entry.WeightMetadata?.Architecture ?? "", hasConfig: false).PipelineTag;
 
     private static ModelFactsInfo Map(ModelWeightMetadata facts, IEnumerable<string> missing) => new()

@@ -1,9 +1,11 @@
+using WeightSwarm.Core.Common.Values;
+using YamlDotNet.Core;
+
 namespace WeightSwarm.Formats.Metadata;
 
 /// <summary>
 /// The licence and related models declared in the YAML front matter of a model card (README.md). <c>Licences</c> comes
-/// from "license" (a value or list) and <c>LicenceName</c> from "license_name"; each is empty if absent. Only top-level
-/// keys are read, line by line, so invalid YAML elsewhere in the card does not matter.
+/// from "license" (a value or list) and <c>LicenceName</c> from "license_name"; each is empty if absent.
 /// </summary>
 public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceName)
 {
@@ -18,77 +20,57 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
     /// <summary>The "tags" values.</summary>
     public ImmutableArray<string> Tags { get; init; } = [];
 
-    /// <summary>Whether the card has an "extra_gated" key, which configures the form for requesting access.</summary>
+    /// <summary>
+    /// Whether the card has an "extra_gated" key, which configures the form for requesting access, or may have one
+    /// because it has a <see cref="Problem"/>.
+    /// </summary>
     public bool IsGated { get; init; }
 
+    /// <summary>Why the front matter cannot be read, in which case all values are empty; otherwise empty.</summary>
+    public string Problem { get; init; } = "";
+
     /// <summary>Number of leading bytes searched for front matter.</summary>
-    public const int MaxBytes = 256 << 10;
+    public const int MaxBytes = 4 << 20;
 
     private const string Fence = "---";
 
-    /// <summary>Parses a card in UTF-8, UTF-16 or a legacy code page. Returns null if it has no front matter.</summary>
-    public static ModelCard? Read(ReadOnlySpan<byte> start)
+    /// <summary>Parses the first <see cref="MaxBytes"/> of a card. Returns null if it has no front matter.</summary>
+    public static ModelCard? Read(byte[] start)
     {
-        var lines = Decode(start).ReplaceLineEndings("\n").Split('\n');
-        var first = Array.FindIndex(lines, line => line.Trim().Length > 0);
-        if (first < 0 || lines[first].TrimEnd() != Fence) return null;
-        var end = Array.FindIndex(lines, first + 1, line => line.TrimEnd() is Fence or "...");
-        if (end < 0) return null;
-        var frontMatter = lines[(first + 1)..end];
-        return new ModelCard(
-            ReadValues(frontMatter, "license"), ReadValues(frontMatter, "license_name").FirstOrDefault(""))
+        var lines = TextDecoder.ReadLines(start).SkipWhile(string.IsNullOrWhiteSpace);
+        if (lines.FirstOrDefault()?.TrimEnd() != Fence) return null;
+        var yaml = new StringBuilder();
+        foreach (var line in lines.Skip(1))
         {
-            BaseModels = ReadValues(frontMatter, "base_model"),
-            BaseRelation = ReadValues(frontMatter, "base_model_relation").FirstOrDefault(""),
-            Library = ReadValues(frontMatter, "library_name").FirstOrDefault(""),
-            PipelineTag = ReadValues(frontMatter, "pipeline_tag").FirstOrDefault(""),
-            Tags = ReadValues(frontMatter, "tags"),
-            IsGated = Array.Exists(
-                frontMatter, line => line.TrimStart('"', '\'').StartsWith("extra_gated", StringComparison.Ordinal)),
+            if (line.TrimEnd() is Fence or "...") return Parse(yaml.ToString());
+            yaml.Append(line).Append('\n');
+        }
+        return start.Length < MaxBytes ? null : CreateUnreadable($"its front matter exceeds {MaxBytes >> 20} MiB");
+    }
+
+    private static ModelCard? Parse(string yaml)
+    {
+        SortedDictionary<string, ImmutableArray<string>>? keys;
+        try
+        {
+            keys = YamlTopLevelReader.Read(yaml);
+        }
+        catch (YamlException e)
+        {
+            return CreateUnreadable($"line {e.Start.Line} of its front matter is not valid YAML");
+        }
+        if (keys is null) return null;
+        ImmutableArray<string> Get(string key) => keys.GetValueOrDefault(key, []);
+        return new ModelCard(Get("license"), Get("license_name").FirstOrDefault(""))
+        {
+            BaseModels = Get("base_model"),
+            BaseRelation = Get("base_model_relation").FirstOrDefault(""),
+            Library = Get("library_name").FirstOrDefault(""),
+            PipelineTag = Get("pipeline_tag").FirstOrDefault(""),
+            Tags = Get("tags"),
+            IsGated = keys.Keys.Any(key => key.StartsWith("extra_gated", StringComparison.Ordinal)),
         };
     }
 
-    private static ImmutableArray<string> ReadValues(string[] lines, string key)
-    {
-        var at = Array.FindIndex(lines, line => IsKey(line, key));
-        if (at < 0) return [];
-        var value = ParseScalar(lines[at][(lines[at].IndexOf(':', StringComparison.Ordinal) + 1)..]);
-        if (value.StartsWith('['))
-            return [.. value.Trim('[', ']').Split(',').Select(ParseScalar).Where(item => item.Length > 0)];
-        if (value.Length > 0 && value[0] is not ('>' or '|')) return [value];
-        // A list or block scalar: the following lines that are indented or start with a dash.
-        return
-        [
-            .. lines.Skip(at + 1).TakeWhile(line => line.Length == 0 || char.IsWhiteSpace(line[0]) || line[0] == '-')
-                .Select(line => ParseScalar(line.TrimStart().TrimStart('-'))).Where(item => item.Length > 0),
-        ];
-    }
-
-    private static bool IsKey(string line, string key)
-    {
-        var colon = line.IndexOf(':', StringComparison.Ordinal);
-        return colon > 0 && line[..colon].TrimEnd().Trim('"', '\'').Equals(key, StringComparison.OrdinalIgnoreCase);
-    }
-
-    private static string ParseScalar(string text)
-    {
-        text = text.Trim();
-        if (text.Length > 1 && text[0] is '"' or '\'' && text.IndexOf(text[0], 1) is var quote and > 0)
-            return text[1..quote];
-        var comment = text.StartsWith('#') ? 0 : text.IndexOf(" #", StringComparison.Ordinal);
-        text = comment < 0 ? text : text[..comment].TrimEnd();
-        return text is "null" or "~" ? "" : text;
-    }
-
-    private static string Decode(ReadOnlySpan<byte> bytes)
-    {
-        if (bytes.StartsWith(Encoding.UTF8.Preamble)) return Encoding.UTF8.GetString(bytes[3..]);
-        if (bytes.StartsWith(Encoding.Unicode.Preamble)) return Encoding.Unicode.GetString(bytes[2..]);
-        if (bytes.StartsWith(Encoding.BigEndianUnicode.Preamble))
-            return Encoding.BigEndianUnicode.GetString(bytes[2..]);
-        if (bytes.Length > 1 && bytes[1] == 0) return Encoding.Unicode.GetString(bytes);
-        if (bytes.Length > 1 && bytes[0] == 0) return Encoding.BigEndianUnicode.GetString(bytes);
-        // In a legacy code page the keys and identifiers are still ASCII; other characters do not matter here.
-        return Encoding.UTF8.GetString(bytes);
-    }
+    private static ModelCard CreateUnreadable(string problem) => new([], "") { Problem = problem, IsGated = true };
 }

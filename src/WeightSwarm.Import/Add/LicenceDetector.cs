@@ -15,6 +15,7 @@ internal static class LicenceDetector
     public static ModelLicence Detect(FolderScanResult scan, CancellationToken cancellation)
     {
         var card = ModelCardReader.Read(scan.Root);
+        if (card is { Problem.Length: > 0 }) return new("", card.Problem);
         var files = FolderLister.ListOrEmpty(() => Directory.EnumerateFiles(scan.Root)
             .Where(path => CompanionFileFinder.IsLicence(Path.GetFileName(path))).Order(StringComparer.Ordinal));
         if (card is { Licences.IsEmpty: false } || files.Count > 0)

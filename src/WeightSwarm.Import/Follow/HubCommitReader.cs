@@ -69,7 +69,7 @@ internal sealed class HubCommitReader(
         if (origin is null || card is not { Bytes: > 0 and <= ModelCard.MaxBytes }) return null;
         try
         {
-            return ModelCard.Read((await client.ReadFileAsync(origin, card, cancellation)).Span);
+            return ModelCard.Read((await client.ReadFileAsync(origin, card, cancellation)).ToArray());
         }
         catch (CommandException)
         {

@@ -52,7 +52,7 @@ public class ArchitectureTests
     [Theory]
     [InlineData("WeightSwarm.Core", "Google.Protobuf")]
     [InlineData("WeightSwarm.Messages", "Google.Protobuf")]
-    [InlineData("WeightSwarm.Formats")]
+    [InlineData("WeightSwarm.Formats", "YamlDotNet")]
     [InlineData("WeightSwarm.Torrent")]
     public void PackageReferences_MatchTheDesign(string project, params string[] packages)
     {
