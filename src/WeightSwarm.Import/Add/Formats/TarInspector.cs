@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Import.Add.Scanning;
@@ -10,49 +11,57 @@ namespace WeightSwarm.Import.Add.Formats;
 /// </summary>
 internal sealed class TarInspector(string path, FileRangeReader bytes, int depth, CancellationToken cancellation)
 {
-    private const int Block = 512;
     private const int MaxMembers = 10_000;
-    private const int MaxPaxBytes = 64 << 10;
 
     private readonly List<FileSafetyWarning> _hazards = [];
-    // The next member's size from a pax header, used when it does not fit in the member's own header.
-    private long? _size;
 
     public FileInspectionResult Inspect()
     {
+        using var stream = new FileRangeStream(bytes) { BytesAllowed = FileRangeStream.MaxDirectoryBytes };
+        using var archive = new TarReader(stream);
         FormatError? fault = null;
-        long at = 0;
-        for (var members = 0; at + Block <= bytes.Length && fault is null; members++)
+        for (var members = 0; fault is null && ReadNext(archive, stream, ref fault) is { } member; members++)
         {
             cancellation.ThrowIfCancellationRequested();
-            var header = bytes.Read(at, Block);
-            if (header.AsSpan().IndexOfAnyExcept((byte)0) < 0) break;
             if (members == MaxMembers)
             {
-                _hazards.Add(
-                    UnknownContentWarning.Create(
-                        path, $"contains more than {MaxMembers} files, and not all were inspected"));
+                AddUninspected($"more than {MaxMembers} files");
                 break;
             }
-            var size = _size ?? ParseSize(header.AsSpan(124, 12));
-            if (size < 0 || at + Block + size > bytes.Length)
-                fault = CreateTruncatedFault();
-            else InspectMember(header, bytes.Slice(at + Block, size), ref fault);
-            at += Block + (size + Block - 1) / Block * Block;
-            if (at > bytes.Length) fault ??= CreateTruncatedFault();
+            if (member.Length > bytes.Length - member.DataOffset) fault = CreateTruncatedFault();
+            else if (member.Length > 0) InspectMember(member, ref fault);
         }
         return new FileInspectionResult { Path = path, Error = fault, Hazards = [.. _hazards] };
     }
 
-    private FormatError CreateTruncatedFault() =>
-        new(path, bytes.Length, "the file is truncated: it ends within a member of the archive");
-
-    private void InspectMember(byte[] header, FileRangeReader content, ref FormatError? fault)
+    private TarEntry? ReadNext(TarReader archive, FileRangeStream stream, ref FormatError? fault)
     {
-        _size = header[156] == (byte)'x' ? ParsePaxSize(content) : null;
-        if (header[156] is not (0 or (byte)'0' or (byte)'7') || content.Length == 0) return;
-        var name = Encoding.UTF8.GetString(header.AsSpan(0, 100)).TrimEnd('\0');
-        name = string.Concat(name.Select(c => char.IsControl(c) ? '?' : c));
+        try
+        {
+            return archive.GetNextEntry();
+        }
+        catch (Exception e) when (e is NotSupportedException || stream.BytesAllowed < 0)
+        {
+            AddUninspected("sparse files or too many headers");
+        }
+        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException
+            or OverflowException or ArgumentException or InvalidOperationException)
+        {
+            fault = CreateTruncatedFault();
+        }
+        return null;
+    }
+
+    private void AddUninspected(string what) =>
+        _hazards.Add(UnknownContentWarning.Create(path, $"contains {what}, and not all were inspected"));
+
+    private FormatError CreateTruncatedFault() =>
+        FormatError.ForFile(path, "the file is truncated or damaged: a member of the archive is incomplete");
+
+    private void InspectMember(TarEntry member, ref FormatError? fault)
+    {
+        var name = string.Concat(member.Name.Select(c => char.IsControl(c) ? '?' : c));
+        var content = bytes.Slice(member.DataOffset, member.Length);
         var finding = new ModelFileInspector(name, content, new QuantisationConfig(), depth + 1, cancellation)
             .Inspect();
         foreach (var hazard in finding.Hazards)
@@ -61,32 +70,5 @@ internal sealed class TarInspector(string path, FileRangeReader bytes, int depth
         // In torch's first format raw numbers follow the pickles, so only formats with a directory or header can fail.
         if (finding is { Error: { } inner, Kind: not (ModelFileKind.Pickle or ModelFileKind.PossiblePickle) })
             fault = FormatError.ForFile(path, $"its member {inner}");
-    }
-
-    /// <summary>Parses octal digits, or 11 binary bytes if the first bit is set. Negative if invalid.</summary>
-    private static long ParseSize(ReadOnlySpan<byte> field)
-    {
-        if ((field[0] & 0x80) == 0)
-        {
-            long octal = 0;
-            foreach (var digit in field.Trim((ReadOnlySpan<byte>)[0, (byte)' ']))
-            {
-                if (digit is < (byte)'0' or > (byte)'7') return -1;
-                octal = octal * 8 + digit - '0';
-            }
-            return octal;
-        }
-        long size = 0;
-        foreach (var octet in field[4..]) size = size << 8 | octet;
-        return size;
-    }
-
-    private static long? ParsePaxSize(FileRangeReader content)
-    {
-        var text = Encoding.UTF8.GetString(content.Read(0, (int)Math.Min(content.Length, MaxPaxBytes)));
-        var at = text.IndexOf(" size=", StringComparison.Ordinal);
-        if (at < 0) return null;
-        var digits = text[(at + 6)..].TakeWhile(char.IsAsciiDigit).ToArray();
-        return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var size) ? size : null;
     }
 }

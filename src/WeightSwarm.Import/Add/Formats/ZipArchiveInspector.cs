@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.IO.Compression;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
@@ -8,12 +7,11 @@ namespace WeightSwarm.Import.Add.Formats;
 
 /// <summary>
 /// Inspects a zip archive (torch.save, TorchScript, Keras, NumPy's .npz): its directory and the members that may be
-/// pickles or configuration. Decompression is limited, to guard against zip bombs.
+/// pickles or configuration. The directory and decompression are limited, to guard against zip bombs.
 /// </summary>
 internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, CancellationToken cancellation)
 {
-    private const int LocalHeaderBytes = 30;
-    private const int Stored = 0, Deflated = 8;
+    private const int MaxInspected = 10_000;
     private const long MaxInflated = 256 << 20;
 
     private readonly List<FileSafetyWarning> _hazards = [];
@@ -21,98 +19,91 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
 
     public FileInspectionResult Inspect()
     {
-        var tail = (int)Math.Min(ZipEndRecord.TailBytes, bytes.Length);
-        if (ZipEndRecord.Find(bytes.Read(bytes.Length - tail, tail), bytes.Length) is not { } end)
-            return CreateResult(new FormatError(path, bytes.Length,
-                "the file is truncated: the zip archive's central directory is missing"));
-        var directory = new ZipDirectoryParser(path, end);
-        StreamingParserRunner.Run(bytes, directory, end.Offset + end.Bytes, cancellation);
-        if (directory.Error is not null) return CreateResult(directory.Error);
-        if (directory.HasCode)
+        using var stream = new FileRangeStream(bytes) { BytesAllowed = FileRangeStream.MaxDirectoryBytes };
+        try
+        {
+            using var archive = new ZipArchive(stream, ZipArchiveMode.Read, leaveOpen: true);
+            var entries = archive.Entries;
+            stream.BytesAllowed = long.MaxValue;
+            return CreateResult(InspectMembers(entries));
+        }
+        catch (InvalidDataException e)
+        {
+            return CreateResult(FormatError.ForFile(path, stream.BytesAllowed < 0 ? e.Message
+                : "the file is truncated or damaged: the zip archive's central directory is missing or invalid"));
+        }
+    }
+
+    private FormatError? InspectMembers(IReadOnlyList<ZipArchiveEntry> entries)
+    {
+        if (entries.Any(one => HasSuffix(one, ".py") && one.FullName.Contains("/code/", StringComparison.Ordinal)))
             _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsCode, path, "has TorchScript code"));
-        if (directory.HasMore)
-            AddDangerousPickle($"contains more than {ZipDirectoryParser.MaxMembers} pickles; not all were inspected");
-        FormatError? fault = null;
-        foreach (var member in directory.Members) fault ??= InspectMember(member);
-        if (directory.Members.IsEmpty)
+        var members = entries.Where(entry => HasSuffix(entry, ".pkl", ".pickle", ".npy") || IsKerasConfig(entry))
+            .ToList();
+        if (members.Count > MaxInspected)
+            AddDangerousPickle($"contains more than {MaxInspected} pickles; not all were inspected");
+        if (members.Count == 0)
             _hazards.Add(UnknownContentWarning.Create(path, "is a zip archive of files in unrecognised formats"));
-        return CreateResult(fault);
+        return members.Take(MaxInspected).Select(InspectMember).FirstOrDefault(fault => fault is not null);
     }
 
-    private FormatError? InspectMember(ZipMember member)
-    {
-        var local = bytes.Read(member.Offset, LocalHeaderBytes);
-        if (local.Length < LocalHeaderBytes || !FileTypeSniffer.IsZip(local))
-            return new FormatError(
-                path, member.Offset, $"the archive member '{member.Name}' does not start at its recorded offset");
-        var names = BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(26))
-            + BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(28));
-        var start = member.Offset + LocalHeaderBytes + names;
-        if (start + member.Bytes > bytes.Length)
-            return new FormatError(
-                path, bytes.Length, $"the member '{member.Name}' extends beyond the end of the file");
-        if (member.Name.EndsWith(".npy", StringComparison.Ordinal)) return InspectArray(member, start);
-        return member.Name == "config.json" ? InspectKerasConfig(member, start) : InspectPickle(member, start, 0);
-    }
+    private static bool HasSuffix(ZipArchiveEntry member, params string[] suffixes) =>
+        suffixes.Any(suffix => member.FullName.EndsWith(suffix, StringComparison.Ordinal));
 
-    private FormatError? InspectKerasConfig(ZipMember member, long start)
+    private static bool IsKerasConfig(ZipArchiveEntry member) => member.FullName == "config.json";
+
+    private FormatError? InspectMember(ZipArchiveEntry member)
     {
+        if (HasSuffix(member, ".npy")) return InspectArray(member);
+        if (!IsKerasConfig(member)) return InspectPickle(member, 0);
         var parser = new KerasUnsafeLayerScanner(path, MaxInflated);
-        Read(member, start, parser, out _);
+        Read(member, parser, out var damage);
         _hazards.AddRange(KerasSafetyWarnings.List(path, parser));
-        return null;
+        return damage;
     }
 
     /// <summary>Inspects a NumPy array, which is a pickle only if its elements are objects.</summary>
-    private FormatError? InspectArray(ZipMember member, long start)
+    private FormatError? InspectArray(ZipArchiveEntry member)
     {
         var head = new LeadingBytesParser(path);
-        Read(member, start, head, out _);
+        Read(member, head, out var damage);
         return NumpyHeader.Read(head.Bytes) is { HasObjects: true } header
-            ? InspectPickle(member, start, header.DataOffset)
-            : null;
+            ? InspectPickle(member, header.DataOffset) : damage;
     }
 
-    private FormatError? InspectPickle(ZipMember member, long start, long from)
+    private FormatError? InspectPickle(ZipArchiveEntry member, long from)
     {
-        var parser = new PickleParser(path, start: from);
-        var problem = Read(member, start, parser, out var broken);
-        _hazards.Add(
-            new FileSafetyWarning(ModelSafetyLabels.ContainsPickle, path, $"contains the pickle {member.Name}"));
+        var (name, parser) = (member.FullName, new PickleParser(path, start: from));
+        var problem = Read(member, parser, out var damage);
+        _hazards.Add(new FileSafetyWarning(ModelSafetyLabels.ContainsPickle, path, $"contains the pickle {name}"));
         var danger = parser.Danger ?? problem ?? parser.Error?.Message;
-        if (danger is not null) AddDangerousPickle($"contains the pickle {member.Name}, and {danger}");
-        if (broken) return new FormatError(path, start, $"the member '{member.Name}' is damaged: {problem}");
-        if (parser.Error is not { } fault) return null;
-        var within = member.Method == Stored ? fault.Offset : 0;
-        return fault with { Offset = start + within, Message = $"in '{member.Name}', {fault.Message}" };
+        if (danger is not null) AddDangerousPickle($"contains the pickle {name}, and {danger}");
+        return damage ?? (parser.Error is { } fault ? fault with { Message = $"in '{name}', {fault.Message}" } : null);
     }
 
     /// <summary>
     /// Passes the content of an archive member to a parser. Returns null on success, otherwise the reason it could not
     /// be read in full.
     /// </summary>
-    private string? Read(ZipMember member, long start, StreamingFileParser parser, out bool broken)
+    private string? Read(ZipArchiveEntry member, StreamingFileParser parser, out FormatError? damage)
     {
-        broken = false;
+        damage = null;
         if (member.IsEncrypted) return "it is encrypted";
-        if (member.Method is not (Stored or Deflated))
-            return $"it is compressed with unsupported method {member.Method}";
-        using var packed = new FileRangeStream(bytes.Slice(start, member.Bytes));
-        using Stream stream = member.Method == Stored ? packed : new DeflateStream(packed, CompressionMode.Decompress);
-        var maxBytes = member.Method == Stored ? long.MaxValue : _inflateBudget;
+        var isInflated = member.Length > member.CompressedLength;
         try
         {
-            if (StreamingParserRunner.Run(stream, parser, maxBytes, cancellation)) return null;
-            return $"it decompresses to more than {MaxInflated} bytes and was not read in full";
+            using var stream = member.Open();
+            return StreamingParserRunner.Run(stream, parser, isInflated ? _inflateBudget : member.Length, cancellation)
+                ? null : $"it decompresses to more than {MaxInflated} bytes and was not read in full";
         }
         catch (InvalidDataException e)
         {
-            broken = true;
+            damage = FormatError.ForFile(path, $"the member '{member.FullName}' is damaged: {e.Message}");
             return e.Message;
         }
         finally
         {
-            if (member.Method == Deflated) _inflateBudget = Math.Max(_inflateBudget - parser.Offset, 0);
+            if (isInflated) _inflateBudget = Math.Max(_inflateBudget - parser.Offset, 0);
         }
     }
 

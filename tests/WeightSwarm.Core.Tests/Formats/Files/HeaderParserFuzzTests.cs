@@ -57,18 +57,6 @@ public sealed class HeaderParserFuzzTests(ITestOutputHelper output)
         parser => Assert.InRange(((PickleParser)parser).SuspiciousImports.Length, 0, 64));
 
     [Fact]
-    public void ZipDirectories_Mutated_NeverThrow() => Check(
-        [ZipBytes.Archive(false), ZipBytes.Archive(true)],
-        _ => new NullParser(), file =>
-        {
-            if (ZipEndRecord.Find(file, file.Length) is not { } end) return;
-            Assert.InRange(end.Offset + end.Bytes, end.Offset, file.Length);
-            var parser = ParserFeeder.Run(
-                new ZipDirectoryParser("f", end), file.AsSpan(0, (int)(end.Offset + end.Bytes)));
-            Assert.All(parser.Members, m => Assert.InRange(m.Offset + m.Bytes, 0, file.Length));
-        });
-
-    [Fact]
     public void Names_Mutated_NeverThrow() => Check(
         ["model-00001-of-000163.safetensors"u8.ToArray(), "a/b_00000-of-00002.bin"u8.ToArray()],
         _ => new NullParser(), file =>

@@ -158,6 +158,15 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     [Fact]
+    public void Inspect_ZipWithAHugeDirectory_StopsAtALimit()
+    {
+        var name = new string('n', 60_000);
+        var members = Enumerable.Range(0, 300).Select(n => ($"{n}{name}", Array.Empty<byte>()));
+
+        AssertError("directory exceeds 16 MiB", ZipBytes.Archive(false, [.. members]));
+    }
+
+    [Fact]
     public void Inspect_DamagedArchives_AreErrors()
     {
         var archive = ZipBytes.Archive(true);
