@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>
@@ -87,17 +89,6 @@ public sealed class FileGlob
     }
 
     /// <summary>Whether a single-segment pattern matches an entire name.</summary>
-    internal static bool MatchesName(string pattern, string name)
-    {
-        var (p, n, star, mark) = (0, 0, -1, 0);
-        while (n < name.Length)
-        {
-            if (p < pattern.Length && pattern[p] == '*') (star, mark, p) = (p, n, p + 1);
-            else if (p < pattern.Length && (pattern[p] == '?' || pattern[p] == name[n])) (p, n) = (p + 1, n + 1);
-            else if (star >= 0) (p, mark, n) = (star + 1, mark + 1, mark + 1);
-            else return false;
-        }
-        while (p < pattern.Length && pattern[p] == '*') p++;
-        return p == pattern.Length;
-    }
+    internal static bool MatchesName(string pattern, string name) =>
+        FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false);
 }

@@ -1,10 +1,10 @@
+using System.Net.Http.Headers;
+
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>An inclusive, non-empty range of zero-based byte offsets in a file (RFC 9110 section 14).</summary>
 public readonly record struct ByteRange(long First, long Last)
 {
-    private const string Unit = "bytes=";
-
     /// <summary>The number of bytes, including both ends.</summary>
     public long Length => Last - First + 1;
 
@@ -16,20 +16,14 @@ public readonly record struct ByteRange(long First, long Last)
     {
         if (fileBytes <= 0) return null;
         if (string.IsNullOrEmpty(header)) return new ByteRange(0, fileBytes - 1);
-        if (!header.StartsWith(Unit, StringComparison.OrdinalIgnoreCase)) return null;
-        var ends = header[Unit.Length..].Trim().Split('-');
-        if (ends.Length != 2) return null;
-        if (ends[0].Length == 0) return ParseNumber(ends[1]) is > 0 and var tail
-            ? new ByteRange(Math.Max(0, fileBytes - tail), fileBytes - 1) : null;
-        if (ParseNumber(ends[0]) is not { } first || first >= fileBytes) return null;
-        var last = ends[1].Length == 0 ? fileBytes - 1 : ParseNumber(ends[1]);
-        return last is { } end && end >= first ? new ByteRange(first, Math.Min(end, fileBytes - 1)) : null;
+        if (!RangeHeaderValue.TryParse(header, out var parsed) || parsed.Ranges.ToList() is not [var range]
+            || !parsed.Unit.Equals("bytes", StringComparison.OrdinalIgnoreCase)) return null;
+        var (first, last) = range.From is { } from ? (from, Math.Min(range.To ?? long.MaxValue, fileBytes - 1))
+            : (Math.Max(0, fileBytes - range.To!.Value), fileBytes - 1);
+        return first <= last ? new ByteRange(first, last) : null;
     }
 
     /// <summary>Formats the value of a Content-Range header.</summary>
     public string ToContentRange(long fileBytes) =>
         string.Create(CultureInfo.InvariantCulture, $"bytes {First}-{Last}/{fileBytes}");
-
-    private static long? ParseNumber(string text) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }
