@@ -1,5 +1,6 @@
 using System.CommandLine.Parsing;
 using WeightSwarm.Import.Hubs;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -52,8 +53,23 @@ internal static class CommonOptions
         return 0;
     }
 
+    /// <summary>Converts an age such as 7d, or an ISO 8601 time, to Unix milliseconds; 0 for no text.</summary>
+    /// <remarks><paramref name="zone"/> decides about a time without one, which is otherwise local.</remarks>
+    /// <exception cref="CommandException">The text is neither.</exception>
+    public static ulong ParseTime(string? text, TimeProvider clock, DateTimeStyles zone = DateTimeStyles.AssumeLocal)
+    {
+        if (text is null) return 0;
+        if (ReadSeconds(text) is > 0 and var seconds)
+            return (ulong)Math.Max(1, clock.GetUtcNow().ToUnixTimeMilliseconds() - 1000 * (long)seconds);
+        return text is [_, _, _, _, '-', ..]
+            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, zone, out var at)
+            ? (ulong)Math.Max(1, at.ToUnixTimeMilliseconds())
+            : throw CommandException.Usage(
+                $"'{text}' is not a time: write an age such as 36h or 7d, or a date such as '2027-01-31 18:00'");
+    }
+
     /// <summary>Converts a duration such as 36h to seconds; 0 if the text is not one.</summary>
-    public static ulong ReadSeconds(string text)
+    private static ulong ReadSeconds(string text)
     {
         var digits = text.TakeWhile(char.IsAsciiDigit).Count();
         var seconds = text[digits..] switch { "s" => 1UL, "min" => 60UL, "h" => 3600UL, "d" => 86_400UL, _ => 0UL };

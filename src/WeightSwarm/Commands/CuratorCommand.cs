@@ -1,4 +1,3 @@
-using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Platform.Runtime;
@@ -67,32 +66,22 @@ internal static class CuratorCommand
     private static Command CreateRemove(CommandLine commandLine)
     {
         var node = CreateNodeArgument();
-        var since = Syntax.Value(
+        var since = Syntax.Value<string>(
             "--since", "TIME",
-            "Also remove the models that the curator added since TIME, such as 2027-03-01T12:00Z; use " +
-            "this if its key was stolen (default: all stay in the catalogue, as if the founder had added them)",
-            ParseTime);
+            "Also remove the models that the curator added since TIME, such as 7d or 2027-03-01T12:00Z; use " +
+            "this if its key was stolen (default: all stay in the catalogue, as if the founder had added them)");
         var command = new Command(
             "remove", "Revoke a curator's rights immediately (requires the founder's key)") { node, since };
-        return commandLine.Bind(command, parsed => new RemoveCuratorRequest
+        return commandLine.Bind(command, (parsed, session) => RemoveAsync(new RemoveCuratorRequest
         {
             Node = parsed.GetRequiredValue(node),
-            SinceMs = parsed.GetValue(since),
-        }, RemoveAsync);
+            SinceMs = CommonOptions.ParseTime(
+                parsed.GetValue(since), session.Terminal.Clock, DateTimeStyles.AssumeUniversal),
+        }, session));
     }
 
     private static Argument<string> CreateNodeArgument() =>
         Syntax.Argument("NODE", "Name, or 8 or more characters of the id, as listed by 'weightswarm network members'");
-
-    private static ulong ParseTime(ArgumentResult result)
-    {
-        var text = result.Tokens[0].Value;
-        const DateTimeStyles style = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
-        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, style, out var time)
-            && time > DateTimeOffset.UnixEpoch) return (ulong)time.ToUnixTimeMilliseconds();
-        result.AddError($"'{text}' is not a time: use a format such as 2027-03-01 or 2027-03-01T12:00Z");
-        return 0;
-    }
 
     private static async Task<ExitCode> RemoveAsync(RemoveCuratorRequest request, CliSession session)
     {

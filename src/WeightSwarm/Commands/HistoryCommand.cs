@@ -1,7 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Usage;
 using WeightSwarm.Control.Models;
-using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -36,8 +35,8 @@ internal static class HistoryCommand
             {
                 Model = parsed.GetValue(model) ?? "",
                 Kind = parsed.GetValue(kind) ?? "",
-                SinceMs = ParseTime(parsed.GetValue(since), session.Terminal.Clock),
-                UntilMs = ParseTime(parsed.GetValue(until), session.Terminal.Clock),
+                SinceMs = CommonOptions.ParseTime(parsed.GetValue(since), session.Terminal.Clock),
+                UntilMs = CommonOptions.ParseTime(parsed.GetValue(until), session.Terminal.Clock),
             };
             if (request.Kind.Length == 0 && session is { Json: false, IsWide: false, Terminal.OutIsTerminal: true })
                 request.MaxPerKind = MaxPerKind;
@@ -47,18 +46,6 @@ internal static class HistoryCommand
 
     private static Option<string> CreateTimeOption(string name, string relation) => Syntax.Value<string>(
         name, "TIME", $"Only events {relation} this time: an age such as 36h or 7d, or a date such as 2027-01-31");
-
-    /// <summary>Returns Unix milliseconds, or 0 for no text. A time without a zone is local.</summary>
-    private static ulong ParseTime(string? text, TimeProvider clock)
-    {
-        if (text is null) return 0;
-        if (CommonOptions.ReadSeconds(text) is > 0 and var seconds)
-            return (ulong)Math.Max(1, clock.GetUtcNow().ToUnixTimeMilliseconds() - 1000 * (long)seconds);
-        return text is [_, _, _, _, '-', ..] && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var at)
-            ? (ulong)Math.Max(1, at.ToUnixTimeMilliseconds())
-            : throw CommandException.Usage(
-                $"'{text}' is not a time: write an age such as 36h or 7d, or a date such as '2027-01-31 18:00'");
-    }
 
     private static void WriteText(TextOutput text, HistoryReply reply)
     {
