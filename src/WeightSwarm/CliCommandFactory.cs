@@ -32,7 +32,7 @@ internal static class CliCommandFactory
             new("jobs", JobsCommand.Create),
             new("history", HistoryCommand.Create),
             new("peers", PeersCommand.Create),
-            new("donations", DonateCommand.CreateDonations) { Partner = "donate" },
+            new("donations", DonateCommand.CreateDonations),
         ]),
         ("Restore, use and verify models",
         [
@@ -46,21 +46,21 @@ internal static class CliCommandFactory
         [
             new("adopt", AdoptLocalModelsCommand.Create),
             new("pin", PinCommand.CreatePin) { IsEveryday = true },
-            new("unpin", PinCommand.CreateUnpin) { Partner = "pin" },
+            new("unpin", PinCommand.CreateUnpin),
             // "rm" does not mean `withdraw`: cleaning up a disk must not remove a model from the network.
             new("unshare", UnshareCommand.Create, Alias: "rm") { IsEveryday = true },
             new("limits", LimitsCommand.Create) { IsEveryday = true },
             new("pause", PauseCommand.Create),
-            new("resume", PauseCommand.CreateResume) { Partner = "pause" },
+            new("resume", PauseCommand.CreateResume),
             new("decline", DeclineModelsCommand.Create),
-            new("declined", DeclineModelsCommand.CreateDeclined) { Partner = "decline" },
-            new("accept", DeclineModelsCommand.CreateAccept) { Partner = "decline" },
+            new("declined", DeclineModelsCommand.CreateDeclined),
+            new("accept", DeclineModelsCommand.CreateAccept),
             new("drain", DrainCommand.Create),
         ]),
         ("Curate the catalogue",
         [
             new("follow", FollowCommand.Create),
-            new("unfollow", FollowCommand.CreateUnfollow) { Partner = "follow" },
+            new("unfollow", FollowCommand.CreateUnfollow),
             new("proposals", ProposalsCommand.Create),
             new("withdraw", WithdrawModelCommand.Create),
             new("publish", PublishCommand.Create),
@@ -74,14 +74,14 @@ internal static class CliCommandFactory
         ("Set up this machine",
         [
             new("daemon", DaemonCommand.Create),
-            new("ping", PingCommand.Create) { Partner = "doctor" },
+            new("ping", PingCommand.Create),
             new("service", ServiceCommand.Create),
             new("config", ConfigCommand.Create),
             new("dashboard", DashboardCommand.Create),
             new("keys", KeysCommand.Create) { IsEveryday = true },
             new("completion", CompletionCommand.Create),
-            new("manual", CompletionCommand.CreateManual) { Partner = "completion" },
-            new("version", VersionCommand.Create) { Partner = "--version" },
+            new("manual", CompletionCommand.CreateManual),
+            new("version", VersionCommand.Create),
         ]),
     ];
 
@@ -103,13 +103,6 @@ internal static class CliCommandFactory
     public static bool IsEveryday(Command command) =>
         Registrations.First(registration => registration.Name == command.Name).IsEveryday;
 
-    /// <summary>
-    /// Returns the command or global option whose help names this command, which <c>help --all</c> then omits; null if
-    /// the command is listed.
-    /// </summary>
-    public static string? FindPartner(Command command) =>
-        Registrations.First(registration => registration.Name == command.Name).Partner;
-
     private static Command Create(Registration registration, CommandLine commandLine)
     {
         var command = registration.Create(commandLine);
@@ -120,7 +113,5 @@ internal static class CliCommandFactory
     private sealed record Registration(string Name, Func<CommandLine, Command> Create, string? Alias = null)
     {
         public bool IsEveryday { get; init; }
-
-        public string? Partner { get; init; }
     }
 }

@@ -56,7 +56,7 @@ internal sealed record CommandHelpInfo(
         var commands = Subcommands.SelectMany(
             command => command.Aliases.Prepend(command.Name).Select(name => command.MoveTo($" {name}"))).ToList();
         var help = new CommandHelpInfo("", "Show a command's options and examples", [], [], commands);
-        var all = new OptionHelpInfo(["--all"], Value: null, "List more commands", IsGlobal: false);
+        var all = new OptionHelpInfo(["--all"], Value: null, "List all commands", IsGlobal: false);
         return this with { Subcommands = [.. commands, help.WithoutSyntax().MoveTo(" help") with { Options = [all] }] };
     }
 

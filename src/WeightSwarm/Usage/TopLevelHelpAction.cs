@@ -61,8 +61,7 @@ internal sealed class TopLevelHelpAction(Terminal terminal, HostMachine machine)
     {
         var text = terminal.CreateOutput(isWide: false);
         text.Line(root.Description ?? "");
-        var listed = root.Subcommands.Where(command => CliCommandFactory.FindPartner(command) is null);
-        foreach (var group in listed.GroupBy(CliCommandFactory.GetHeading))
+        foreach (var group in root.Subcommands.GroupBy(CliCommandFactory.GetHeading))
         {
             text.Line();
             text.Line($"{group.Key}:");

@@ -28,29 +28,13 @@ public sealed class TopLevelHelpActionTests
         Assert.Equal(2, (await CliRun.ExecuteAsync(args)).Code);
 
     [Fact]
-    public async Task HelpAll_ListsEveryCommandWithoutAPartnerOnce()
+    public async Task HelpAll_ListsEveryCommandOnce()
     {
-        var commands = CommandTree.Root.Subcommands.Where(command => CliCommandFactory.FindPartner(command) is null)
-            .Select(command => command.Name).Order();
+        var commands = CommandTree.Root.Subcommands.Select(command => command.Name).Order();
         var help = (await CliRun.ExecuteAsync("help", "--all")).Out;
         Assert.Equal(commands, help.Split("Global options:")[0].Split('\n')
             .Where(line => line.StartsWith("  ", StringComparison.Ordinal))
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[0].TrimEnd(',')).Order());
-    }
-
-    [Fact]
-    public async Task UnlistedCommands_AreNamedInTheHelpOfTheirPartners()
-    {
-        var unlisted = CommandTree.Root.Subcommands
-            .Select(command => (command.Name, Partner: CliCommandFactory.FindPartner(command)))
-            .Where(command => command.Partner is not null).ToList();
-
-        Assert.NotEmpty(unlisted);
-        foreach (var (name, partner) in unlisted)
-        {
-            var help = await CliRun.ExecuteAsync("help", partner == "--version" ? "--all" : partner!);
-            Assert.Matches($@"weightswarm {name}\b", help.Out);
-        }
     }
 
     [Fact]
