@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
 /// The records that one key signs to change a model's listing. Every commit gets a record of its own, so that replacing
-/// the entry loses none. The entry repeats the key's newest commits except history, for daemons before 0.6.
+/// the entry loses none.
 /// </summary>
 /// <param name="Model">The model's id.</param>
 /// <param name="Copied">The commits that so far are only in the key's entry.</param>
@@ -48,7 +48,7 @@ public sealed record ListingDraft(
     }
 
     /// <summary>
-    /// Drafts statements about a model's commits. Without any, it only makes the key's entry and records agree.
+    /// Drafts statements about a model's commits. Without any, it only records those of the key's entry.
     /// </summary>
     public static ListingDraft ForCommits(
         SwarmCore core, NodeId author, Hash256 model, params IEnumerable<CommitAttachment> statements) =>
@@ -75,30 +75,13 @@ public sealed record ListingDraft(
     private static ListingDraft Create(
         SwarmCore core, NodeId author, Hash256 model, V1.Entry? body, IEnumerable<CommitAttachment> statements)
     {
-        var signed = core.GetCommits(model);
-        var own = signed.Statements.Where(one => one.Author == author).ToLookup(one => one.IsRecord, one => one.Commit);
+        var own = core.GetCommits(model).Statements.Where(one => one.Author == author)
+            .ToLookup(one => one.IsRecord, one => one.Commit);
         var recorded = CommitList.Create(own[true]);
         var copied = own[false].Where(recorded.IsChangedBy).ToList();
         var added = statements.Where(recorded.Merge(copied).IsChangedBy).ToList();
 
-        signed = signed.Add(author, added, core.Now.UnixMs);
-        var decided = signed.Decide();
-        // Older daemons know no withdrawal, so a curator stops repeating a commit that the founder has withdrawn.
-        var repeated = CommitList.Create(signed.ListBy(author).All.Where(one => !one.IsHistory)
-            .Where(one => one.IsWithdrawn || !decided.Find(one)!.IsWithdrawn));
         var current = core.FindRecord(RecordKey.Create(author, RecordKind.Entry, model.ToArray()));
-        if (body is not null) return new(model, copied, added, CatalogueEntryCodec.FitCommits(body, repeated), current);
-        var counts = core.GetEntries(model)
-            .Any(e => e.Author == author && e.Entry.Active && core.Curation.IsWithinBudget(e));
-        return new(model, copied, added, counts ? Refresh(current!, repeated) : null, current);
-    }
-
-    private static V1.Entry? Refresh(Record current, CommitList commits)
-    {
-        var before = V1.Entry.Parser.ParseFrom(CatalogueEntryCodec.WithDates(current));
-        var after = CatalogueEntryCodec.FitCommits(before, commits);
-        var (had, has) = (CatalogueEntryCodec.Map(before).Commits.All, CatalogueEntryCodec.Map(after).Commits.All);
-        var isSame = had.Length == has.Length && had.Zip(has).All(pair => CommitList.AreEqual(pair.First, pair.Second));
-        return isSame ? null : after;
+        return new(model, copied, added, body is null ? null : CatalogueEntryCodec.WithoutCommits(body), current);
     }
 }

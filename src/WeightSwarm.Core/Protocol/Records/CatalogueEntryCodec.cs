@@ -81,15 +81,22 @@ internal static class CatalogueEntryCodec
         return body;
     }
 
+    /// <summary>Returns a copy of an entry for the catalogue, in which each commit has a record of its own.</summary>
+    public static V1.Entry WithoutCommits(V1.Entry entry)
+    {
+        var body = entry.Clone();
+        body.Attachments.Clear();
+        body.UnlistedCommits.Clear();
+        return body;
+    }
+
     /// <summary>
     /// Returns a copy of an entry with as many of the given commits as fit in a record: the last main first, then the
     /// latest withdrawals, then the others from the newest back.
     /// </summary>
     public static V1.Entry FitCommits(V1.Entry entry, CommitList commits)
     {
-        var body = entry.Clone();
-        body.Attachments.Clear();
-        body.UnlistedCommits.Clear();
+        var body = WithoutCommits(entry);
         var main = commits.Listed.OrderBy(one => one.Aliases.FindRef(GitRef.Main)?.SeenMs).TakeLast(1);
         var ranked = main.Concat(commits.Unlisted.TakeLast(MaxUnlistedInRecord)).Union(commits.Listed.Reverse());
         // Each has a field tag of two bytes.

@@ -36,7 +36,7 @@ public static class CrossNetworkCatalogueCopier
     {
         var entry = CatalogueEntryCodec.Map(body);
         yield return new(
-            RecordKind.Entry, entry.ModelId.ToArray(), CatalogueEntryCodec.FitCommits(body, entry.Commits),
+            RecordKind.Entry, entry.ModelId.ToArray(), CatalogueEntryCodec.WithoutCommits(body),
             GossipRecordSet.CatalogueTtlMs);
         foreach (var commit in entry.Commits.All) yield return CommitCodec.Write(entry.ModelId, commit, signedMs: null);
     }

@@ -26,28 +26,19 @@ public sealed class CommitCurator(SigningKeySelector keys, CatalogueService cata
         using var key = keys.RequireForModel(entry.Model);
         if (!await TakesEffectAsync(key, entry, commit, cancellation))
             throw CreateWithdrawnCommitError(new ModelCommit(entry, commit));
-        var isAuthor = await catalogue.IsAuthorAsync(key, entry, cancellation);
-        if (isAuthor && commit.IsHistory)
+        CatalogueEntry? updated;
+        if (await catalogue.IsAuthorAsync(key, entry, cancellation))
         {
-            // The entry does not repeat history, so it need not be gossiped again for each commit.
-            await catalogue.WriteCommitsAsync(key, entry.ModelId, _ => [commit], cancellation);
-            return new ModelCommit(entry, commit);
+            await catalogue.WriteCommitsAsync(
+                key, entry.ModelId, core => core.View!.Find(entry.ModelId) is null ? [] : [commit], cancellation);
+            updated = (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId)?.Entry;
         }
-        if (!isAuthor) await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
-        // Older versions see no attachments, so after a revert the entry itself must take main back for them.
-        var named = (await swarm.ListEntriesAsync(cancellation)).Where(one => one.Model == entry.Model)
-            .ListFirstCommits();
-        var seen = ModelAliases.None;
-        if (commit.Aliases.FindRef(GitRef.Main) is { } main
-            && MainHistory.FindMain(named).All(one => one.ModelId != entry.ModelId))
+        else
         {
-            seen = ModelAliases.Create([main], []);
-            commit = commit with { Aliases = commit.Aliases.WithTimes(one => one.SeenMs + 1) };
+            await catalogue.CheckBudgetAsync(entry.Model, entry.Bytes, cancellation);
+            updated = await catalogue.AmendAsync(key, entry.ModelId, current => current.Attach([commit]), cancellation);
         }
-        var updated = await catalogue.AmendAsync(
-            key, entry.ModelId, current => current.Attach([commit]) with { Aliases = current.Aliases.Add(seen) },
-            cancellation);
-        return updated?.FindCommit(commit.Model, commit.Revision) ?? throw new CommandException(
+        return updated?.Attach([commit]).FindCommit(commit.Model, commit.Revision) ?? throw new CommandException(
             ErrorCode.Withdrawn, $"{entry.Model} was withdrawn from the catalogue");
     }
 

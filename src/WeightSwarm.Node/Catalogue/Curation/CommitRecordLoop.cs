@@ -5,10 +5,7 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>
-/// Keeps this node's entries and commit records in agreement. It records the commits of an entry from version 0.5, and
-/// repeats in an entry the commits that another holder of the key attached.
-/// </summary>
+/// <summary>Gives each commit in this node's entries from version 0.5 a record of its own.</summary>
 internal sealed partial class CommitRecordLoop(
     NetworkMembershipService network, CatalogueService catalogue, SigningKeySelector keys, SwarmHandle swarm,
     Clock clock, ILogger<CommitRecordLoop> log) : PeriodicLoop(clock)

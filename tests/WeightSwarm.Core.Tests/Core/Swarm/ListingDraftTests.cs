@@ -42,15 +42,13 @@ public sealed class ListingDraftTests
     }
 
     [Fact]
-    public void LongHistory_IsListedInFull_AndTheEntryRepeatsMainAndTheNewest()
+    public void LongHistory_IsListedInFull_AndTheEntryRepeatsNone()
     {
         var main = CommitListTests.Create(1) with { Aliases = ModelAliases.Create([new(GitRef.Main, false, 1)], []) };
         Write(_node, Founder, _entry.Attach([main, .. Enumerable.Range(2, 999).Select(CommitListTests.Create)]));
 
         Assert.Equal(Enumerable.Range(1, 1000), GetNumbers(Listed));
-        var repeated = GetNumbers(_node.Core.GetEntries(_entry.ModelId).Single().Entry);
-        Assert.InRange(repeated.Count, 70, 999);
-        Assert.Equal([1, .. Enumerable.Range(1002 - repeated.Count, repeated.Count - 1)], repeated);
+        Assert.Empty(_node.Core.GetEntries(_entry.ModelId).Single().Entry.Attachments);
         Assert.True(ListingDraft.ForCommits(_node.Core, Founder.Id, _entry.ModelId) is { Copied: [], Entry: null });
         Assert.Equal(1000, CrossNetworkCatalogueCopier.Draft(_node.Core).Count(one => one.Kind == RecordKind.Commit));
     }
@@ -66,7 +64,6 @@ public sealed class ListingDraftTests
 
         Assert.Null(migration.Entry);
         Assert.Equal([1], GetNumbers(Listed));
-        Assert.Single(ListingDraft.ForCommits(_node.Core, Founder.Id, _entry.ModelId).Entry!.Attachments);
     }
 
     [Fact]
