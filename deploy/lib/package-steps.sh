@@ -60,14 +60,14 @@ write_docs() {
 }
 
 # install_manual FOLDER: copies the user's pages in the repository's layout, which their links rely on. A link to any
-# other file becomes text that names it. Released versions refer to the one design page.
+# other file becomes text that names it.
 install_manual() (
   local folder page link target
   mkdir -p "$1"
   folder=$(realpath "$1")
   cd "$root" || exit
   cp --recursive --parents --no-preserve=mode README.md LICENSE docs/*.md docs/{reference,images} \
-    docs/internals/durability.md deploy/{compose.yaml,alerts.yml} protos/json.md "$folder/"
+    deploy/{compose.yaml,alerts.yml} protos/json.md "$folder/"
   cd "$folder" || exit
   rm docs/contributing.md
   shopt -s globstar

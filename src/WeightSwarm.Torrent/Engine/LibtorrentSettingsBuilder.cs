@@ -72,7 +72,7 @@ internal static class LibtorrentSettingsBuilder
         !options.UsesInternet || !options.UsesDht ? ""
         : string.Join(',', options.DhtNodes.Count > 0 ? options.DhtNodes : TorrentEngineOptions.StandardDhtNodes);
 
-    // The values were chosen with `tests/bench engine`; see docs/measurements/speed.md. With models of
+    // The values were chosen with `tests/bench engine`. With models of
     // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.
     private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
     {

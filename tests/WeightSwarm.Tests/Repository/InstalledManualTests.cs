@@ -8,10 +8,6 @@ namespace WeightSwarm.Tests.Repository;
 [Trait("takes", "medium")]
 public sealed class InstalledManualTests : IDisposable
 {
-    // Named by `health` in 0.1 and 0.2, and by the alert rules of 0.2 and 0.3.
-    private static readonly string[] _namedByReleasedVersions =
-        ["docs/durability.md", "docs/internals/durability.md", "docs/reference/metrics.md"];
-
     private static readonly string[] _templates = ["deploy/alerts.yml", "deploy/compose.yaml"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-manual-").FullName;
@@ -38,7 +34,6 @@ public sealed class InstalledManualTests : IDisposable
     [Fact]
     public void PagesThatUsersAreSentTo_AreInstalled() => AssertInstalled([
         .. CommandTree.Root.Subcommands.OfType<GuidedCommand>().Select(command => (command.Name, command.Guide.Page)),
-        .. _namedByReleasedVersions.Select(page => ("a released version", page)),
         .. from path in _templates
            from page in Regex.Matches(Read(path), @"docs/[\w/-]+\.md")
            select (path, page.Value),

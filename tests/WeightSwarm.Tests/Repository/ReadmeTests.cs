@@ -22,7 +22,7 @@ public class ReadmeTests
     public void Figures_AreInTheTablesThatTheyLinkTo()
     {
         var rows = Regex.Matches(
-            RepositoryFiles.Text("README.md"), @"(?m)^\|.*\((docs/measurements/\S+)#(\S+)\).*\| (\S+) \| (\S+) \|$");
+            RepositoryFiles.Text("README.md"), @"(?m)^\|.*\((docs/measurements\.md)#(\S+)\).*\| (\S+) \| (\S+) \|$");
         Assert.NotEmpty(rows);
         foreach (var row in rows.Select(match => match.Groups))
         {
