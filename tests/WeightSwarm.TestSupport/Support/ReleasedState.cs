@@ -61,6 +61,12 @@ internal static class ReleasedState
     internal const string Version05 = "f7dce066";
 
     /// <summary>
+    /// Written by f7dce066: <c>state</c> added the commits <c>0-COMMIT</c> and <c>1-COMMIT</c> of lab/m, and dropped
+    /// the second when it joined the network of <c>friend</c>, who had only the first.
+    /// </summary>
+    internal const string Version05Dropped = "f7dce066-dropped";
+
+    /// <summary>
     /// Written by the package of b5aaa9d6e (0.6.0): org/own in place, and two models with history in the donation. The
     /// founder added lab/chosen, whose commit 0 has a table and a pickle that the lab deleted, 1 has code, and 2 is
     /// tagged v1. A member proposed lab/proposed from its own hub. The originals are in NAME/NUMBER-COMMIT, and
@@ -86,11 +92,13 @@ internal static class ReleasedState
         var archive = Path.Combine(AppContext.BaseDirectory, "Released", $"state-{fixture}.tar.gz");
         using (var packed = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress))
             TarFile.ExtractToDirectory(packed, folder, overwriteFiles: false);
-        var state = Path.Combine(folder, "state");
-        var own = Path.Combine(folder, "own");
-        // Recreate the link, because an archive must not contain links that point outside it.
-        var links = Directory.GetDirectories(Path.Combine(state, "in-place")).Single();
-        File.CreateSymbolicLink(Path.Combine(links, "org--own"), own);
+        var states = Directory.GetFiles(folder, "weightswarm.db", SearchOption.AllDirectories);
+        foreach (var database in states) Relocate(Path.GetDirectoryName(database)!, folder);
+        return Path.Combine(folder, "state");
+    }
+
+    private static void Relocate(string state, string folder)
+    {
         using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
         connection.Open();
         Execute(connection, "UPDATE donation SET path = replace(path, $old, $new)", ("$old", OriginalFolder),
@@ -99,13 +107,17 @@ internal static class ReleasedState
             ("$old", OriginalFolder), ("$new", folder));
         Execute(connection, "UPDATE meta SET key = replace(key, $old, $new)", ("$old", OriginalFolder),
             ("$new", folder));
+        var own = Path.Combine(folder, "own");
+        if (!Directory.Exists(own)) return;
+        // Recreate the link, because an archive must not contain links that point outside it.
+        var links = Directory.GetDirectories(Path.Combine(state, "in-place")).Single();
+        File.CreateSymbolicLink(Path.Combine(links, "org--own"), own);
         // Unpacking changes inodes and times. Update the stamps so that the files do not appear replaced.
         foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
             if (FileChangeStamp.Read(path) is { } stamp)
                 Execute(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
                     ("$ns", stamp.ModifiedNs), ("$inode", unchecked((long)stamp.Inode)),
                     ("$path", Path.GetRelativePath(own, path)));
-        return state;
     }
 
     /// <summary>Erases deleted rows, as prolonged use would, and optionally drops the charter.</summary>

@@ -1,52 +1,53 @@
-using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Node.Upgrades;
 
-/// <summary>Lets version 0.5 drop a commit.</summary>
-[Trait("runs", ReleasedProgram.Stage)]
+/// <summary>Opens the state of a node on which version 0.5 dropped a commit.</summary>
 public sealed class DroppedCommitTests
 {
-    private const string Model = LabUnderTest.Model;
+    private const string Model = "lab/m";
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task CommitThatVersion05Dropped_ComesBackFromTheStateFolder_AndCanBeOffered(bool hasFormerEntry)
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
+
+    [NamespaceFact]
+    public Task Commit_ComesBackFromTheFormerEntry_AndCanBeOffered() => AssertRecoveredAsync(hasFormerEntry: true);
+
+    [NamespaceFact]
+    public Task Commit_ComesBackFromItsFiles_AndCanBeOffered() => AssertRecoveredAsync(hasFormerEntry: false);
+
+    private static async Task AssertRecoveredAsync(bool hasFormerEntry)
     {
-        var old = new DaemonStart { Program = ReleasedProgram.Find("f7dce066") };
-        await using var lab = await LabUnderTest.StartAsync(start: old);
-        await using var friends = await Swarm.StartAsync(nodes: 1, copies: 1);
-        var (owner, friend) = (lab.Swarm[0], friends[0]);
-        await friends.DonateAsync(0, "50MB");
-        var first = lab.Push((LabUnderTest.Weights, 50_000), (LabUnderTest.Template, 100), ("a.txt", 9));
-        await friend.AskAsync("add", Model, "--hub", lab.Hub.Url);
-        // Version 0.5 dates main by its core's last input. Adding after the friend makes the next commit the later one.
-        (await lab.AddAsync()).Succeeded();
-        await friend.AskAsync("network", "set", "--copies", "2");
-        var dropped = await lab.ReleaseAsync((LabUnderTest.Template, 100));
-        await owner.AskAsync("network", "join", await friends.InviteAsync(), "--yes");
-        await friends.WaitForCopiesAsync(friend, Model, 2);
-        await owner.StopAsync();
-        var disk = lab.Swarm.GetDonation(0);
-        foreach (var folder in Directory.GetDirectories(disk, "recovery", SearchOption.AllDirectories))
+        using var work = new WorkFolder();
+        var state = ReleasedState.UnpackInto(work.Path, ReleasedState.Version05Dropped);
+        var (first, dropped) = (FindCommit(0), FindCommit(1));
+        var pinned = $"{Model}@{Path.GetFileName(dropped)[2..]}";
+        foreach (var folder in Directory.GetDirectories(work.At("disk"), "recovery", SearchOption.AllDirectories))
             Directory.Delete(folder, recursive: true);
         if (!hasFormerEntry)
         {
-            using var database = Database.Open(Path.Combine(owner.State, "weightswarm.db"));
+            using var database = Database.Open(Path.Combine(state, "weightswarm.db"));
             database.Write("DELETE FROM former_record");
         }
 
-        await owner.RestartAsync(new DaemonStart());
+        // The fixture names a mock hub's loopback port, which may now belong to another program.
+        await using var owner = await DaemonProcess.StartAsync(
+            state, new() { Wrapper = ["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-"] });
+        await using var friend = await DaemonProcess.StartAsync(
+            work.At("friend"), new() { Wrapper = ["nsenter", $"--net=/proc/{owner.Pid}/ns/net"] });
+        await friend.InviteAsync(owner);
 
-        await owner.WaitForLogAsync($"Recovered {Model}@{dropped.Commit}");
-        await lab.Swarm.WaitUntilHeldAsync(owner, Model);
-        await owner.AssertRestoresAsync($"{Model}@{dropped.Commit}", dropped.Folder);
-        await owner.AssertRestoresAsync(Model, first.Folder);
+        await owner.WaitForLogAsync($"Recovered {pinned}");
+        await owner.SettleAsync();
+        await owner.AssertRestoresAsync(pinned, dropped);
+        await owner.AssertRestoresAsync(Model, first);
         await owner.AskAsync("network", "offer", Model);
-        await friends.UntilAsync(
-            async () => (await friend.RunAsync("proposals", "accept", Model)).ExitCode == 0, "the proposal");
-        await friend.AssertRestoresAsync(hasFormerEntry ? Model : $"{Model}@{dropped.Commit}", dropped.Folder);
+        await Eventually.True(
+            async () => (await friend.RunAsync("proposals", "accept", Model)).ExitCode == 0, _timeout,
+            () => $"the proposal has not arrived\n{friend.LogTail}");
+        await friend.AssertRestoresAsync(hasFormerEntry ? Model : pinned, dropped);
+
+        string FindCommit(int number) => Directory.GetDirectories(work.Path, $"{number}-*").Single();
     }
 }
