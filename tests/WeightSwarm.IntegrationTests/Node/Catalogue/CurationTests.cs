@@ -158,6 +158,20 @@ public sealed class CurationTests
     }
 
     [Fact]
+    public async Task Revocation_AcceptsADurationAsItsTime()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
+        await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id);
+        await WaitForListAsync(swarm, 1, "curators", c => c.Count == 2);
+        await swarm.AddAsync(1, ModelFolder.Create(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), Model);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 1);
+
+        var removed = await swarm[0].AskAsync("network", "curator", "remove", swarm[1].Id, "--since", "7d");
+
+        Assert.Equal((0, 1), (GetInt(removed, "taken_over"), GetInt(removed, "dropped")));
+    }
+
+    [Fact]
     public async Task Withdraw_RemovesModelFromCatalogue_AndKeepsCopiesForReuse()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
