@@ -39,7 +39,7 @@ internal sealed class SampleReplies(ReplyVariant variant)
 
     private static readonly string[] _alwaysSent =
     [
-        "result", "model", "ports", "in_force", "median", "worst", "NetworkReply.network",
+        "result", "model", "ports", "in_force", "median", "worst", "NetworkReply.network", "StatusReply.inbound",
     ];
 
     private static readonly string[] _failures =
@@ -83,6 +83,8 @@ internal sealed class SampleReplies(ReplyVariant variant)
         ["ReleaseInfo.reason"] = "trim make-room low-space disk-fault shrink drain",
         ["ReleaseInfo.phase"] = "waiting announced collecting backing-off",
         ["RestoredFile.state"] = "intact corrupt missing wrong-size intact unreadable",
+        ["SettingInfo.name"] = "dashboard.listen relay.rate node.name",
+        ["SettingInfo.source"] = "flag default file",
         ["UnreachableHolder.reason"] = "no-path offline disk-missing cut-off",
         ["UnshareReply.state"] = "active withdrawn proposed local",
     };
