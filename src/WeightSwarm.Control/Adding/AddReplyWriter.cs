@@ -48,8 +48,7 @@ public sealed class AddReplyWriter(
             var isDone = done.IsCompleted;
             await client.WriteAsync(new AddEvent { Job = DownloadJobMapper.Map(job) }, cancellation);
             if (isDone) break;
-            await Task.WhenAny(done, Task.Delay(_pollInterval, clock.Time, cancellation));
-            cancellation.ThrowIfCancellationRequested();
+            await done.EndsWithinAsync(_pollInterval, clock.Time, cancellation);
         }
         await done;
     }

@@ -75,7 +75,7 @@ public sealed class FollowHandler(
 
     private async Task WatchAsync(Task work, Follower follower, Func<string, Task> report)
     {
-        while (await Task.WhenAny(work, Task.Delay(_progressInterval, clock.Time)) != work)
+        while (!await work.EndsWithinAsync(_progressInterval, clock.Time))
             await report(follower.WaitReason is { Length: > 0 } reason ? reason : follower.Plan switch
             {
                 null => $"listing {follower.Rule.Source}",

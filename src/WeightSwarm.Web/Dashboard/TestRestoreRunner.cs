@@ -24,7 +24,8 @@ internal sealed class TestRestoreRunner(TestRestoreService testRestores, ModelLo
     {
         if (!IsRunning) _running = RunAsync(_stopping.Token);
         // Report an immediate failure now; a later outcome is stored with the model.
-        await await Task.WhenAny(_running, Task.Delay(_earlyFailureWindow, clock.Time));
+        var running = _running;
+        if (await running.EndsWithinAsync(_earlyFailureWindow, clock.Time)) await running;
     }
 
     public void Dispose()

@@ -132,7 +132,7 @@ internal sealed class SiteWriter(
         if (old is null || HasSigned(current)) return current;
         current.Dispose();
         var isSuccessor = old.Models.Count == 0 || await swarm.QueryNetworkAsync(
-            core => old.Models.Any(model => core.GetEntries(model.Entry.ModelId).Any()), cancellation);
+            core => old.Models.Any(model => core.GetEntries(model.Entry.ModelId).Count > 0), cancellation);
         return (isSuccessor ? keys.FindSiteKey(HasSigned) : null) ?? throw new CommandException(
             ErrorCode.OtherSite,
             $"'{folder}' holds the site of another network or node; publish to another folder, or {Override}, " +
@@ -148,7 +148,7 @@ internal sealed class SiteWriter(
         var dropped = old.Models.Select(one => one.Entry.ModelId).Where(id => snapshot.View!.Find(id) is null).ToList();
         // A withdrawn model still has an entry.
         if (!snapshot.IsCaughtUp
-            && await swarm.QueryNetworkAsync(core => dropped.Exists(id => !core.GetEntries(id).Any()), cancellation))
+            && await swarm.QueryNetworkAsync(core => dropped.Exists(id => core.GetEntries(id) is []), cancellation))
             throw new CommandException(
                 ErrorCode.NotSynchronised,
                 $"'{folder}' lists models that this node has no record of; try again a few minutes after " +

@@ -3,6 +3,7 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -30,7 +31,7 @@ internal sealed class JobWaitReasonPrinter(CliSession session)
         bool MayBeOwn(JobInfo job) =>
             request.NeededFrom is not null || request.Path.Contains(job.Model, StringComparison.OrdinalIgnoreCase);
         using var call = daemon.Client.PreviewAsync(request, daemon.Streaming());
-        while (await Task.WhenAny(call.ResponseAsync, Task.Delay(_pollInterval)) != call.ResponseAsync)
+        while (!await call.ResponseAsync.EndsWithinAsync(_pollInterval, session.Terminal.Clock))
         {
             try
             {

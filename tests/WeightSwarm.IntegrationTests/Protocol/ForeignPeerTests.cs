@@ -101,7 +101,7 @@ public sealed class ForeignPeerTests : IDisposable
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         Assert.True(process.ExitCode == 0, $"peer.py exited with {process.ExitCode}: {output}{await errors}");
-        return JsonDocument.Parse(output).RootElement;
+        return JsonElement.Parse(output);
     }
 
     private static string GetSourceRelativePath(string name, [CallerFilePath] string here = "") =>

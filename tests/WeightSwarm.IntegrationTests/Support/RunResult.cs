@@ -74,7 +74,7 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
     {
         try
         {
-            return JsonDocument.Parse(text).RootElement;
+            return JsonElement.Parse(text);
         }
         catch (JsonException e)
         {

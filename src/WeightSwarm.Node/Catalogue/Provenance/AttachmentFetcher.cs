@@ -44,9 +44,8 @@ public sealed class AttachmentFetcher(
     public async Task<bool> IsObtainableAsync(ModelCommit commit, bool dials, CancellationToken cancellation)
     {
         var fetch = FetchSharedAsync(commit, dials, cancellation);
-        while (await Task.WhenAny(fetch, Task.Delay(_outcomeWait, clock.Time, cancellation)) != fetch)
+        while (!await fetch.EndsWithinAsync(_outcomeWait, clock.Time, cancellation))
         {
-            cancellation.ThrowIfCancellationRequested();
             if (ListMissingFiles(commit).Any(file => fetcher.GetReceivedBytes(file.Hash) > 0)) return true;
         }
         return await fetch != Outcome.Unavailable;

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using WeightSwarm.Platform.Linux;
+using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
@@ -72,9 +73,8 @@ internal sealed class ScratchGitRepository : IDisposable
                 cancellation));
             var exited = git.WaitForExitAsync(cancellation);
             var started = time.GetTimestamp();
-            while (await Task.WhenAny(exited, Task.Delay(_pollInterval, time, cancellation)) != exited)
+            while (!await exited.EndsWithinAsync(_pollInterval, time, cancellation))
             {
-                cancellation.ThrowIfCancellationRequested();
                 if (time.GetElapsedTime(started) > timeout)
                     throw new GitException($"git timed out after {timeout.TotalSeconds:0} s");
                 if (GetSize() > maxBytes)

@@ -1,4 +1,5 @@
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Web.Dashboard.Remedies;
@@ -16,7 +17,7 @@ internal sealed class VerificationRunner(VerifyHandler handler, TimeProvider tim
     public async Task<bool> StartAsync(CancellationToken cancellation)
     {
         var running = GetOrStart();
-        await await Task.WhenAny(running, Task.Delay(_maxWait, time, cancellation));
+        if (await running.EndsWithinAsync(_maxWait, time, cancellation)) await running;
         return running.IsCompletedSuccessfully;
     }
 

@@ -60,7 +60,7 @@ public sealed class DoctorTests
     public async Task Json_HasEveryField()
     {
         var result = await FakeDaemon.Run(new StatusReply { Troubles = { _unavailable } }, "doctor", "--json");
-        var json = JsonDocument.Parse(result.Out).RootElement;
+        var json = JsonElement.Parse(result.Out);
         Assert.Equal("weightswarm.doctor/1", json.GetProperty("schema").GetString());
         Assert.False(json.GetProperty("all_well").GetBoolean());
         Assert.Equal(1, json.GetProperty("need_you").GetInt32());

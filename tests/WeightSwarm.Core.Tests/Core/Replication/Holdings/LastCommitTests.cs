@@ -36,7 +36,7 @@ public sealed class LastCommitTests
         Assert.Equal(isLast, ErasureRule.FindLastCopies(view, model, Now).Contains(0));
         Assert.Equal(isLast, ValuedCopy.Rate(view, model, own, isPinned: false, Now)[0].MayBeLast);
         Assert.Equal(isLast, view.FindLastCopies(held).Any());
-        Assert.Equal(isLast, ModelBlockingDrain.Find(view, ModelBlockingDrain.ListDonated(view), Now).Any());
+        Assert.Equal(isLast, ModelBlockingDrain.Find(view, ModelBlockingDrain.ListDonated(view), Now).Count > 0);
     }
 
     [Theory]

@@ -116,5 +116,5 @@ public sealed class NotificationTests
     }
 
     private static JsonElement ToJson(Notification notice) =>
-        JsonDocument.Parse(Encoding.UTF8.GetString(NotificationJson.Serialize(notice, "node", 1))).RootElement;
+        JsonElement.Parse(Encoding.UTF8.GetString(NotificationJson.Serialize(notice, "node", 1)));
 }

@@ -287,7 +287,7 @@ public sealed class CorruptDatabaseRecoveryTests : IDisposable
 
         using var rescued = StoreFiles.Open(_folder);
 
-        Assert.Equal(isIntact, rescued.Peers.Load(1).Any());
+        Assert.Equal(isIntact, rescued.Peers.Load(1).Count > 0);
         Assert.Equal(isIntact, rescued.Entries.Get(entry.ModelId) is not null);
         Assert.Equal(isIntact ? entry.ModelId : _donated.Model, Assert.Single(rescued.Offers.List()).Entry.ModelId);
     }
