@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
@@ -41,6 +40,7 @@ internal sealed class ScratchGitRepository : IDisposable
             RedirectStandardError = true,
             StandardErrorEncoding = Encoding.UTF8,
             WorkingDirectory = _folder,
+            InheritedHandles = [], // libtorrent does not mark its descriptors close-on-exec.
         };
         var path = start.Environment.TryGetValue("PATH", out var known) ? known : null;
         start.Environment.Clear();
@@ -48,7 +48,7 @@ internal sealed class ScratchGitRepository : IDisposable
             start.Environment[name] = value;
         try
         {
-            return ChildProcess.Start(start);
+            return Process.Start(start)!;
         }
         catch (Win32Exception e)
         {

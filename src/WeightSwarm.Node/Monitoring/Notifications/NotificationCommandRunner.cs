@@ -35,6 +35,7 @@ internal static class NotificationCommandRunner
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = "/",
+            InheritedHandles = [], // libtorrent does not mark its descriptors close-on-exec.
         };
         start.Environment.Remove(InviteEnvironmentVariables.Invite);
         start.Environment["WEIGHTSWARM_TITLE"] = notification.Title;
@@ -44,7 +45,7 @@ internal static class NotificationCommandRunner
             string.Join(' ', notification.Changes.Raised.Select(alert => alert.Diagnostic.Kind.Name).Distinct());
         try
         {
-            using var process = ChildProcess.Start(start);
+            using var process = Process.Start(start)!;
             return await WaitForResultAsync(process, notification.Text, cancellation);
         }
         catch (Win32Exception e)

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using WeightSwarm.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
@@ -21,24 +20,16 @@ internal sealed class NetworkManagerMeteredDetector : IMeteredConnectionDetector
             },
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            InheritedHandles = [], // libtorrent does not mark its descriptors close-on-exec.
         };
+        using var deadline = new CancellationTokenSource(_timeout);
         try
         {
-            using var process = ChildProcess.Start(start);
-            using var deadline = new CancellationTokenSource(_timeout);
-            try
-            {
-                return IsMetered(await process.StandardOutput.ReadToEndAsync(deadline.Token));
-            }
-            catch (OperationCanceledException)
-            {
-                process.Kill();
-                return false;
-            }
+            return IsMetered((await Process.RunAndCaptureTextAsync(start, deadline.Token)).StandardOutput);
         }
-        catch (Win32Exception)
+        catch (Exception e) when (e is Win32Exception or OperationCanceledException)
         {
-            // busctl is not installed.
+            // busctl is not installed, or did not answer.
             return false;
         }
     }
