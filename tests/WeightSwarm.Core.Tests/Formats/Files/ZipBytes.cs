@@ -21,4 +21,13 @@ internal static class ZipBytes
                     stream.Write(content);
         return bytes.ToArray();
     }
+
+    /// <summary>Sets the CRC-32 in each local header and directory entry to zero.</summary>
+    public static byte[] WithoutChecksums(byte[] archive)
+    {
+        for (var at = 0; at < archive.Length; at++)
+            if (archive.AsSpan(at).StartsWith("PK\u0003\u0004"u8)) archive.AsSpan(at + 14, 4).Clear();
+            else if (archive.AsSpan(at).StartsWith("PK\u0001\u0002"u8)) archive.AsSpan(at + 16, 4).Clear();
+        return archive;
+    }
 }

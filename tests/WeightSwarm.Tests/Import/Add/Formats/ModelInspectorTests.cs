@@ -129,6 +129,21 @@ public sealed class ModelInspectorTests : IDisposable
         Assert.Contains(facts.Hazards, h => h.Reason == "contains the pickle m/data.pkl, and it imports os.system");
     }
 
+    // torch.save omits the checksums after set_crc32_options(False), and torch.load ignores them.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Inspect_ArchiveWithoutChecksums_IsInspectedLikeAnyOther(bool deflated)
+    {
+        var malicious = WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR.");
+        WriteFile("good.pt", ZipBytes.WithoutChecksums(ZipBytes.Archive(deflated)));
+        WriteFile("bad.pt", ZipBytes.WithoutChecksums(ZipBytes.Archive(deflated, ("m/data.pkl", malicious))));
+        var facts = Inspect();
+        Assert.Empty(facts.Errors);
+        var danger = Assert.Single(facts.Hazards, h => h.Reason.Contains(", and ", StringComparison.Ordinal));
+        Assert.Equal("contains the pickle m/data.pkl, and it imports os.system", danger.Reason);
+    }
+
     [Fact]
     public void Inspect_TextPickleInBinFile_IsDangerous()
     {
