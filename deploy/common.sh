@@ -64,6 +64,18 @@ need_dotnet() {
     fail "ASP.NET Core $wanted is missing: on Arch, run 'sudo pacman -S --needed aspnet-runtime aspnet-targeting-pack'"
 }
 
+# Puts Node.js 26 or later on PATH, for ESLint and the tests' JavaScript clients. Debian's is too old.
+need_node() {
+  local wanted=26 found
+  found=$(node --print 'parseInt(process.versions.node)' 2>/dev/null) || found=0
+  [ "$found" -lt $wanted ] || return 0
+  if ! command -v micromamba >/dev/null; then
+    say "Node.js $wanted is not on PATH: install it from https://nodejs.org, or install micromamba"
+    return 1
+  fi
+  install_from_conda "$build_cache/node" nodejs=$wanted && PATH=$build_cache/node/bin:$PATH
+}
+
 # compile ARGUMENT...: runs a dotnet command that compiles. Profiling the compiler costs the JIT more than it gains.
 compile() { DOTNET_TieredPGO=0 dotnet "$@"; }
 

@@ -8,7 +8,7 @@
 packaged_projects=() packaged_tests=$root/out/packaged-tests
 
 install_tools() {
-  "$root/deploy/packages" --tests && return
+  "$root/deploy/packages" --tests && need_node && return
   if is_ci; then abort "could not install the tests' tools"; fi
   say "Tests that need a missing tool will be skipped"
 }

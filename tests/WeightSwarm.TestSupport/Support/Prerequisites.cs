@@ -39,7 +39,7 @@ internal static class Prerequisites
     public static void RequireTool(string program) => Require(
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
             .Any(folder => File.Exists(Path.Combine(folder, program))),
-        $"needs {program}: {Remedy}");
+        $"needs {program}: {(program == "npm" ? "install Node.js 26" : Remedy)}");
 
     /// <summary>Requires the third-party programs in a command, and the modules of its Python scripts.</summary>
     public static void RequireCommand(string program, IEnumerable<string> arguments)
