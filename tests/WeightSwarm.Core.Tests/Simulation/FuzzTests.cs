@@ -2,7 +2,6 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Simulation.Reports;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Simulation;
 

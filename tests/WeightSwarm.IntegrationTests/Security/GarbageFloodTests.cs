@@ -4,7 +4,6 @@ using System.Text.Json;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Security;
 

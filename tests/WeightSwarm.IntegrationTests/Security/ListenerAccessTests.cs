@@ -21,21 +21,23 @@ public sealed class ListenerAccessTests(ListenerAccessTests.Fixture fixture)
     private readonly DaemonProcess _daemon = fixture.Daemon;
 
     /// <summary>A daemon that has created a network.</summary>
-    public sealed class Fixture : IAsyncLifetime, IDisposable
+    public sealed class Fixture : IAsyncLifetime
     {
         private readonly WorkFolder _folder = new();
 
         internal DaemonProcess Daemon { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Daemon = await DaemonProcess.StartAsync(_folder.At("state"));
             await Daemon.AskAsync("network", "create", "doors", "--pace", "drill");
         }
 
-        public async Task DisposeAsync() => await Daemon.DisposeAsync();
-
-        public void Dispose() => _folder.Dispose();
+        public async ValueTask DisposeAsync()
+        {
+            await Daemon.DisposeAsync();
+            _folder.Dispose();
+        }
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Cluster.Membership;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Holdings;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.SimulatorComparison;
 

@@ -1,5 +1,3 @@
-using Xunit.Abstractions;
-
 namespace WeightSwarm.IntegrationTests.SimulatorComparison;
 
 /// <summary>

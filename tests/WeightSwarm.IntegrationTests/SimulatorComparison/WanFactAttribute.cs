@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.IntegrationTests.Support;
 
 namespace WeightSwarm.IntegrationTests.SimulatorComparison;
@@ -8,7 +9,8 @@ internal sealed class WanFactAttribute : NamespaceFactAttribute
 {
     private const string Tun = "/dev/net/tun";
 
-    public WanFactAttribute()
+    public WanFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         if (!File.Exists(Tun))
             Skip ??= $"{Tun} is missing, so packet delay and loss cannot be emulated: load the tun kernel module";

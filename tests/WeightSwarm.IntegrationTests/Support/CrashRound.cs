@@ -1,6 +1,5 @@
 using System.Globalization;
 using WeightSwarm.Node.Storage.Donations;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Support;
 

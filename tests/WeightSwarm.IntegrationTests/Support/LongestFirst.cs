@@ -16,10 +16,10 @@ using WeightSwarm.IntegrationTests.Node.Replication;
 using WeightSwarm.IntegrationTests.Node.Storage;
 using WeightSwarm.IntegrationTests.SimulatorComparison;
 using WeightSwarm.IntegrationTests.Web;
-using Xunit.Abstractions;
+using Xunit.Sdk;
+using Xunit.v3;
 
-[assembly: TestCollectionOrderer(
-    "WeightSwarm.IntegrationTests.Support.LongestFirst", "WeightSwarm.IntegrationTests")]
+[assembly: TestCollectionOrderer<WeightSwarm.IntegrationTests.Support.LongestFirst>]
 
 namespace WeightSwarm.IntegrationTests.Support;
 
@@ -44,14 +44,14 @@ public sealed class LongestFirst : ITestCollectionOrderer
     ];
 
     /// <inheritdoc/>
-    public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderBy(GetRank);
+    public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
+        where T : ITestCollection => [.. testCollections.OrderBy(collection => GetRank(collection))];
 
-    // A class without a named collection gets its own, called "Test collection for" plus the class name.
+    // A class without a named collection gets its own, called "Test collection for" plus the class name and an ID.
     private static int GetRank(ITestCollection collection)
     {
-        var rank = Array.FindIndex(
-            _slowClasses, type => collection.DisplayName.EndsWith($" {type.FullName}", StringComparison.Ordinal));
+        var words = collection.TestCollectionDisplayName.Split(' ');
+        var rank = Array.FindIndex(_slowClasses, type => words.Contains(type.FullName));
         return rank < 0 ? _slowClasses.Length : rank;
     }
 }

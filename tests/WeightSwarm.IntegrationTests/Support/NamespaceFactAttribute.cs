@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Support;
@@ -6,7 +7,8 @@ namespace WeightSwarm.IntegrationTests.Support;
 [AttributeUsage(AttributeTargets.Method)]
 internal class NamespaceFactAttribute : FactAttribute
 {
-    public NamespaceFactAttribute()
+    public NamespaceFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Skip = Prerequisites.SkipWithoutNamespaces("create network namespaces");
     }

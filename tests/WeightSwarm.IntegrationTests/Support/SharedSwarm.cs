@@ -15,16 +15,17 @@ public abstract class SharedSwarm(int nodes, int copies, int donor, string slice
     internal Swarm Swarm => _swarm!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _swarm = await Swarm.StartAsync(nodes, copies, slice);
         await _swarm.DonateAsync(donor, "1GB");
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_swarm is not null) await _swarm.DisposeAsync();
+        GC.SuppressFinalize(this);
     }
 }
 

@@ -16,7 +16,7 @@ public sealed class StockClientTests : IAsyncLifetime
     private string _v1Key = "";
     private readonly List<EngineProbe> _engines = [];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _engines.Add(new EngineProbe(await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
@@ -26,7 +26,7 @@ public sealed class StockClientTests : IAsyncLifetime
         await File.WriteAllBytesAsync(TorrentFile, _torrent.Metainfo);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Engine.DisposeAsync();
         _folder.Delete();

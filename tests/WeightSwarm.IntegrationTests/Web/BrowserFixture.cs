@@ -6,10 +6,10 @@ public sealed class BrowserFixture : IAsyncLifetime
     internal Browser Browser { get; private set; } = null!;
 
     /// <inheritdoc/>
-    public async Task InitializeAsync() => Browser = await Browser.StartAsync();
+    public async ValueTask InitializeAsync() => Browser = await Browser.StartAsync();
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         // xunit also disposes a fixture that did not start.
         if (Browser is not null) await Browser.DisposeAsync();

@@ -2,7 +2,6 @@ using Microsoft.Playwright;
 using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Node.Replication;
 using WeightSwarm.IntegrationTests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.IntegrationTests.Web;
 /// A browser and a network shared by the dashboard tests. The network has many problems: a model with one copy left, a
 /// dead node, a full disk, a missing volume, and names that contain HTML.
 /// </summary>
-public sealed class DashboardFixture : IAsyncLifetime, IDisposable
+public sealed class DashboardFixture : IAsyncLifetime
 {
     internal const string Hostile = "<img src=x onerror=alert(1)>";
     internal const string UnderReplicated = "openlab/atlas-7b", LastCopy = "museum/first-words",
@@ -39,7 +39,7 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
     };
 
     /// <inheritdoc/>
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var browser = Browser.StartAsync();
         await _swarm.AddNodesAsync(4);
@@ -93,14 +93,12 @@ public sealed class DashboardFixture : IAsyncLifetime, IDisposable
     }
 
     /// <inheritdoc/>
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_browser is not null) await _browser.DisposeAsync();
         await _swarm.DisposeAsync();
+        _disk.Dispose();
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _disk.Dispose();
 
     private async Task AddAsync(string name, int seed, int shards, params string[] more)
     {

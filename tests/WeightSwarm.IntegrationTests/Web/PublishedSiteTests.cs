@@ -6,7 +6,6 @@ using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Node.Replication;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Web;
 

@@ -1,40 +1,41 @@
-using Xunit.Abstractions;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace WeightSwarm.Tests.Support;
 
 /// <summary>
-/// Gives each collection, class and test a <see cref="TestScope"/>, and saves its daemons' logs below
-/// <paramref name="logFolder"/> if it fails. xunit must report its messages synchronously, in the test's own context.
+/// Ends the <see cref="TestScope"/> of each collection, class and test, and saves its daemons' logs below
+/// <paramref name="logFolder"/> if it fails.
 /// </summary>
-internal sealed class TestScopeSink(IMessageSink next, string logFolder)
-    : Xunit.LongLivedMarshalByRefObject, IMessageSink
+internal sealed class TestScopeSink(IMessageSink next, string logFolder) : IMessageSink
 {
-    private readonly Lock _lock = new();
-
     public bool OnMessage(IMessageSinkMessage message)
     {
         switch (message)
         {
-            case ITestCollectionStarting start: TestScope.Enter(start.TestCollection.DisplayName); break;
-            case ITestClassStarting start: TestScope.Enter(start.TestClass.Class.Name); break;
-            case ITestStarting start: TestScope.Enter(start.Test.DisplayName); break;
-            case ITestClassCleanupFailure or ITestCollectionCleanupFailure: SaveLogs(); break;
-            case ITestFailed failed:
-                message = new TestFailed(
-                    failed.Test, failed.ExecutionTime, failed.Output + SaveLogs(), failed.ExceptionTypes,
-                    failed.Messages, failed.StackTraces, failed.ExceptionParentIndices);
+            case ITestCollectionFinished end: TestScope.End(end.TestCollectionUniqueID); break;
+            case ITestClassFinished { TestClassUniqueID: { } id }: TestScope.End(id); break;
+            case ITestFinished end: TestScope.End(end.TestUniqueID); break;
+            case ITestCollectionCleanupFailure failed: SaveLogs(failed.TestCollectionUniqueID); break;
+            case ITestClassCleanupFailure failed: SaveLogs(failed.TestClassUniqueID); break;
+            case ITestCleanupFailure failed: SaveLogs(failed.TestUniqueID); break;
+            case TestFailed failed:
+                failed.Output += SaveLogs(failed.TestUniqueID, failed.TestClassUniqueID, failed.TestCollectionUniqueID);
                 break;
         }
-        lock (_lock) return next.OnMessage(message);
+        return next.OnMessage(message);
     }
 
-    /// <summary>Returns a line for the test's output; empty if it had no daemons.</summary>
-    private string SaveLogs()
+    /// <summary>
+    /// Saves the logs of the first of these scopes that was used. Returns a line for the test's output; empty if it had
+    /// no daemons.
+    /// </summary>
+    private string SaveLogs(params IEnumerable<string?> ids)
     {
         try
         {
-            return TestScope.Current.SaveLogs(logFolder) is { } folder
+            var scope = ids.OfType<string>().Select(TestScope.Find).FirstOrDefault(found => found is not null);
+            return scope?.SaveLogs(logFolder) is { } folder
                 ? $"The daemons ran with WEIGHTSWARM_SEED={TestScope.RunSeed}. Their logs are in {folder}\n" : "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

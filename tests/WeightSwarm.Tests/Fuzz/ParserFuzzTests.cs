@@ -1,7 +1,6 @@
 using System.Globalization;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Tests.Import.Add;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Fuzz;
 

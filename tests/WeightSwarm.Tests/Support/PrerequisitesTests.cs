@@ -1,4 +1,4 @@
-using Xunit.Sdk;
+using Xunit.v3;
 
 namespace WeightSwarm.Tests.Support;
 
@@ -8,7 +8,7 @@ public sealed class PrerequisitesTests
     public void MissingTool_IsANamedSkip_ButAFailureInCi()
     {
         var error = Assert.Throws<MissingPrerequisiteException>(() => Prerequisites.RequireTool("no-such-tool"));
-        var failure = ExceptionUtility.ConvertExceptionToFailureInformation(new AggregateException(error));
+        var failure = ErrorMessage.FromException(new AggregateException(error), null);
 
         Assert.StartsWith("needs no-such-tool", SkippingTestFramework.FindSkipReason(failure, isCi: false));
         Assert.Null(SkippingTestFramework.FindSkipReason(failure, isCi: true));
@@ -16,5 +16,5 @@ public sealed class PrerequisitesTests
 
     [Fact]
     public void OtherFailure_IsNeverASkip() => Assert.Null(SkippingTestFramework.FindSkipReason(
-        ExceptionUtility.ConvertExceptionToFailureInformation(new FileNotFoundException()), isCi: false));
+        ErrorMessage.FromException(new FileNotFoundException(), null), isCi: false));
 }

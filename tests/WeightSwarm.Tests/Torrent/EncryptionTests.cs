@@ -7,16 +7,14 @@ using WeightSwarm.Torrent.Engine;
 namespace WeightSwarm.Tests.Torrent;
 
 /// <summary>Records the line between two engines. One without a private torrent acts like an older node.</summary>
-public sealed class EncryptionTests : IAsyncLifetime
+public sealed class EncryptionTests : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();
     private readonly List<EngineProbe> _probes = [];
     private readonly TestTorrent _torrent = TestTorrent.Typical(seed: 1);
     private readonly List<byte> _line = [];
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var probe in _probes) await probe.DisposeAsync();
         _folder.Delete();

@@ -13,7 +13,7 @@ public interface ITestEngineFactory
 /// torrent. Each engine implementation has one subclass per contract.
 /// </summary>
 /// <typeparam name="TMaker">Creates the engines under test.</typeparam>
-public abstract class EngineContract<TMaker> : IAsyncLifetime
+public abstract class EngineContract<TMaker> : IAsyncDisposable
     where TMaker : ITestEngineFactory, new()
 {
     private readonly TMaker _factory = new();
@@ -23,13 +23,12 @@ public abstract class EngineContract<TMaker> : IAsyncLifetime
 
     private protected TestTorrent Torrent { get; } = TestTorrent.Typical(seed: 20);
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var probe in _probes)
             await probe.DisposeAsync();
         Folder.Delete();
+        GC.SuppressFinalize(this);
     }
 
     private protected async Task<EngineProbe> StartAsync()

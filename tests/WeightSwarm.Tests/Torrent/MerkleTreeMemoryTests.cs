@@ -7,14 +7,12 @@ namespace WeightSwarm.Tests.Torrent;
 /// <summary>Tests the patches that keep libtorrent's Merkle trees small.</summary>
 [Trait("takes", "medium")]
 [Collection(MemoryMeasuringTests.Name)]
-public sealed class MerkleTreeMemoryTests : IAsyncLifetime
+public sealed class MerkleTreeMemoryTests : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();
     private readonly EngineProbe _source = StartEngine(), _node = StartEngine();
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _node.DisposeAsync();
         await _source.DisposeAsync();

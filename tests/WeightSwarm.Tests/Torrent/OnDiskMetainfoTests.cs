@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Torrent;
 /// Torrents that the engine keeps on disk while they are idle. The engine under test has a clock that only the test
 /// advances; its peers are plain engines.
 /// </summary>
-public sealed class OnDiskMetainfoTests : IAsyncLifetime
+public sealed class OnDiskMetainfoTests : IAsyncDisposable
 {
     private const string RequireEncryption = "out_enc_policy=0", PlaintextOnly = "out_enc_policy=2";
 
@@ -22,9 +22,7 @@ public sealed class OnDiskMetainfoTests : IAsyncLifetime
     private int _reads;
     private volatile bool _isUnreadable;
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         foreach (var probe in _probes) await probe.DisposeAsync();
         _folder.Delete();

@@ -1,7 +1,6 @@
 using System.Text;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Formats.Files;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Formats.Files;
 

@@ -3,7 +3,6 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using WeightSwarm.Formats.Files;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Formats.Files;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text;
 using WeightSwarm.Formats.Files;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Formats.Files;
 

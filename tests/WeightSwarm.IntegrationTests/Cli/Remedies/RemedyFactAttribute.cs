@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -6,7 +7,8 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class RemedyFactAttribute : FactAttribute
 {
-    public RemedyFactAttribute(string problem)
+    public RemedyFactAttribute(string problem, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Problem = problem;
         Skip = Prerequisites.SkipWithoutNamespaces("create mount namespaces");

@@ -1,6 +1,8 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using WeightSwarm.Tests.Support;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 
@@ -15,7 +17,8 @@ public enum Surface
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class RemedyTheoryAttribute : TheoryAttribute
 {
-    public RemedyTheoryAttribute(string problem)
+    public RemedyTheoryAttribute(string problem, [CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Problem = problem;
         Skip = Prerequisites.SkipWithoutNamespaces("create mount namespaces");
@@ -28,6 +31,9 @@ internal sealed class RemedyTheoryAttribute : TheoryAttribute
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class EachSurfaceAttribute : DataAttribute
 {
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
-        Enum.GetValues<Surface>().Select(surface => new object[] { surface });
+    public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(
+        MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new([.. Enum.GetValues<Surface>().Select(surface => new TheoryDataRow<Surface>(surface))]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }

@@ -21,9 +21,9 @@ public sealed class CombinedMainTests : IAsyncLifetime
 
     private string Url => $"http://127.0.0.1:{Daemon.HttpPort}";
 
-    public async Task InitializeAsync() => Lab = await LabUnderTest.StartAsync();
+    public async ValueTask InitializeAsync() => Lab = await LabUnderTest.StartAsync();
 
-    public async Task DisposeAsync() => await Lab.DisposeAsync();
+    public async ValueTask DisposeAsync() => await Lab.DisposeAsync();
 
     [Fact]
     public async Task SubstituteId_ChangesWithTheFiles_AndEarlierIdsStillAnswer()

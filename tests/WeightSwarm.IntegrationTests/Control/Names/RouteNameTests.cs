@@ -18,13 +18,13 @@ public sealed partial class RouteNameTests : IAsyncLifetime
 
     private NameMatrix Matrix { get; set; } = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         All = await NameCatalogue.StartAsync();
         Matrix = new NameMatrix(All);
     }
 
-    public async Task DisposeAsync() => await All.DisposeAsync();
+    public async ValueTask DisposeAsync() => await All.DisposeAsync();
 
     [Fact]
     public async Task EveryRoute_ServesWhatTheNameMeans()

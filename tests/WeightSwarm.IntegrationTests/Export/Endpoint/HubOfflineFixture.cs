@@ -25,7 +25,7 @@ public sealed class HubOfflineFixture : IAsyncLifetime
     /// <summary>The node that tools load from.</summary>
     internal DaemonProcess Other => Swarm[1];
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _swarm = await Swarm.StartAsync(nodes: 2, copies: 1);
         await _swarm.DonateAsync(0, "100MB");
@@ -36,7 +36,7 @@ public sealed class HubOfflineFixture : IAsyncLifetime
         await _swarm.DonateAsync(1, "100MB");
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_swarm is not null) await _swarm.DisposeAsync();
     }

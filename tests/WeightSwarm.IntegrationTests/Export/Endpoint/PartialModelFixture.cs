@@ -23,7 +23,7 @@ public sealed class PartialModelFixture : IAsyncLifetime
 
     internal HttpClient Client { get; } = new(new SocketsHttpHandler { AllowAutoRedirect = false });
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: new DaemonStart { Config = _config });
         await Swarm.DonateAsync(0, "100MB");
@@ -83,7 +83,7 @@ public sealed class PartialModelFixture : IAsyncLifetime
         return reply!;
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         Client.Dispose();
         if (Hub is not null) await Hub.DisposeAsync();

@@ -37,7 +37,7 @@ public sealed class ContradictedCommitFixture : IAsyncLifetime
     internal string Gateway => $"http://127.0.0.1:{_gatewayPort}";
     internal string Site => $"{_host!.Urls.Single()}/site/";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await using (var founder = await InProcessDaemon.StartAsync(Swarm.At("n0"), replace: CaptureServices))
         {
@@ -74,7 +74,7 @@ public sealed class ContradictedCommitFixture : IAsyncLifetime
         await _host.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         if (_host is not null) await _host.DisposeAsync();
         await Swarm.DisposeAsync();

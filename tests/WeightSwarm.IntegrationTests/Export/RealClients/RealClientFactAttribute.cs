@@ -1,4 +1,5 @@
 using System.Net.NetworkInformation;
+using System.Runtime.CompilerServices;
 
 namespace WeightSwarm.IntegrationTests.Export.RealClients;
 
@@ -9,7 +10,8 @@ namespace WeightSwarm.IntegrationTests.Export.RealClients;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class RealClientFactAttribute : FactAttribute
 {
-    public RealClientFactAttribute()
+    public RealClientFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         if (Prefix.Length == 0)
             Skip = "needs hf, llama.cpp and Ollama, which tests/run --long installs with micromamba";

@@ -22,7 +22,7 @@ public sealed class RealClientTests : IAsyncLifetime
 
     private string Endpoint => $"http://127.0.0.1:{_swarm[1].HttpPort}";
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         ToolStores.Write(_swarm.At("hub", Q4), TinyLlama.Create(4));
@@ -34,7 +34,7 @@ public sealed class RealClientTests : IAsyncLifetime
         await _swarm.DonateAsync(1, "100MB");
     }
 
-    public async Task DisposeAsync() => await _swarm.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _swarm.DisposeAsync();
 
     [RealClientFact]
     public async Task Hf_DownloadsFromTheEndpoint_AndFindsAnExportOffline()

@@ -3,7 +3,6 @@ using WeightSwarm.IntegrationTests.Node.FileSystems;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Export.Restore;
 

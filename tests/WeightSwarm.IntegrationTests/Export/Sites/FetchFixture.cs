@@ -27,7 +27,7 @@ public sealed class FetchFixture : IAsyncLifetime
     /// <summary>A shelf copy of both models.</summary>
     internal string Shelf => Swarm.At("shelf");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         Swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         await Swarm.DonateAsync(0, "100MB");
@@ -54,7 +54,7 @@ public sealed class FetchFixture : IAsyncLifetime
         await _host.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _host!.DisposeAsync();
         await Swarm.DisposeAsync();

@@ -3,7 +3,6 @@ using System.Text.RegularExpressions;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 using static WeightSwarm.IntegrationTests.Import.Anywhere.VanishedModelTests;
 
 namespace WeightSwarm.IntegrationTests.Import.Anywhere;

@@ -17,13 +17,13 @@ public sealed class AddRejectionTests(AddRejectionTests.Fixture fixture) : IClas
     {
         internal Swarm Swarm { get; private set; } = null!;
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Swarm = await Swarm.StartAsync(nodes: 2);
             await Swarm.AddAsync(0, ModelFolder.Create(Swarm.At("good"), seed: 1, shards: 2, ModelFolder.MiB), Good);
         }
 
-        public async Task DisposeAsync() => await Swarm.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Swarm.DisposeAsync();
     }
 
     [Fact]

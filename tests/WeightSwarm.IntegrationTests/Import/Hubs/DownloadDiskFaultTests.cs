@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 
 /// <summary>The donated disk hangs or fills up while a model is downloaded from a hub.</summary>
-public sealed class DownloadDiskFaultTests : IAsyncLifetime, IAsyncDisposable
+public sealed class DownloadDiskFaultTests : IAsyncLifetime
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
 
@@ -24,7 +24,7 @@ public sealed class DownloadDiskFaultTests : IAsyncLifetime, IAsyncDisposable
 
     private bool HasRequestedFiles => _hub.CountRequests("signed") > 0;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _model = new("org/model", ModelFolder.Create(_work.At("hub"), seed: 1, shards: 2, ModelFolder.MiB));
         _hub = await HubUnderTest.StartAsync(_model);
@@ -32,8 +32,6 @@ public sealed class DownloadDiskFaultTests : IAsyncLifetime, IAsyncDisposable
         await _daemon.AskAsync("network", "create", "test", "--copies", "1", "--pace", "drill");
         await _daemon.AskAsync("donate", "100MB", Disk.Folder);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public async ValueTask DisposeAsync()
     {

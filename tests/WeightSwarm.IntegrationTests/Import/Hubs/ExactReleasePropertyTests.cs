@@ -1,6 +1,5 @@
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Import.Hubs;
 

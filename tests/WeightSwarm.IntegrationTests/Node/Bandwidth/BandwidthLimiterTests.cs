@@ -8,7 +8,6 @@ using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Node.Bandwidth;
 

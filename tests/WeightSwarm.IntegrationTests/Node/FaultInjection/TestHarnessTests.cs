@@ -3,8 +3,8 @@ using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace WeightSwarm.IntegrationTests.Node.FaultInjection;
 
@@ -59,25 +59,16 @@ public sealed class TestHarnessTests
             await node.KillAsync();
             await node.RestartAsync();
         }
-        var reported = new DelegatingMessageSink<ITestFailed>(new NullMessageSink());
-        using var test = CreateTestCase();
+        var id = TestContext.Current.Test!.UniqueID;
+        var failure = TestFailed.FromException(new InvalidOperationException(), id, id, id, id, id, id, 0, "", null);
 
-        new TestScopeSink(reported, work.At("logs"))
-            .OnMessage(new TestFailed(new XunitTest(test, "test"), 0, "", new InvalidOperationException("failed")));
+        new TestScopeSink(NullMessageSink.Instance, work.At("logs")).OnMessage(failure);
 
         var log = Assert.Single(Directory.GetFiles(work.At("logs"), "*", SearchOption.AllDirectories));
         Assert.Contains(nameof(FailedTest_KeepsTheWholeLogOfItsDaemon_AndNamesTheSeed), log);
         Assert.Equal(2, File.ReadLines(log).Count(line => line.StartsWith("weightswarm ", StringComparison.Ordinal)));
-        Assert.Contains($"WEIGHTSWARM_SEED={TestScope.RunSeed}", reported.FinalMessage.Output);
-        Assert.Contains(Path.GetDirectoryName(log)!, reported.FinalMessage.Output);
-    }
-
-    private static XunitTestCase CreateTestCase()
-    {
-        var type = Reflector.Wrap(typeof(TestHarnessTests));
-        var testClass = new TestClass(new TestCollection(new TestAssembly(type.Assembly), null, "collection"), type);
-        var method = new TestMethod(testClass, type.GetMethod(nameof(ShortSeed_IsRefused), false));
-        return new XunitTestCase(new NullMessageSink(), TestMethodDisplay.Method, default, method);
+        Assert.Contains($"WEIGHTSWARM_SEED={TestScope.RunSeed}", failure.Output);
+        Assert.Contains(Path.GetDirectoryName(log)!, failure.Output);
     }
 
     private static async Task<(string Node, string Network, bool HasBarrier)> FoundNetworkAsync(string seed)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Support;
 
@@ -7,7 +8,8 @@ namespace WeightSwarm.IntegrationTests.Node.FileSystems;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class BtrfsFactAttribute : FactAttribute
 {
-    public BtrfsFactAttribute()
+    public BtrfsFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
+        : base(file, line)
     {
         Skip = Prerequisites.SkipWithoutNamespaces("mount btrfs");
         if (!File.ReadLines("/proc/filesystems").Any(line => line.EndsWith("\tbtrfs", StringComparison.Ordinal)))

@@ -14,9 +14,9 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
 
     private UsbDisk _disk = null!;
 
-    public async Task InitializeAsync() => _disk = await UsbDisk.CreateAsync(64 * ModelFolder.MiB);
+    public async ValueTask InitializeAsync() => _disk = await UsbDisk.CreateAsync(64 * ModelFolder.MiB);
 
-    public async Task DisposeAsync() => await _disk.DisposeAsync();
+    public async ValueTask DisposeAsync() => await _disk.DisposeAsync();
 
     /// <summary>The disk's block size is 256 times the fragment size in which it reports its capacity.</summary>
     [Fact]

@@ -3,24 +3,23 @@ using WeightSwarm.IntegrationTests.Support;
 namespace WeightSwarm.IntegrationTests.Node.Membership;
 
 /// <summary>Errors for damaged invites, a second network, and commands that need a network.</summary>
-public sealed class NetworkErrorTests : IAsyncLifetime, IDisposable
+public sealed class NetworkErrorTests : IAsyncLifetime
 {
     private readonly WorkFolder _folder = new();
     private DaemonProcess _founder = null!, _other = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _founder = await DaemonProcess.StartAsync(_folder.At("founder"));
         _other = await DaemonProcess.StartAsync(_folder.At("other"));
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await _founder.DisposeAsync();
         await _other.DisposeAsync();
+        _folder.Dispose();
     }
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Join_WithDamagedInvite_IsRejected()

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Support.Clients;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Node.Networking;
 

@@ -3,7 +3,6 @@ using System.Net;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Node.Origins;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using WeightSwarm.IntegrationTests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Node.Recovery;
 

@@ -1,7 +1,6 @@
 using WeightSwarm.IntegrationTests.Node.FaultInjection;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Tests.Torrent;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Node.Replication;
 

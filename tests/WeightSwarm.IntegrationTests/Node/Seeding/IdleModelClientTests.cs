@@ -7,7 +7,6 @@ using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Support.Clients;
 using WeightSwarm.IntegrationTests.Torrent;
 using WeightSwarm.Tests.Support;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Node.Seeding;
 

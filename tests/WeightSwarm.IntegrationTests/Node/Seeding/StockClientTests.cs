@@ -20,7 +20,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
         /// <summary>For clients that cannot read hybrid torrents.</summary>
         internal string Version1 => Swarm.At("model-v1.torrent");
 
-        public async Task InitializeAsync()
+        public async ValueTask InitializeAsync()
         {
             Swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
             await Swarm.DonateAsync(1, "50MB");
@@ -31,7 +31,7 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
             await Swarm[1].AskAsync("show", Model, "--v1", "--torrent", Version1);
         }
 
-        public async Task DisposeAsync() => await Swarm.DisposeAsync();
+        public async ValueTask DisposeAsync() => await Swarm.DisposeAsync();
     }
 
     [Fact]

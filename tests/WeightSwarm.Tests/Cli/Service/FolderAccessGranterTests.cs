@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Cli.Service;
 /// <summary>
 /// Commands grant the sandboxed service access to a folder. tests/packaging/service tests the same under systemd.
 /// </summary>
-public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
+public sealed class FolderAccessGranterTests : IAsyncLifetime
 {
     private const string Disk = "/media/ann/my disk", Restart = "systemctl restart weightswarm.service";
     private const UnixFileMode Private = (UnixFileMode)0b111_000_000, PrivateFile = (UnixFileMode)0b110_000_000;
@@ -19,7 +19,7 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
     private readonly FakeMachine _machine = new();
     private FakeDaemon _daemon = null!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _daemon = await FakeDaemon.StartAsync();
         Directory.CreateDirectory(At("/var/lib"));
@@ -32,9 +32,11 @@ public sealed class FolderAccessGranterTests : IAsyncLifetime, IDisposable
         _machine.Results["stat --dereference --format=%m"] = new(0, Disk);
     }
 
-    public async Task DisposeAsync() => await _daemon.DisposeAsync();
-
-    public void Dispose() => _machine.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        await _daemon.DisposeAsync();
+        _machine.Dispose();
+    }
 
     [Fact]
     public async Task Donate_OnADesktopDisk_GrantsAccessAndRetries()

@@ -6,15 +6,11 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 namespace WeightSwarm.Tests.Export.Restore;
 
 /// <summary>File a has pieces 0 to 4 and spans both slices; b has pieces 5 and 6; d/c is a single piece.</summary>
-public sealed class StoredFileCopierTests : IAsyncLifetime, IAsyncDisposable
+public sealed class StoredFileCopierTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
 
     private ModelContent Content => _rig.Content;
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

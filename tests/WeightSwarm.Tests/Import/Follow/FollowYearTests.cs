@@ -2,7 +2,6 @@ using System.Globalization;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Tests.Core.Replication.Planning;
-using Xunit.Abstractions;
 using static WeightSwarm.Tests.Import.Follow.GeneratedLab;
 
 namespace WeightSwarm.Tests.Import.Follow;

@@ -29,7 +29,7 @@ public sealed class RefusingHub : IAsyncLifetime
 
     internal OriginUrl Origin => OriginUrl.Parse(Url.GetFilesUrl(Model, Repository.Commit), out _)!;
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         var files = _folder.CreateSubdirectory("files").FullName;
         await File.WriteAllBytesAsync(Path.Combine(files, Large), new byte[20_000]);
@@ -38,7 +38,7 @@ public sealed class RefusingHub : IAsyncLifetime
         Server = await HubUnderTest.StartAsync(Repository);
     }
 
-    public async Task DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         await Server.DisposeAsync();
         _folder.Delete(recursive: true);

@@ -1,7 +1,6 @@
 using System.Globalization;
 using WeightSwarm.Tests.Node.Storage.Audits;
 using WeightSwarm.Tests.Node.Storage.Scrub;
-using Xunit.Abstractions;
 using static WeightSwarm.Tests.Node.Storage.Audits.AuditedNetwork;
 
 namespace WeightSwarm.Tests.Node.Storage;

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Common.Names;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Tests.Core.Content.Models;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Content.Torrents;
 

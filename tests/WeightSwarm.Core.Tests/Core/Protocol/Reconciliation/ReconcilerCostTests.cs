@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Reconciliation;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Protocol.Reconciliation;
 

@@ -7,7 +7,6 @@ using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Tests.Core.Protocol.Records;
 using WeightSwarm.Tests.Core.Replication.Planning;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 

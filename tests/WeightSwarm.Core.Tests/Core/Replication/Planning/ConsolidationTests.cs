@@ -5,7 +5,6 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Selection;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 

@@ -1,5 +1,4 @@
 using WeightSwarm.Core.Common.Policies;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 

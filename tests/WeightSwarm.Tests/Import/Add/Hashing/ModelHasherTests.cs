@@ -5,7 +5,6 @@ using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Core.Content.Models;
-using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Import.Add.Hashing;
 

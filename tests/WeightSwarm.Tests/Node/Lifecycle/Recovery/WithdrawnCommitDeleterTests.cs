@@ -22,7 +22,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Node.Lifecycle.Recovery;
 
 /// <summary>A founder who is alone in the network has withdrawn a commit, and has opted in to its deletion.</summary>
-public sealed class WithdrawnCommitDeleterTests : IAsyncLifetime, IAsyncDisposable
+public sealed class WithdrawnCommitDeleterTests : IAsyncDisposable
 {
     private readonly RecoveryRig _disks = new();
     private readonly ReplicaRig _node = new();
@@ -57,10 +57,6 @@ public sealed class WithdrawnCommitDeleterTests : IAsyncLifetime, IAsyncDisposab
     private SwarmHandle Swarm => _node.Get<SwarmHandle>();
 
     private (bool InState, bool OnDisk) Kept => (File.Exists(_disks.InState(_file)), _disks.IsOnDisk(_file));
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync()
     {

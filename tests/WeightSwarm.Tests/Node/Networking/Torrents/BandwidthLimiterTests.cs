@@ -10,7 +10,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Node.Networking.Torrents;
 
-public sealed class BandwidthLimiterTests : IAsyncLifetime, IAsyncDisposable
+public sealed class BandwidthLimiterTests : IAsyncDisposable
 {
     private const int Cap = 100_000_000;
 
@@ -31,10 +31,6 @@ public sealed class BandwidthLimiterTests : IAsyncLifetime, IAsyncDisposable
         _monthly = new(_rig.Store, settings, new RelayStatistics(), _clock);
         _limiter = new(_rig.Get<TorrentEngineHost>(), _rig.Store, settings, _monthly, _rig.Get<SwarmHandle>(), _clock);
     }
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

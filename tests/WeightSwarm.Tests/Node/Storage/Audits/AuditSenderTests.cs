@@ -10,13 +10,11 @@ using WeightSwarm.Platform.Runtime;
 namespace WeightSwarm.Tests.Node.Storage.Audits;
 
 /// <summary>The proofs for a release also count towards the erasure of the trash, so they must be as strict.</summary>
-public sealed class AuditSenderTests : IAsyncLifetime, IAsyncDisposable
+public sealed class AuditSenderTests : IAsyncLifetime
 {
     private readonly ChallengedHolder _holder = new();
 
-    public Task InitializeAsync() => _holder.StartAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _holder.StartAsync();
 
     public ValueTask DisposeAsync() => _holder.DisposeAsync();
 

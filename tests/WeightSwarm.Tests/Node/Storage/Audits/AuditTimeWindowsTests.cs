@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Audits;
 using WeightSwarm.Tests.Core.Replication.Planning;
-using Xunit.Abstractions;
 using static WeightSwarm.Tests.Node.Storage.Audits.AuditedNetwork;
 
 namespace WeightSwarm.Tests.Node.Storage.Audits;

@@ -7,7 +7,7 @@ using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Storage.Audits;
 
-public sealed class CopyChallengerTests : IAsyncLifetime, IAsyncDisposable
+public sealed class CopyChallengerTests : IAsyncLifetime
 {
     private readonly ChallengedHolder _holder = new();
     private readonly FakeTimeProvider _time = new();
@@ -17,9 +17,7 @@ public sealed class CopyChallengerTests : IAsyncLifetime, IAsyncDisposable
         _holder.Challenger, _holder.Node.Get<MerkleLeafMapCache>(), _holder.Node.Get<SwarmHandle>(), new Clock(_time),
         NullLogger<CopyChallenger>.Instance);
 
-    public Task InitializeAsync() => _holder.StartAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _holder.StartAsync();
 
     public ValueTask DisposeAsync() => _holder.DisposeAsync();
 

@@ -9,7 +9,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Audits;
 
-public sealed class SliceProverTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SliceProverTests : IAsyncLifetime
 {
     private readonly ReplicaRig _rig = new();
 
@@ -17,9 +17,7 @@ public sealed class SliceProverTests : IAsyncLifetime, IAsyncDisposable
 
     private PossessionChallenge Challenge => new(new Nonce(1), _rig.Key.Model, Slice: 0, Leaves: 1);
 
-    public Task InitializeAsync() => _rig.HoldAsync(0);
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _rig.HoldAsync(0);
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

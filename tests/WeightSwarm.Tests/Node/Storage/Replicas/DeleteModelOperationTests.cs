@@ -12,15 +12,11 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>A model is deleted at the owner's request, never because it was withdrawn.</summary>
-public sealed class DeleteModelOperationTests : IAsyncLifetime, IAsyncDisposable
+public sealed class DeleteModelOperationTests : IAsyncDisposable
 {
     private const long MonthMs = 30 * 86_400_000L;
 
     private readonly ReplicaRig _rig = new();
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -13,13 +13,9 @@ namespace WeightSwarm.Tests.Node.Storage.Replicas;
 /// Tests the ordering that protects the last copy: nothing is advertised before it is on disk and recorded, and nothing
 /// changes on disk before it is withdrawn.
 /// </summary>
-public sealed class LocalReplicaEventLoopTests : IAsyncLifetime, IAsyncDisposable
+public sealed class LocalReplicaEventLoopTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
@@ -265,14 +261,10 @@ public sealed class LocalReplicaEventLoopTests : IAsyncLifetime, IAsyncDisposabl
 }
 
 /// <summary>When a donation is full of released slices, the trash is emptied to make space for new fetches.</summary>
-public sealed class ReplicaSpaceTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ReplicaSpaceTests : IAsyncDisposable
 {
     // Enough for either slice, but not for both.
     private readonly ReplicaRig _rig = new(quota: 200_000);
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -10,13 +10,9 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>Local replicas follow the stored entries and the current network.</summary>
-public sealed class ReplicaReconcilerTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ReplicaReconcilerTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

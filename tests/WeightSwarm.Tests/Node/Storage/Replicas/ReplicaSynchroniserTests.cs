@@ -10,15 +10,11 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>After every work item, the planner and the torrent engine agree with the states of the slices.</summary>
-public sealed class ReplicaSynchroniserTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ReplicaSynchroniserTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
 
     private Hash256 Model => _rig.Key.Model;
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

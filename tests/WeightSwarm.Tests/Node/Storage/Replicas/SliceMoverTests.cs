@@ -15,7 +15,7 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>Slices move between two donations of one node, which has no peers.</summary>
-public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SliceMoverTests : IAsyncDisposable
 {
     private const long Quota = 10_000_000;
 
@@ -32,10 +32,6 @@ public sealed class SliceMoverTests : IAsyncLifetime, IAsyncDisposable
     private DonationLedger Ledger => _rig.Get<DonationLedger>();
 
     private string TargetRoot => Path.Combine(_target.Folder, _rig.Content.Metainfo.Name);
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -9,14 +9,12 @@ using WeightSwarm.Tests.Node.Storage.Donations;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
-public sealed class SliceTrashBinTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SliceTrashBinTests : IAsyncLifetime
 {
     private static readonly TimingProfile _settled = TimingProfile.Drill with { StartupQuietMs = 0 };
     private readonly ReplicaRig _rig = new();
 
-    public Task InitializeAsync() => _rig.HoldAsync(0, 1);
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _rig.HoldAsync(0, 1);
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -11,15 +11,11 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>A loaded model's piece hashes stay in the store, where they can be lost or turn out to be wrong.</summary>
-public sealed class StoredHashesTests : IAsyncLifetime, IAsyncDisposable
+public sealed class StoredHashesTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
 
     private string TorrentPath => _rig.GetContentPath(_rig.Content.Entry.MetainfoHash);
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -14,15 +14,11 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Tests.Node.Storage.Replicas;
 
 /// <summary>The database and a donated folder disagree about which slices are stored.</summary>
-public sealed class UnrecordedDataTests : IAsyncLifetime, IAsyncDisposable
+public sealed class UnrecordedDataTests : IAsyncDisposable
 {
     private const int SliceBytes = 4 * ScrubbedModel.Piece;
 
     private readonly ReplicaRig _rig = new();
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

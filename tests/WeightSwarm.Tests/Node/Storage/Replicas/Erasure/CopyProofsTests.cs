@@ -9,17 +9,13 @@ using WeightSwarm.Tests.Node.Networking.Manifests;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
-public sealed class CopyProofsTests : IAsyncLifetime, IAsyncDisposable
+public sealed class CopyProofsTests : IAsyncDisposable
 {
     private readonly ReplicaRig _rig = new();
     private readonly FakeTimeProvider _time = new();
     private readonly ScriptedChallenger _holders = new();
 
     public CopyProofsTests() => _rig.AddPeer();
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

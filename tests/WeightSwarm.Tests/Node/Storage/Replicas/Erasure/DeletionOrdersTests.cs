@@ -7,18 +7,16 @@ using WeightSwarm.Tests.Node.Networking.Manifests;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
-public sealed class DeletionOrdersTests : IAsyncLifetime, IAsyncDisposable
+public sealed class DeletionOrdersTests : IAsyncLifetime
 {
     private readonly ReplicaRig _rig = new();
 
-    public Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _rig.Core = PeerHoldingsRig.CreateCaughtUpCore(_rig.Content.Entry);
         SetListing(ListingState.WithdrawnByFounder);
-        return _rig.RecordAsync(0, 1);
+        await _rig.RecordAsync(0, 1);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
 /// <summary>The erasure gate drops a download only while a stored model holds the same data.</summary>
-public sealed class DuplicateDownloadTests : IAsyncLifetime, IAsyncDisposable
+public sealed class DuplicateDownloadTests : IAsyncLifetime
 {
     private static readonly string _sha256 = $"{Hash256.Compute(ScrubbedModel.Files[1].Content)}";
 
@@ -21,13 +21,11 @@ public sealed class DuplicateDownloadTests : IAsyncLifetime, IAsyncDisposable
 
     private string DownloadedFile => Path.Combine(Download, "b");
 
-    public async Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         await _rig.HoldAsync(0, 1);
         ScrubbedModel.Write(Download);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -10,7 +10,7 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
 /// <summary>An erasure touches only what its reason covers, and only while that still holds.</summary>
-public sealed class ErasureGateScopeTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ErasureGateScopeTests : IAsyncDisposable
 {
     private readonly TwoFolderRig _rig = new();
     private readonly LocalReplica _replica;
@@ -26,10 +26,6 @@ public sealed class ErasureGateScopeTests : IAsyncLifetime, IAsyncDisposable
     private ReplicaRig Node => _rig.Node;
 
     private ErasureGate Gate => Node.Get<ErasureGate>();
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

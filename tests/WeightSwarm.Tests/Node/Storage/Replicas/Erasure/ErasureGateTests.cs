@@ -10,7 +10,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
-public sealed class ErasureGateTests : IAsyncLifetime, IAsyncDisposable
+public sealed class ErasureGateTests : IAsyncLifetime
 {
     private readonly ReplicaRig _rig = new();
 
@@ -18,9 +18,7 @@ public sealed class ErasureGateTests : IAsyncLifetime, IAsyncDisposable
 
     private string Download => _rig.At("donation/models/org--model@main/files");
 
-    public Task InitializeAsync() => _rig.HoldAsync(0, 1);
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _rig.HoldAsync(0, 1);
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -13,7 +13,7 @@ namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 /// The facts that come from this node's disks and database. Each test starts from a state that permits an erasure, and
 /// changes one thing.
 /// </summary>
-public sealed class LocalErasureEvidenceTests : IAsyncLifetime, IAsyncDisposable
+public sealed class LocalErasureEvidenceTests : IAsyncDisposable
 {
     private readonly TwoFolderRig _rig = new();
     private LocalReplica _replica;
@@ -23,10 +23,6 @@ public sealed class LocalErasureEvidenceTests : IAsyncLifetime, IAsyncDisposable
     private ErasureEvidence Evidence => _rig.Node.Get<ErasureEvidence>();
 
     private NodeStore Store => _rig.Node.Store;
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

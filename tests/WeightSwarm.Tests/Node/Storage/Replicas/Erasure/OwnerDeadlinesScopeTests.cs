@@ -11,7 +11,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
 /// <summary>What a deadline covers. The replica loop does not run, so nothing acts on the deadlines.</summary>
-public sealed class OwnerDeadlinesScopeTests : IAsyncLifetime, IAsyncDisposable
+public sealed class OwnerDeadlinesScopeTests : IAsyncLifetime
 {
     private const long DayMs = 86_400_000, ExcessBytes = 1_000;
 
@@ -22,13 +22,11 @@ public sealed class OwnerDeadlinesScopeTests : IAsyncLifetime, IAsyncDisposable
     private DonationStatus Status => Ledger.GetStatus(_rig.Donation.Id)!;
     private bool IsCovered => Deadlines.Covers(_rig.Key, Status);
 
-    public Task InitializeAsync()
+    public async ValueTask InitializeAsync()
     {
         _rig.Store.Entries.Save(_rig.Content.Entry);
-        return _rig.RecordAsync(0, 1);
+        await _rig.RecordAsync(0, 1);
     }
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

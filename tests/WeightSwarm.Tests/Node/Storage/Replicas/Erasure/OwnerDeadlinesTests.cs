@@ -10,7 +10,7 @@ using WeightSwarm.Tests.Node.Storage.Scrub;
 
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Erasure;
 
-public sealed class OwnerDeadlinesTests : IAsyncLifetime, IAsyncDisposable
+public sealed class OwnerDeadlinesTests : IAsyncLifetime
 {
     private const long DayMs = 86_400_000;
     private readonly ReplicaRig _rig = new();
@@ -19,9 +19,7 @@ public sealed class OwnerDeadlinesTests : IAsyncLifetime, IAsyncDisposable
     private DonationStatus Status => Ledger.GetStatus(_rig.Donation.Id)!;
     private long NowMs => _rig.Store.Deadlines.StartTimer();
 
-    public Task InitializeAsync() => _rig.HoldAsync(0, 1);
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _rig.HoldAsync(0, 1);
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 

@@ -7,7 +7,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Tests.Node.Storage.Replicas.Fetch;
 
 /// <summary>Slice 0 is claimed and slice 1 prefetched, unless a test says otherwise.</summary>
-public sealed class SlicePrefetcherTests : IAsyncLifetime, IAsyncDisposable
+public sealed class SlicePrefetcherTests : IAsyncLifetime
 {
     private readonly ReplicaRig _rig = new();
 
@@ -15,9 +15,7 @@ public sealed class SlicePrefetcherTests : IAsyncLifetime, IAsyncDisposable
 
     private DonationStatus Status => _rig.Get<DonationLedger>().GetStatus(_rig.Donation.Id)!;
 
-    public Task InitializeAsync() => _rig.ResumeAsync();
-
-    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+    public async ValueTask InitializeAsync() => await _rig.ResumeAsync();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
