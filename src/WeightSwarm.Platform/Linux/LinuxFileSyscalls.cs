@@ -16,6 +16,7 @@ public static class LinuxFileSyscalls
     private const uint NoReplace = 1;
     private const int Sequential = 2, WillNeed = 3, DontNeed = 4;
     private const int ReadAheadStep = 128 << 10;
+    private const int SetStatusFlags = 4; // F_SETFL
     private const int SetSignal = 10, SetLease = 1024, ReadLease = 0, NoLease = 2, Urgent = 23, TryAgain = 11;
 
     /// <summary>Calls statx(2) on a path. On failure, returns null and sets the error number.</summary>
@@ -29,12 +30,22 @@ public static class LinuxFileSyscalls
     /// <summary>Returns the error number of the call that has just returned this result; 0 for success.</summary>
     public static int GetError(int result) => result < 0 ? Marshal.GetLastPInvokeError() : 0;
 
-    /// <summary>Calls open(2) with O_CLOEXEC. On failure, returns null and sets the error number.</summary>
+    /// <summary>
+    /// Calls open(2) with O_CLOEXEC. O_NONBLOCK applies only to opening, so that a named pipe cannot block this call.
+    /// On failure, returns null and sets the error number.
+    /// </summary>
     public static SafeFileHandle? Open(string path, int flags, out int error)
     {
         var descriptor = Libc.Open(path, flags | LinuxOpenFlags.CloseOnExec, OwnerOnly);
         error = GetError(descriptor);
-        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
+        if (descriptor < 0) return null;
+        var file = new SafeFileHandle(descriptor, ownsHandle: true);
+        if ((flags & LinuxOpenFlags.NonBlocking) == 0) return file;
+        // .NET reads a non-blocking descriptor like a pipe, and ignores the offset.
+        error = GetError(Libc.Fcntl(file, SetStatusFlags, flags & ~LinuxOpenFlags.NonBlocking));
+        if (error == 0) return file;
+        file.Dispose();
+        return null;
     }
 
     /// <summary>Returns a path that refers to an open file or folder for as long as it stays open.</summary>

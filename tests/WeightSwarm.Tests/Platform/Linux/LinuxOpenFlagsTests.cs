@@ -30,6 +30,16 @@ public sealed class LinuxOpenFlagsTests : IDisposable
         FileFlusher.FlushFolder(_folder.Root);
     }
 
+    [Fact]
+    public void FileOpenedWithoutBlocking_IsReadAtTheGivenOffset()
+    {
+        File.WriteAllText(_folder.At("file"), "0123456789");
+        using var file = LinuxFileSyscalls.Open(_folder.At("file"), LinuxOpenFlags.NonBlocking, out _)!;
+        var bytes = new byte[2];
+        Assert.Equal(2, RandomAccess.Read(file, bytes, fileOffset: 5));
+        Assert.Equal("56"u8, bytes);
+    }
+
     private int GetOpenError(string name, int flags)
     {
         using var file = LinuxFileSyscalls.Open(_folder.At(name), flags, out var error);
