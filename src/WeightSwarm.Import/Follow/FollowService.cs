@@ -87,7 +87,7 @@ public sealed class FollowService(
         var previewed = _draft?.State is { } last && last.Network == context.Network
             && (last.Rule.Key, last.Rule.Hub) == (rule.Key, rule.Hub) ? last.Change(Retry) : null;
         var state = saved?.Network == context.Network
-            ? saved.WithInspections(previewed ?? saved) : previewed ?? new FollowState(rule, context.Network, []);
+            ? saved.WithInspections(previewed ?? saved) : previewed ?? FollowState.Create(rule, context.Network);
         // Only a link with a key replaces the key and date that were saved or previewed.
         var pin = (saved ?? state).Rule.Site;
         rule = rule with { Site = initial.Site?.Key is not null ? initial.Site : pin };

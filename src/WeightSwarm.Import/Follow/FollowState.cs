@@ -12,8 +12,8 @@ public sealed record FollowState(
 {
     private const int CurrentVersion = 1;
 
-    /// <summary>The version of the rules by which the verdicts were reached.</summary>
-    public int Version { get; init; } = CurrentVersion;
+    /// <summary>The version of the rules by which the verdicts were reached; 0 if none was stored.</summary>
+    public int Version { get; init; }
 
     /// <summary>The network's <see cref="FollowContext.Lineage"/>, by which its successor is recognised.</summary>
     public string? Lineage { get; init; }
@@ -65,6 +65,10 @@ public sealed record FollowState(
         Repositories =
             Repositories.SetItems(Repositories.Select(one => KeyValuePair.Create(one.Key, change(one.Value)))),
     };
+
+    /// <summary>Creates the state of a rule that has not been checked yet.</summary>
+    internal static FollowState Create(FollowRule rule, string network) =>
+        new(rule, network, []) { Version = CurrentVersion };
 
     /// <summary>Has the commits inspected again that an older version judged by its own rules.</summary>
     internal FollowState Upgrade() => Version >= CurrentVersion ? this : Change(

@@ -118,6 +118,16 @@ public sealed class RepositoryIdentityTests
         Assert.Equal(107, _follower.Plan!.UsedBytes);
     }
 
+    [Fact]
+    public void NewState_IsNotUpgradedWhenItIsReadAgain()
+    {
+        var json = JsonSerializer.Serialize(
+            FollowState.Create(_follower.Rule, "network"), FollowJsonContext.Default.FollowState);
+        var stored = JsonSerializer.Deserialize(json, FollowJsonContext.Default.FollowState)!;
+
+        Assert.Same(stored, stored.Upgrade());
+    }
+
     private static ListedRepository Listed(string name, char commit, string id) =>
         new($"lab/{name}", new string(commit, 40), "MIT", false, 0, 1, 1) { Id = id };
 
