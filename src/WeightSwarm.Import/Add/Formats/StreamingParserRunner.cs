@@ -34,14 +34,14 @@ internal static class StreamingParserRunner
     }
 
     /// <summary>
-    /// Feeds a parser from a non-seekable stream, such as a decompressor. Returns false if the parser needed more than
-    /// <paramref name="maxBytes"/>.
+    /// Feeds a parser from a stream that may not seek, such as a decompressor. Returns false if the parser needed more
+    /// than <paramref name="maxBytes"/>.
     /// </summary>
     /// <exception cref="InvalidDataException">The stream is damaged.</exception>
     public static bool Run(Stream stream, StreamingFileParser parser, long maxBytes, CancellationToken cancellation)
     {
         var buffer = new byte[ChunkBytes];
-        for (long at = 0; !parser.IsDone;)
+        for (var at = stream.CanSeek ? stream.Position : 0; !parser.IsDone;)
         {
             cancellation.ThrowIfCancellationRequested();
             var read = stream.Read(buffer);

@@ -93,6 +93,7 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
         try
         {
             using var stream = member.Open();
+            if (member.Crc32 == 0) SkipChecksum(stream, parser);
             return StreamingParserRunner.Run(stream, parser, isInflated ? _inflateBudget : member.Length, cancellation)
                 ? null : $"it decompresses to more than {MaxInflated} bytes and was not read in full";
         }
@@ -105,6 +106,17 @@ internal sealed class ZipArchiveInspector(string path, FileRangeReader bytes, Ca
         {
             if (isInflated) _inflateBudget = Math.Max(_inflateBudget - parser.Offset, 0);
         }
+    }
+
+    /// <summary>
+    /// PyTorch can save its uncompressed members without checksums. .NET omits its check only after a seek to somewhere
+    /// other than the start.
+    /// </summary>
+    private static void SkipChecksum(Stream stream, StreamingFileParser parser)
+    {
+        if (stream is not { CanSeek: true, Length: > 1 }) return;
+        if (parser.Offset == 0) parser.Feed([(byte)stream.ReadByte()]);
+        stream.Position = 1;
     }
 
     private void AddDangerousPickle(string reason) =>

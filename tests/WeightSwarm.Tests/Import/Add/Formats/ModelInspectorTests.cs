@@ -130,14 +130,12 @@ public sealed class ModelInspectorTests : IDisposable
     }
 
     // torch.save omits the checksums after set_crc32_options(False), and torch.load ignores them.
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Inspect_ArchiveWithoutChecksums_IsInspectedLikeAnyOther(bool deflated)
+    [Fact]
+    public void Inspect_ArchiveWithoutChecksums_IsInspectedLikeAnyOther()
     {
         var malicious = WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR.");
-        WriteFile("good.pt", ZipBytes.WithoutChecksums(ZipBytes.Archive(deflated)));
-        WriteFile("bad.pt", ZipBytes.WithoutChecksums(ZipBytes.Archive(deflated, ("m/data.pkl", malicious))));
+        WriteFile("good.pt", ZipBytes.WithoutChecksums(ZipBytes.Archive(false)));
+        WriteFile("bad.pt", ZipBytes.WithoutChecksums(ZipBytes.Archive(false, ("m/data.pkl", malicious))));
         var facts = Inspect();
         Assert.Empty(facts.Errors);
         var danger = Assert.Single(facts.Hazards, h => h.Reason.Contains(", and ", StringComparison.Ordinal));
@@ -190,6 +188,9 @@ public sealed class ModelInspectorTests : IDisposable
         damaged[0] = (byte)'P';
         damaged.AsSpan(40, 20).Fill(0xFF);
         AssertError("is damaged", damaged);
+        var altered = ZipBytes.Archive(false, ("m/data.pkl", WeightBytes.Pickle("S'weight'\n.")));
+        altered[altered.AsSpan().IndexOf("weight"u8)] = (byte)'h';
+        AssertError("checksum", altered);
         var cut = archive.AsSpan().IndexOf("PK\u0001\u0002"u8);
         AssertError("part of the archive is missing|directory", [.. archive[..20], .. archive[(cut - 20)..]]);
         var pickle = WeightBytes.TorchPickle()[..^1];
