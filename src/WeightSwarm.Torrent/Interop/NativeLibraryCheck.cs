@@ -52,7 +52,8 @@ public static partial class NativeLibraryCheck
                 "one folder, and put a symbolic link to the program on your PATH instead of a copy");
         try
         {
-            return NativeLibrary.Load(path);
+            // Under the JIT compiler, the first failure in a process loses the dynamic linker's message.
+            return NativeLibrary.TryLoad(path, out var library) ? library : NativeLibrary.Load(path);
         }
         catch (Exception error) when (error is DllNotFoundException or BadImageFormatException)
         {
