@@ -37,6 +37,8 @@ compile_with_engine() {
   build_engine
   compile_without_engine
   install_engine "$published"
+  # An upgraded package may bring a library that needs a newer glibc.
+  if is_portable; then check_portable "$published"; fi
 }
 
 # run_program ARGUMENT...: runs the program in $published, under emulation after a cross build.

@@ -91,7 +91,7 @@ check_portable() {
   for file in "$1"/weightswarm "$1"/lib*.so*; do
     newest=$({ echo $oldest_glibc; list_versions GLIBC "$file"; } | sort --version-sort | tail -n 1)
     [ "$newest" = $oldest_glibc ] ||
-      fail "${file##*/} needs glibc $newest instead of $oldest_glibc: run this without --no-build"
+      fail "${file##*/} needs glibc $newest instead of $oldest_glibc: run this without --no-build, or pin its package"
     case "$("$toolchain/bin/patchelf" --print-rpath "$file")" in
       '' | \$ORIGIN) ;;
       *) fail "${file##*/} would load libraries from a folder of this machine: run this without --no-build" ;;
