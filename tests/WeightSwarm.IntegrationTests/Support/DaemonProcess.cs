@@ -68,6 +68,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _log = new();
+    private readonly PortReservations _ports = new();
     private DaemonStart _start;
     private Process _process;
     private volatile bool _isReady, _isFrozen;
@@ -122,6 +123,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     public async Task RestartAsync(DaemonStart? start = null)
     {
         Assert.False(IsRunning, "the daemon is already running");
+        ReservePorts();
         _start = start ?? _start;
         _process.Dispose();
         _process = Launch();
@@ -191,6 +193,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     {
         _process.Kill();
         await _process.WaitForExitAsync();
+        ReservePorts();
     }
 
     /// <summary>Sends SIGTERM and returns the time taken to exit. Fails on a timeout or a non-zero exit code.</summary>
@@ -199,6 +202,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         var started = Stopwatch.GetTimestamp();
         await SignalAsync("TERM");
         await Eventually.True(() => _process.HasExited, within, () => $"{Id} is still running\n{LogTail}");
+        ReservePorts();
         Assert.True(_process.ExitCode == 0, $"{Id} exited with {_process.ExitCode} after SIGTERM\n{LogTail}");
         return Stopwatch.GetElapsedTime(started);
     }
@@ -217,6 +221,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         if (!_process.HasExited) await KillAsync();
         var exitCode = _process.ExitCode;
         _process.Dispose();
+        _ports.Dispose();
         Assert.False(exitCode is AbortedCode or SegfaultCode, $"{Id} crashed with exit code {exitCode}\n{LogTail}");
         BackgroundErrors.AssertNone(_log, ExpectedBackgroundError);
     }
@@ -231,6 +236,8 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     ];
 
     private static string Format(int number) => number.ToString(CultureInfo.InvariantCulture);
+
+    private void ReservePorts() => _ports.Add(GossipPort, TorrentPort, HttpPort);
 
     private Process Launch()
     {

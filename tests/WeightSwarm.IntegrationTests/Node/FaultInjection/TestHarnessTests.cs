@@ -47,6 +47,23 @@ public sealed class TestHarnessTests
     }
 
     [Fact]
+    public async Task StoppedDaemon_KeepsItsPorts_AndStartsOnThemAgain()
+    {
+        using var work = new WorkFolder();
+        await using var node = await DaemonProcess.StartAsync(work.Path);
+        var start = new DaemonStart { GossipPort = node.GossipPort, TorrentPort = node.TorrentPort };
+        await node.KillAsync();
+
+        // Like the kernel's search for a free port, a plain bind fails if any socket has the port.
+        var taken = await RunResult.RunAsync(
+            "python3", ["-c", $"import socket; socket.socket().bind(('127.0.0.1', {start.GossipPort}))"]);
+        await node.RestartAsync(start);
+
+        Assert.Contains("Address already in use", taken.Error, StringComparison.Ordinal);
+        Assert.Equal((start.GossipPort, start.TorrentPort), (node.GossipPort, node.TorrentPort));
+    }
+
+    [Fact]
     public void ShortSeed_IsRefused() => Assert.Contains(
         TestOptions.SeedVariable, Assert.Throws<DaemonSetupException>(() => TestOptions.Read(_ => "01")).Message);
 
