@@ -76,7 +76,8 @@ internal sealed class CliSession(
         var daemon = await ConnectToAnyVersionAsync();
         try
         {
-            await daemon.CheckVersionAsync(() => ServiceAdvice.Restart(Machine));
+            await daemon.CheckVersionAsync(
+                () => new SystemdServiceCheck(Machine, DaemonFolder, cancellation).RestartRemedy);
             return daemon;
         }
         catch

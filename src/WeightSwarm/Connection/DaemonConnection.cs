@@ -70,9 +70,9 @@ internal sealed class DaemonConnection(
     /// <summary>
     /// Refuses a daemon of an earlier minor version, which would ignore the options and guards that it does not know.
     /// </summary>
-    /// <param name="restartService">Says how to restart the daemon, in words that follow "restart it:".</param>
+    /// <param name="getRemedy">Returns a sentence that says how to restart the daemon.</param>
     /// <exception cref="CommandException">The daemon is too old.</exception>
-    public async Task CheckVersionAsync(Func<string> restartService)
+    public async Task CheckVersionAsync(Func<string> getRemedy)
     {
         try
         {
@@ -87,7 +87,7 @@ internal sealed class DaemonConnection(
         throw new CommandException(
             ErrorCode.OldDaemon,
             $"the running daemon is older than this program ({DaemonVersion.Text}), so nothing was done. " +
-            $"Restart it: {restartService()}");
+            getRemedy());
     }
 
     /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>

@@ -18,6 +18,8 @@ public sealed class DaemonVersionTests
 
         Assert.Equal((1, 0), (refused.Code, daemon.Control.Requests.Count));
         Assert.Contains("old-daemon", refused.Out + refused.Error, StringComparison.Ordinal);
+        // This daemon is not the system service, so restarting that would not help.
+        Assert.Contains("start it as you did before", refused.Out + refused.Error, StringComparison.Ordinal);
         Assert.Contains("(old-daemon)", (await daemon.RunAsync("doctor")).Out, StringComparison.Ordinal);
     }
 
