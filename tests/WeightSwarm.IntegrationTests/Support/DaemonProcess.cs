@@ -55,6 +55,9 @@ internal sealed record DaemonStart
 
     /// <summary>The executable to run.</summary>
     public string Program { get; init; } = ProgramUnderTest.Path;
+
+    /// <summary>Whether <see cref="Program"/> is an earlier release, which only its own commands can control.</summary>
+    public bool IsReleased { get; init; }
 }
 
 /// <summary>
@@ -131,8 +134,12 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     }
 
     /// <summary>Runs a command against this daemon with --json.</summary>
-    public Task<RunResult> RunAsync(params string[] command) =>
-        CommandLineUnderTest.RunAsync(["--state", State, "--json", .. command]);
+    public Task<RunResult> RunAsync(params string[] command)
+    {
+        string[] arguments = ["--state", State, "--json", .. command];
+        return _start.IsReleased
+            ? RunResult.RunAsync(_start.Program, arguments) : CommandLineUnderTest.RunAsync(arguments);
+    }
 
     /// <summary>Runs a command that must succeed, and returns its JSON output.</summary>
     public async Task<JsonElement> AskAsync(params string[] command) => (await RunAsync(command)).Succeeded().Json;

@@ -21,7 +21,7 @@ public sealed class MixedVersionTests
         var swarm = new Swarm();
         await using var lab = new LabUnderTest(swarm, await HubUnderTest.StartAsync());
         for (var node = 0; node < 3; node++)
-            await swarm.AddNodesAsync(1, node == released ? new() { Program = program } : null);
+            await swarm.AddNodesAsync(1, node == released ? new() { Program = program, IsReleased = true } : null);
         await swarm[0].AskAsync(
             "network", "create", "test", "--private", "--copies", "2", "--pace", "drill", "--domains", "node");
         await swarm.JoinAsync(swarm.Nodes.Skip(1));
