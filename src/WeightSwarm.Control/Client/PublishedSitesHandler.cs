@@ -144,9 +144,9 @@ public sealed class PublishedSitesHandler : IDisposable
 
         async Task<long> FetchAsync(RestoreFileSelection selection, RestoreStagingFolder staging)
         {
-            await downloader.AddSeedersAsync(options.Peers, _ => true, cancellation);
+            await downloader.Seeders.AddAsync(options.Peers, _ => true, cancellation);
             foreach (var holder in _sites.Where(one => one.Entries.Any(entry => entry.ModelId == id)))
-                await downloader.AddSeedersAsync(holder.Catalogue.Seeders, holder.AllowsSeeder, cancellation);
+                await downloader.Seeders.AddAsync(holder.Catalogue.Seeders, holder.AllowsSeeder, cancellation);
             return await downloader.FetchAsync(selection.ToTorrent(), staging, cancellation);
         }
     }

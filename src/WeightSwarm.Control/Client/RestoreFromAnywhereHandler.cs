@@ -28,7 +28,9 @@ public static class RestoreFromAnywhereHandler
     {
         var (folder, cancellation) = (restore.Request.Folder, restore.Cancellation);
         var engines = TemporaryEngineFactory.CreateStandalone(options.ToNetwork());
-        var seeders = await new SeederResolver(engines.Network, options.Time).ResolveAsync(options.Peers, cancellation);
+        var named = new SeederList(engines.Network, options.Time);
+        await named.AddAsync(options.Peers, _ => true, cancellation);
+        var seeders = named.Known;
         using var search = new NameSearch(query, engines, options.Time);
         using var target = new CommitRestoreTarget(query, folder, new LinuxVolumeInspector(), restore.Report);
         var earlier = new TorrentStagingFolders(query, folder);

@@ -4,12 +4,6 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Export.Restore;
 
-/// <summary>
-/// Connects the torrent identified by <paramref name="key"/> to the nodes that store the model. Returns when the
-/// download origin is to be used as well.
-/// </summary>
-internal delegate Task<OriginUse> RestoreSourceConnector(string key, CancellationToken cancellation);
-
 /// <summary>A .torrent to download, with a priority for each piece: 1 if it is wanted, otherwise 0.</summary>
 public sealed record RestoreTorrent(string Name, byte[] Metainfo, byte[] Priorities)
 {
@@ -22,17 +16,14 @@ public sealed record RestoreTorrent(string Name, byte[] Metainfo, byte[] Priorit
 
 /// <summary>Downloads the files selected for a restore into a staging folder, or streams them to the CLI.</summary>
 internal sealed class RestoreDownloader(
-    ITorrentEngine engine, RestoreTorrent torrent, RestoreStagingFolder staging, Clock clock,
-    Action<RestoreProgress> report) : TorrentDownloadLoop(engine, clock)
+    TorrentFetch fetch, RestoreTorrent torrent, RestoreStagingFolder staging, Clock clock,
+    Action<RestoreProgress> report) : TorrentDownloadLoop(fetch, clock)
 {
-    private RestoreSourceConnector? _sources;
     // Hashes staged files as they arrive, for which they are downloaded in order.
     private ArrivingFileHasher? _hasher;
 
     /// <summary>After how many idle milliseconds the phase is reported as waiting.</summary>
     public long WarnAfterMs { get; init; } = long.MaxValue;
-
-    public bool IsPrivate { get; set; }
 
     /// <summary>
     /// The sliding window through which pieces are streamed to the CLI; null to keep them in the staging folder.
@@ -47,9 +38,8 @@ internal sealed class RestoreDownloader(
 
     /// <summary>Returns true once every wanted piece is written, or false if no data arrives in time.</summary>
     /// <exception cref="CommandException">The disk is full or faulty.</exception>
-    public Task<bool> RunAsync(RestoreSourceConnector? sources, TimeSpan timeout, CancellationToken cancellation)
+    public Task<bool> DownloadAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        _sources = sources;
         if (Buffer is not null || torrent.Selection is null) return RunAsync(timeout, cancellation);
         _hasher = new ArrivingFileHasher(torrent.Selection, staging, report);
         return _hasher.HashDuringAsync(() => RunAsync(timeout, cancellation), cancellation);
@@ -61,7 +51,6 @@ internal sealed class RestoreDownloader(
         SaveFolder = staging.Files,
         PiecePriorities = Buffer is null ? torrent.Priorities : await Buffer.FillWindowAsync(cancellation),
         VerifiedPieces = LoadVerified() ?? [],
-        Private = IsPrivate,
         Sequential = _hasher is not null,
         Trackers = torrent.Trackers,
     };
@@ -79,9 +68,6 @@ internal sealed class RestoreDownloader(
         if (isChecked) _hasher?.Advance(await Engine.GetPiecesAsync(key, cancellation));
         return false;
     }
-
-    protected override Task<OriginUse> ConnectOthersAsync(string key, CancellationToken cancellation) =>
-        _sources?.Invoke(key, cancellation) ?? base.ConnectOthersAsync(key, cancellation);
 
     protected override Exception CreateError(TorrentFileError error) =>
         staging.CreateWriteError(error.File.Length > 0 ? error.File : "a file", error.Message, error.NoSpace);

@@ -1,15 +1,10 @@
-using System.Threading.RateLimiting;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
-using WeightSwarm.Node.Networking.Torrents;
-using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
-using WeightSwarm.Platform.Threading;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Export.Restore;
 
@@ -18,16 +13,8 @@ namespace WeightSwarm.Export.Restore;
 /// downloads the rest, so local replicas are never modified. The methods return the number of bytes downloaded.
 /// </summary>
 public sealed class RestorePieceFetcher(
-    LocalRestoreSource localSource, SwarmHandle swarm, TemporaryEngineFactory engines, OriginRegistry origins,
-    WebSeedProxyServer proxy, ReplicaPeerConnector connector, Clock clock)
+    LocalRestoreSource localSource, SwarmHandle swarm, MemberFetchFactory members, OriginRegistry origins, Clock clock)
 {
-    // Each download has its own engine, and the descriptors for those belong to the process.
-    private static readonly ConcurrencyLimiter _engineSlots = new(new ConcurrencyLimiterOptions
-    {
-        PermitLimit = FileDescriptorBudget.Current.Restores,
-        QueueLimit = int.MaxValue,
-    });
-
     /// <summary>
     /// The steps that differ between a restore into a staging folder and one streamed to the CLI: how local pieces are
     /// copied, and how the rest are downloaded.
@@ -35,7 +22,7 @@ public sealed class RestorePieceFetcher(
     private sealed record FetchPlan(
         ModelContent Content, string StagingFolder,
         Func<LocalPieceReader, Task<LocalPieceCopyResult>> CopyLocal,
-        Func<ITorrentEngine, RestoreDownloader> CreateDownloader)
+        Func<TorrentFetch, RestoreDownloader> CreateDownloader)
     {
         public bool SwarmOnly { get; init; }
 
@@ -52,10 +39,10 @@ public sealed class RestorePieceFetcher(
     {
         var selection = RestoreFileSelection.Create(content, []);
         DownloadedPieceBuffer? buffer = null;
-        var plan = new FetchPlan(content, stagingFolder, local => sender.SendLocalAsync(local, cancellation), engine =>
+        var plan = new FetchPlan(content, stagingFolder, local => sender.SendLocalAsync(local, cancellation), fetch =>
         {
             buffer = createBuffer();
-            return new RestoreDownloader(engine, selection.ToTorrent(), buffer.Staging, clock, _ => { })
+            return new RestoreDownloader(fetch, selection.ToTorrent(), buffer.Staging, clock, _ => { })
             {
                 Buffer = buffer,
             };
@@ -79,7 +66,7 @@ public sealed class RestorePieceFetcher(
         var plan = new FetchPlan(
             selection.Content, staging.Folder,
             source => new LocalPieceCopier(source, selection, staging, report).CopyAsync(cancellation),
-            engine => new RestoreDownloader(engine, selection.ToTorrent(), staging, clock, report))
+            fetch => new RestoreDownloader(fetch, selection.ToTorrent(), staging, clock, report))
         {
             SwarmOnly = swarmOnly,
             OnLocalOnlyFailure = wasEmpty ? staging.Delete : null,
@@ -107,19 +94,10 @@ public sealed class RestorePieceFetcher(
             throw localSource.CreateLocalOnlyError(entry, local.Incomplete);
         }
 
-        var (temporary, slot) = await StartEngineAsync(plan.EngineSettings, cancellation);
-        // The download has closed its files by then. Closing the engine may wait seconds for DNS.
-        using var closing = new DisposeAction(() => _ = CloseEngineAsync(temporary, slot));
-        var engine = temporary.Engine;
-        using var origin = new WebSeedAttacher(origins, proxy, engine);
-        var fetch = plan.CreateDownloader(engine);
-        // A model under review is not announced, and the URL that its proposer chose is not contacted.
-        fetch.Origin = plan.SwarmOnly || !isCatalogued ? null : (origin, plan.Content);
-        fetch.IsPrivate = swarm.IsPrivate || !isCatalogued;
-        if (await fetch.RunAsync(
-            (key, token) => ConnectAsync(entry.ModelId, local.MissingSlices, engine, key, token), timeout,
-            cancellation))
-            return fetch.FetchedBytes;
+        await using var sources = await members.StartAsync(
+            plan.Content, plan.EngineSettings, () => local.MissingSlices, () => !plan.SwarmOnly, cancellation);
+        var fetch = plan.CreateDownloader(sources);
+        if (await fetch.DownloadAsync(timeout, cancellation)) return fetch.FetchedBytes;
         // This node may have fetched the rest for itself, or got a disk back, in the meantime.
         var last = await CopyLocalAsync();
         if (last.Incomplete.Count == 0) return fetch.FetchedBytes;
@@ -129,38 +107,6 @@ public sealed class RestorePieceFetcher(
 
         async Task<LocalPieceCopyResult> CopyLocalAsync() =>
             await plan.CopyLocal(await localSource.OpenAsync(plan.Content, isCatalogued, timeout, cancellation));
-    }
-
-    private async Task<(TemporaryEngine Engine, IDisposable Slot)> StartEngineAsync(
-        IReadOnlyList<string> settings, CancellationToken cancellation)
-    {
-        var tuning = new EngineTuning { Settings = settings };
-        var slot = await _engineSlots.AcquireAsync(cancellationToken: cancellation);
-        try
-        {
-            return (await engines.StartAsync(EngineAudience.Members, tuning, cancellation), slot);
-        }
-        catch
-        {
-            slot.Dispose();
-            throw;
-        }
-    }
-
-    private static async Task CloseEngineAsync(TemporaryEngine engine, IDisposable slot)
-    {
-        using (slot) await engine.DisposeAsync();
-    }
-
-    /// <inheritdoc cref="RestoreSourceConnector"/>
-    private async Task<OriginUse> ConnectAsync(
-        Hash256 model, SliceSet wanted, ITorrentEngine engine, string key, CancellationToken cancellation)
-    {
-        await connector.ConnectAsync(engine, key, model, [.. wanted.Slices], cancellation);
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        if (wanted.Slices.Any(ModelSourceFinder.GetScarceSlices(snapshot, model).Contains)) return OriginUse.Now;
-        return ModelSourceFinder.UsesOrigin(snapshot, model, wanted.Slices)
-            ? OriginUse.AfterHeadStart : OriginUse.Never;
     }
 
     private async Task<CommandException> CreateStallErrorAsync(

@@ -1,5 +1,5 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Diagnostics;
@@ -55,11 +55,8 @@ public sealed class StandaloneDownloader
     private readonly StandaloneOptions _options;
     private readonly Action<RestoreProgress> _report;
     private readonly Clock _clock;
-    private readonly HashSet<IPEndPoint> _seeders = [];
     private readonly DaemonOptions _network;
     private readonly TemporaryEngineFactory _engines;
-    private readonly SeederResolver _resolver;
-    private readonly List<(string[] Names, Func<IPAddress, bool> IsAllowed)> _named = [];
 
     /// <param name="options">The user's settings.</param>
     /// <param name="isLocal">Whether the site or link is on loopback. Unless the settings name another machine, nothing
@@ -69,12 +66,15 @@ public sealed class StandaloneDownloader
     public StandaloneDownloader(StandaloneOptions options, bool isLocal, Action<RestoreProgress> report)
     {
         (_options, _report, _clock) = (options, report, new Clock(options.Time));
-        if (isLocal && options.Peers.Concat(options.DhtNodes).All(SeederResolver.IsLoopback))
+        if (isLocal && options.Peers.Concat(options.DhtNodes).All(SeederList.IsLoopback))
             options = options with { Listen = $"{IPAddress.Loopback}" };
         _network = options.ToNetwork();
         _engines = TemporaryEngineFactory.CreateStandalone(_network);
-        _resolver = new SeederResolver(_network, options.Time);
+        Seeders = new SeederList(_network, options.Time);
     }
+
+    /// <summary>The seeders to dial, which the caller adds.</summary>
+    public SeederList Seeders { get; }
 
     /// <summary>The sites whose gateways and origins are used besides the seeders.</summary>
     public IReadOnlyList<PublishedSite> Sites { get; init; } = [];
@@ -88,15 +88,6 @@ public sealed class StandaloneDownloader
 
     private EngineAudience Audience => _options.IsPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone;
 
-    /// <summary>Resolves seeders given as HOST:PORT, and keeps the addresses that are allowed.</summary>
-    public async Task AddSeedersAsync(
-        IEnumerable<string> seeders, Func<IPAddress, bool> isAllowed, CancellationToken cancellation)
-    {
-        string[] names = [.. seeders];
-        _named.Add((names, isAllowed));
-        _seeders.UnionWith(await ResolveAsync(names, isAllowed, cancellation));
-    }
-
     /// <summary>Gets a magnet link's .torrent from seeders.</summary>
     /// <exception cref="CommandException">No seeder sent it in time.</exception>
     public async Task<byte[]> FetchMetadataAsync(MagnetLink link, CancellationToken cancellation)
@@ -105,8 +96,7 @@ public sealed class StandaloneDownloader
         await using var warning = _clock.Time.CreateTimer(
             _ => _report(new RestoreProgress(RestorePhase.Waiting, 0, 0, 0, 0, "")), null,
             TimeSpan.FromMilliseconds(WarnAfterMs), System.Threading.Timeout.InfiniteTimeSpan);
-        return await _engines
-            .FetchMetadataAsync(Audience, link.ToString(), [.. _seeders], FindSeedersAsync, Timeout, cancellation)
+        return await _engines.FetchMetadataAsync(Audience, link.ToString(), Seeders, Timeout, cancellation)
             ?? throw CreateStallError(link.Hashes[0], "no seeder could be reached");
     }
 
@@ -117,49 +107,32 @@ public sealed class StandaloneDownloader
     {
         var (content, connector) = (torrent.Selection?.Content, new InterfaceBoundConnector(_network));
         var listed = content is null ? [] : Sites.SelectMany(site => site.ListWebSeeds(content, connector)).ToList();
-        using var origins = new OriginRegistry(_network, _clock, NullLogger<OriginRegistry>.Instance);
-        await using var proxy = new WebSeedProxyServer(origins);
-        await using var temporary = await _engines.StartAsync(
-            Audience, new EngineTuning { MayLackPieceLayers = content is null }, cancellation);
-        var engine = temporary.Engine;
-        using var webSeeds = content is null
-            ? null : new SiteWebSeedAttacher(origins, proxy, engine, content, () => listed);
-        var download = new RestoreDownloader(engine, torrent, staging, _clock, _report)
+        var sources = new FetchSources(Audience)
         {
-            SiteWebSeeds = webSeeds,
-            OriginAfterIdleMs = OriginAfterMs,
-            Seeders = _seeders,
-            FindSeeders = FindSeedersAsync,
+            Tuning = new EngineTuning { MayLackPieceLayers = content is null },
+            Seeders = Seeders,
             MaxSearchIntervalMs = AnnounceIntervalMs,
-            WarnAfterMs = WarnAfterMs,
-            IsPrivate = _options.IsPrivate,
+            Content = content,
+            ListWebSeeds = () => listed,
+            OriginAfterIdleMs = OriginAfterMs,
         };
-        if (await download.RunAsync(sources: null, Timeout, cancellation)) return download.FetchedBytes;
+        await using var fetch = await TorrentFetch.StartAsync(_engines, sources, _clock, cancellation);
+        var download = new RestoreDownloader(fetch, torrent, staging, _clock, _report) { WarnAfterMs = WarnAfterMs };
+        if (await download.DownloadAsync(Timeout, cancellation)) return download.FetchedBytes;
 
         var reason = download.ReceivedCorruptPiece ? "a seeder sent damaged data"
             : download.Peers == 0 ? "no seeder could be reached" : "no seeder with the missing parts could be reached";
-        foreach (var (server, error) in webSeeds?.Asked ?? [])
+        foreach (var (server, error) in fetch.AskedWebSeeds)
             reason += $", and {server} sent nothing" + (error is null ? "" : $" ({PlainText.Sanitise(error.Detail)})");
         if (staging.GetAllocatedBytes() == 0) staging.Delete();
         else reason += $"; the partial download is kept in {staging.Folder}";
         throw CreateStallError(torrent.Name, reason);
     }
 
-    /// <summary>Resolves the seeders' names again, because a home's address may have changed.</summary>
-    private async Task<IReadOnlyCollection<IPEndPoint>> FindSeedersAsync(CancellationToken cancellation)
-    {
-        var found = await Task.WhenAll(_named.Select(one => ResolveAsync(one.Names, one.IsAllowed, cancellation)));
-        return [.. found.SelectMany(seeders => seeders).Distinct()];
-    }
-
-    private async Task<IEnumerable<IPEndPoint>> ResolveAsync(
-        string[] names, Func<IPAddress, bool> isAllowed, CancellationToken cancellation) =>
-        (await _resolver.ResolveAsync(names, cancellation)).Where(seeder => isAllowed(seeder.Address));
-
     private CommandException CreateStallError(string name, string reason)
     {
-        var tried = _seeders.Count == 0 ? "No seeder's address is known"
-            : $"Tried {SentenceFormatter.JoinFirst([.. _seeders.Select(seeder => $"{seeder}")], 3)}";
+        var tried = Seeders.Known.Count == 0 ? "No seeder's address is known"
+            : $"Tried {SentenceFormatter.JoinFirst([.. Seeders.Known.Select(seeder => $"{seeder}")], 3)}";
         return new CommandException(
             ErrorCode.NoSeeder,
             $"{name}: no data arrived for {Timeout.TotalSeconds:0} s: {reason}. {tried}; " +

@@ -13,7 +13,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Determines what adding a magnet link or .torrent would download. Fetches only metadata.</summary>
 public sealed class TorrentAddPlanner(
     DaemonOptions daemon, DownloadJobManager jobs, CatalogueService catalogue, DownloadSpace space, SwarmHandle swarm,
-    ModelContentProvider contents, TemporaryEngineFactory engines)
+    ModelContentProvider contents, TemporaryEngineFactory engines, Clock clock)
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
@@ -106,12 +106,15 @@ public sealed class TorrentAddPlanner(
         Peers = [.. TorrentAddPlan.FilterAllowed(link.Peers, daemon)],
     };
 
-    private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation) =>
-        await engines.FetchMetadataAsync(
-            isPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone, $"{link}", link.Peers, findPeers: null,
-            _timeout, cancellation)
+    private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation)
+    {
+        var seeders = new SeederList(daemon, clock.Time);
+        await seeders.AddAsync(link.Peers.Select(peer => $"{peer}"), _ => true, cancellation);
+        var audience = isPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone;
+        return await engines.FetchMetadataAsync(audience, $"{link}", seeders, _timeout, cancellation)
             ?? throw new CommandException(
                 ErrorCode.NoPeer,
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
                 "later, name a seeder by appending &x.pe=ADDRESS:PORT to the link, or give the .torrent file");
+    }
 }

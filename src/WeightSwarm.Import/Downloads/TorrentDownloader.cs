@@ -21,8 +21,8 @@ internal sealed record CataloguedTorrentRules(
     IFollowedWebSeeds WebSeeds);
 
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
-internal sealed class TorrentDownloader(
-    TemporaryEngineFactory engines, OriginRegistry origins, WebSeedProxyServer proxy, Clock clock) : IDownloader
+internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRegistry origins, Clock clock)
+    : IDownloader
 {
     /// <summary>The wait reason of a job that no seeder is connected to.</summary>
     private const string NoPeer = "no peer has responded";
@@ -43,24 +43,9 @@ internal sealed class TorrentDownloader(
         await attempt.ReserveAsync([], cancellation);
         try
         {
-            await using var temporary = await engines.StartAsync(
-                rules is { IsPrivate: true } ? EngineAudience.NamedSeeders : EngineAudience.Anyone,
-                new EngineTuning { MayLackPieceLayers = true }, cancellation);
-            var engine = temporary.Engine;
-            using var origin = new WebSeedAttacher(origins, proxy, engine);
-            using var listed = rules?.Content is { } model
-                ? new SiteWebSeedAttacher(origins, proxy, engine, model, () => rules.WebSeeds.Find(model)) : null;
-            var download = new JobDownload(engine, clock, attempt, torrent, rules)
-            {
-                SiteWebSeeds = listed,
-                Seeders = [.. torrent.Peers.Select(peer => IPEndPoint.Parse(peer))],
-                FindSeeders = rules?.Content is { } followed
-                    ? token => rules.WebSeeds.FindSeedersAsync(followed.Entry, token) : null,
-                MaxSearchIntervalMs = MaxSearchIntervalMs,
-                Origin = rules?.Content is { } content ? (origin, content) : null,
-                OriginAfterIdleMs = rules?.OriginAfterMs,
-            };
-            await download.RunAsync(cancellation);
+            var sources = await ListSourcesAsync(torrent, rules, cancellation);
+            await using var fetch = await TorrentFetch.StartAsync(engines, sources, clock, cancellation);
+            await new JobDownload(fetch, clock, attempt, torrent, rules).RunAsync(cancellation);
         }
         catch (TorrentEngineException e)
         {
@@ -76,6 +61,28 @@ internal sealed class TorrentDownloader(
         };
     }
 
+    private async Task<FetchSources> ListSourcesAsync(
+        SavedTorrentDownload torrent, CataloguedTorrentRules? rules, CancellationToken cancellation)
+    {
+        var content = rules?.Content;
+        var seeders = new SeederList(engines.Network, clock.Time)
+        {
+            FindMore = content is null ? null : token => rules!.WebSeeds.FindSeedersAsync(content.Entry, token),
+        };
+        await seeders.AddAsync(torrent.Peers, _ => true, cancellation);
+        return new FetchSources(rules is { IsPrivate: true } ? EngineAudience.NamedSeeders : EngineAudience.Anyone)
+        {
+            Tuning = new EngineTuning { MayLackPieceLayers = true },
+            Seeders = seeders,
+            MaxSearchIntervalMs = MaxSearchIntervalMs,
+            Content = content,
+            ListWebSeeds = () => rules!.WebSeeds.Find(content!),
+            UsesOrigin = () => true,
+            OriginAfterIdleMs = rules?.OriginAfterMs,
+            Origins = origins,
+        };
+    }
+
     private static FileProvenance DescribeFiles(DownloadAttempt attempt, SavedTorrentDownload saved, bool isCatalogued)
     {
         var (job, provenance) = (attempt.Job.Stored, attempt.CreateProvenance());
@@ -88,8 +95,8 @@ internal sealed class TorrentDownloader(
     }
 
     private sealed class JobDownload(
-        ITorrentEngine engine, Clock clock, DownloadAttempt attempt, SavedTorrentDownload torrent,
-        CataloguedTorrentRules? rules) : TorrentDownloadLoop(engine, clock)
+        TorrentFetch fetch, Clock clock, DownloadAttempt attempt, SavedTorrentDownload torrent,
+        CataloguedTorrentRules? rules) : TorrentDownloadLoop(fetch, clock)
     {
         private bool _hasSkippedHashing;
 
@@ -120,7 +127,6 @@ internal sealed class TorrentDownloader(
                 Metainfo = torrent.Metainfo,
                 SaveFolder = attempt.Folder.Files,
                 Trackers = torrent.Trackers,
-                Private = rules is { IsPrivate: true },
                 VerifiedPieces = verified,
             });
         }

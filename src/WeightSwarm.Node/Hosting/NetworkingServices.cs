@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Dht;
+using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Finding;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Manifests;
@@ -53,6 +54,7 @@ internal static class NetworkingServices
         .AddSingleton<WorkPauseGate>()
         .AddSingleton<ITorrentEngineFactory, LibtorrentEngineFactory>()
         .AddSingleton<TemporaryEngineFactory>()
+        .AddSingleton<MemberFetchFactory>()
         .AddSingleton<TorrentEngineHost>()
         .AddSingleton<BandwidthLimiter>()
         .AddSingleton<MonthlyTrafficCounter>()

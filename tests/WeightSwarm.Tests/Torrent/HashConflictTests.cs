@@ -52,9 +52,8 @@ public sealed class HashConflictTests : EngineContract<LibtorrentTestFactory>
 
     private async Task<bool> DownloadAsync(byte[] metainfo)
     {
-        await using var engine = await LibtorrentEngine.CreateAsync(
-            LibtorrentTestFactory.Options with { DiskThreads = 1 });
-        var download = new Download(engine, new() { Metainfo = metainfo, SaveFolder = Folder.Make("to") }).RunAsync();
+        await using var fetch = await TestFetch.StartAsync(LibtorrentTestFactory.Options with { DiskThreads = 1 });
+        var download = new Download(fetch, new() { Metainfo = metainfo, SaveFolder = Folder.Make("to") }).RunAsync();
         var infoHash = Convert.FromHexString(ThirdPartyTorrent.Parse(metainfo, out _)!.InfoHashes[0]);
         await Eventually.True(SeedOnceAsync, TimeSpan.FromMinutes(2), () => "the download is running");
         return await download;
@@ -64,7 +63,7 @@ public sealed class HashConflictTests : EngineContract<LibtorrentTestFactory>
             try
             {
                 using var client = new TcpClient();
-                await client.ConnectAsync(IPAddress.Loopback, engine.ListenPort);
+                await client.ConnectAsync(IPAddress.Loopback, fetch.Engine.ListenPort);
                 await SeedAsync(client.GetStream(), infoHash);
             }
             catch (IOException)
@@ -113,8 +112,8 @@ public sealed class HashConflictTests : EngineContract<LibtorrentTestFactory>
     private static byte[] Frame(byte[] message) =>
         [0, 0, (byte)(message.Length >> 8), (byte)message.Length, .. message];
 
-    private sealed class Download(ITorrentEngine engine, TorrentSpec spec)
-        : TorrentDownloadLoop(engine, new Clock(TimeProvider.System))
+    private sealed class Download(TorrentFetch fetch, TorrentSpec spec)
+        : TorrentDownloadLoop(fetch, new Clock(TimeProvider.System))
     {
         protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(50);
 

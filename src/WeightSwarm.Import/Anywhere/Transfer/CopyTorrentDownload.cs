@@ -33,15 +33,12 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
     private bool _hasLostPieces;
     private volatile bool _isRechecking;
 
-    public CopyTorrentDownload(ITorrentEngine engine, Metainfo metainfo, CopyRequest request, Clock clock)
-        : base(engine, clock)
+    public CopyTorrentDownload(TorrentFetch fetch, Metainfo metainfo, CopyRequest request, Clock clock)
+        : base(fetch, clock)
     {
         (_metainfo, _request, _clock) = (metainfo, request, clock);
         _totalBytes = request.Files.Sum(file => file.Bytes);
     }
-
-    /// <summary>Seeders to dial besides those of the request's sources.</summary>
-    public IReadOnlyList<IPEndPoint> NamedSeeders { get; init; } = [];
 
     protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(ReportIntervalMs);
 
@@ -90,7 +87,6 @@ internal sealed class CopyTorrentDownload : TorrentDownloadLoop
 
     protected override async Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation)
     {
-        Seeders = [.. NamedSeeders.Union(_request.ListSources().Select(copy => copy.Seeder))];
         var verified = status.State == TorrentState.Checking ? null : await Engine.GetPiecesAsync(key, cancellation);
         if (verified is not null) _doneBytes = _totalBytes - _order!.CountMissingBytes(verified);
         var isChecking = _isRechecking || status.State != TorrentState.Downloading;

@@ -1,8 +1,7 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Anywhere.Searching;
+using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
@@ -86,21 +85,10 @@ public sealed class CopyTransfer(NameSearch search, TemporaryEngineFactory engin
             foreach (var file in request.Files)
                 StagedFiles.Adopt(request.StagingFolder, file, Path.Combine(earlier, content.Metainfo.Name, file.Path));
 
-        using var origins = new OriginRegistry(network, clock, NullLogger<OriginRegistry>.Instance);
-        await using var proxy = new WebSeedProxyServer(origins) { Address = SecretLoopbackAddress.Value };
-        await using var temporary = await StartEngineAsync(cancellation);
-        using var gateways = new SiteWebSeedAttacher(
-            origins, proxy, temporary.Engine, content.ForFirstCommit(),
-            () => FoundGateways.ListWebSeeds(request.ListSources(), content, network));
-        var download = new CopyTorrentDownload(temporary.Engine, content.Metainfo, request, clock)
-        {
-            NamedSeeders = NamedSeeders,
-            SiteWebSeeds = gateways,
-            MaxSearchIntervalMs = MaxSearchIntervalMs,
-        };
+        await using var fetch = await StartFetchAsync(content, request, cancellation);
         try
         {
-            await download.RunAsync(cancellation);
+            await new CopyTorrentDownload(fetch, content.Metainfo, request, clock).RunAsync(cancellation);
         }
         catch (TorrentEngineException e)
         {
@@ -109,12 +97,20 @@ public sealed class CopyTransfer(NameSearch search, TemporaryEngineFactory engin
         }
     }
 
-    private async Task<TemporaryEngine> StartEngineAsync(CancellationToken cancellation)
+    private async Task<TorrentFetch> StartFetchAsync(
+        ModelContent content, CopyRequest request, CancellationToken cancellation)
     {
+        var sources = new FetchSources(EngineAudience.Strangers(NamedSeeders))
+        {
+            Tuning = new EngineTuning { Settings = CopyTorrentDownload.EngineSettings },
+            ListFoundSeeders = () => NamedSeeders.Union(request.ListSources().Select(copy => copy.Seeder)),
+            MaxSearchIntervalMs = MaxSearchIntervalMs,
+            Content = content.ForFirstCommit(),
+            ListWebSeeds = () => FoundGateways.ListWebSeeds(request.ListSources(), content, network),
+        };
         try
         {
-            var tuning = new EngineTuning { Settings = CopyTorrentDownload.EngineSettings };
-            return await engines.StartAsync(EngineAudience.Strangers(NamedSeeders), tuning, cancellation);
+            return await TorrentFetch.StartAsync(engines, sources, clock, cancellation);
         }
         catch (TorrentEngineException e)
         {

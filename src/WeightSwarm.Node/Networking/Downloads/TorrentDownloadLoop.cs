@@ -1,5 +1,3 @@
-using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
@@ -7,67 +5,26 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Downloads;
 
-/// <summary>When a download uses the model's origin besides its peers.</summary>
-public enum OriginUse
-{
-    /// <summary>Once the peers have had their head start, so that a quick download does not reach the origin.</summary>
-    AfterHeadStart,
-    /// <summary>Immediately, because too few peers have the data.</summary>
-    Now,
-    /// <summary>Not at all, because the model has vanished there and enough peers have it.</summary>
-    Never,
-}
-
 /// <summary>
-/// Downloads the only torrent of a temporary engine, for a restore, an <c>add</c> or a mirror. Looks for sources, lifts
-/// peer bans, saves progress and detects a stall. A subclass says where the data goes.
+/// Downloads the only torrent of a <see cref="TorrentFetch"/>, for a restore, an <c>add</c> or a mirror. Lifts peer
+/// bans, saves progress and detects a stall. A subclass says where the data goes.
 /// </summary>
-public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
+public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
 {
     private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
-    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000, PeerHeadStartMs = 15_000;
     private const int MaxRechecks = 3;
-
-    // Longer than a request for uTP lasts. While it does, a seeder that once answered uTP is never dialled with TCP.
-    private const long UtpIntervalMs = 50_000;
-
-    // The engine redials a seeder itself, but pings it whenever it is named.
-    private const long IdleNamingIntervalMs = 20_000;
-
-    // A download may wait for weeks, so the gap between its searches grows to a fraction of the time it has waited.
-    private const long IdleToSearchGapRatio = 60, LongWaitSearchGapMs = 300_000;
 
     private static readonly TimeSpan _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
 
     private readonly TorrentPeerUnbanScheduler _bans = new();
     private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
-    private readonly HashSet<IPEndPoint> _named = [];
     private Task? _reading;
     private bool _isChecked;
-    private long _connectAtMs, _searchAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
-    private long _doneAtRecheck = -1, _utpAtMs, _nameAllAtMs;
-    private long? _originAtMs;
-    private int _searches, _rechecks;
+    private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
+    private long _doneAtRecheck = -1;
+    private int _rechecks;
 
     private enum RoundOutcome { Done, Stalled, AddAgain }
-
-    /// <summary>Addresses to dial, and to dial again whenever they are not connected. Any thread may set it.</summary>
-    public IReadOnlyCollection<IPEndPoint> Seeders { get; set; } = [];
-
-    /// <summary>Looks up more addresses to dial, repeatedly while no data arrives. It must check them itself.</summary>
-    public Func<CancellationToken, Task<IReadOnlyCollection<IPEndPoint>>>? FindSeeders { get; init; }
-
-    /// <summary>The longest gap between extra searches for seeders, early in a wait; null for no searches.</summary>
-    public long? MaxSearchIntervalMs { get; init; }
-
-    /// <summary>The web seed for the model's origin, and the model; null to download from peers only.</summary>
-    public (WebSeedAttacher WebSeed, ModelContent Content)? Origin { get; set; }
-
-    /// <summary>The idle time that ends the peers' head start over the origin early; null for none.</summary>
-    public long? OriginAfterIdleMs { get; init; }
-
-    /// <summary>The web seeds that published sites name; null if the model comes from no site.</summary>
-    public SiteWebSeedAttacher? SiteWebSeeds { get; init; }
 
     /// <summary>Payload bytes received, including data that was discarded.</summary>
     public long FetchedBytes { get; private set; }
@@ -82,7 +39,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     public long IdleMs => clock.Now.MonotonicMs - _progressAtMs;
 
     /// <summary>The temporary engine, whose events only this loop reads.</summary>
-    protected ITorrentEngine Engine => engine;
+    protected ITorrentEngine Engine => fetch.Engine;
 
     /// <summary>How often <see cref="OnStatusAsync"/> is called.</summary>
     protected abstract TimeSpan PollInterval { get; }
@@ -92,8 +49,6 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 
     /// <summary>The bytes passed on so far, if pieces are forwarded instead of kept; otherwise null.</summary>
     protected virtual long? ForwardedBytes => null;
-
-    private SeederRefresher Refresher => field ??= new(FindSeeders);
 
     /// <summary>
     /// Returns true once the download is complete, or false if no data arrives for <paramref name="timeout"/>. Progress
@@ -106,8 +61,8 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
         {
             // Adding the torrent again is the only way to lift its bans.
             _isChecked = false;
-            _named.Clear();
-            var key = await engine.AddAsync(await CreateSpecAsync(cancellation), cancellation);
+            var spec = await CreateSpecAsync(cancellation) with { Private = fetch.IsPrivate };
+            var key = await Engine.AddAsync(spec, cancellation);
             try
             {
                 var outcome = await PollAsync(key, timeout, cancellation);
@@ -116,9 +71,8 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
             finally
             {
                 await SaveAtEndAsync(key);
-                await engine.RemoveAsync(key, CancellationToken.None);
-                Origin?.WebSeed.Dispose();
-                SiteWebSeeds?.RevokeAll();
+                await Engine.RemoveAsync(key, CancellationToken.None);
+                fetch.OnRemoved();
             }
         }
     }
@@ -132,10 +86,6 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
 
     /// <summary>Reports progress, and returns whether the download is complete. Throws to stop it.</summary>
     protected abstract Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation);
-
-    /// <summary>Connects to sources other than <see cref="Seeders"/>. Returns when to use the origin.</summary>
-    protected virtual Task<OriginUse> ConnectOthersAsync(string key, CancellationToken cancellation) =>
-        Task.FromResult(OriginUse.AfterHeadStart);
 
     /// <summary>Describes an error that stopped the torrent. Its file name is empty if unknown.</summary>
     protected abstract Exception CreateError(TorrentFileError error);
@@ -193,7 +143,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     private async Task<TorrentStatus> ReadStatusAsync(string key, CancellationToken cancellation)
     {
         if (_reading!.IsFaulted) await _reading;
-        var status = await engine.GetStatusAsync(key, cancellation)
+        var status = await Engine.GetStatusAsync(key, cancellation)
             ?? throw new TorrentEngineException("the torrent was removed during the download");
         if (status.HasHashConflict) return status;
         if (!_fileError.Task.IsCompleted && status.State != TorrentState.Error) return status;
@@ -212,45 +162,7 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     {
         // The engine dials no peer while it checks the folder.
         if (_isChecked) _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
-        await NameSeedersAsync(key, cancellation);
-        var needsOrigin = NeedsOrigin(await ConnectOthersAsync(key, cancellation));
-        if (Origin is var (webSeed, content))
-            await webSeed.UpdateAsync(key, content, needsOrigin, cancellation);
-        if (SiteWebSeeds is not null && _isChecked) await SiteWebSeeds.UpdateAsync(key, needsOrigin, cancellation);
-
-        if (MaxSearchIntervalMs is not { } maxIntervalMs || IdleMs < SearchAfterMs) return;
-        // TCP is faster, but some seeders behind NAT can be reached only over UDP.
-        if (IdleMs >= UtpAfterMs && clock.Now.MonotonicMs >= _utpAtMs)
-        {
-            _utpAtMs = clock.Now.MonotonicMs + UtpIntervalMs;
-            await engine.PreferUtpAsync(cancellation);
-        }
-        if (clock.Now.MonotonicMs < _searchAtMs) return;
-        var maxGapMs = Math.Max(maxIntervalMs, Math.Min(IdleMs / IdleToSearchGapRatio, LongWaitSearchGapMs));
-        // The engine's own search may have run before any DHT node was known, and it waits minutes for the next.
-        _searchAtMs = clock.Now.MonotonicMs + Backoff.Compute(SearchAfterMs, _searches++, maxGapMs);
-        await engine.AnnounceAsync(key, cancellation);
-    }
-
-    private async Task NameSeedersAsync(string key, CancellationToken cancellation)
-    {
-        var nowMs = clock.Now.MonotonicMs;
-        if (IdleMs >= SearchAfterMs) await Refresher.UpdateAsync(nowMs, cancellation);
-        if (IdleMs < IdleNamingIntervalMs || nowMs >= _nameAllAtMs)
-        {
-            _named.Clear();
-            _nameAllAtMs = nowMs + IdleNamingIntervalMs;
-        }
-        foreach (var seeder in Seeders.Concat(Refresher.Found))
-            if (_named.Add(seeder)) await engine.ConnectPeerAsync(key, seeder, cancellation);
-    }
-
-    private bool NeedsOrigin(OriginUse use)
-    {
-        if (!_isChecked) return false;
-        var nowMs = clock.Now.MonotonicMs;
-        _originAtMs = IdleMs >= OriginAfterIdleMs ? nowMs : _originAtMs ?? nowMs + PeerHeadStartMs;
-        return use == OriginUse.Now || (use == OriginUse.AfterHeadStart && nowMs >= _originAtMs);
+        await fetch.ConnectAsync(key, _isChecked, IdleMs, cancellation);
     }
 
     private async Task SaveAndRescheduleAsync(string key, CancellationToken cancellation)
@@ -286,16 +198,16 @@ public abstract class TorrentDownloadLoop(ITorrentEngine engine, Clock clock)
     {
         if (SavedPieces is not { } file) return;
         // Get the verified pieces before flushing, so that the saved progress never claims unwritten data.
-        var verified = await engine.GetPiecesAsync(key, cancellation);
+        var verified = await Engine.GetPiecesAsync(key, cancellation);
         // A download may wait days for a seeder, and must let its disk sleep.
         if (verified is null || file.IsCurrent(verified)) return;
-        await engine.FlushAsync(key, cancellation);
+        await Engine.FlushAsync(key, cancellation);
         file.Save(verified);
     }
 
     private async Task ReadEventsAsync()
     {
-        await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
+        await foreach (var engineEvent in Engine.ReadEventsAsync(CancellationToken.None))
             if (engineEvent is TorrentFileError { Message: not TorrentStatus.HashConflict } error)
                 _fileError.TrySetResult(error);
             else if (engineEvent is PieceHashFailed failed)

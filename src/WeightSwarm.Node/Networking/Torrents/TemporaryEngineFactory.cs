@@ -43,16 +43,14 @@ public sealed class TemporaryEngineFactory
     /// <summary>Returns a magnet link's .torrent, or null if no peer sent it in time.</summary>
     /// <exception cref="TorrentEngineException">The text is not a magnet link, or the engine cannot listen.</exception>
     public async Task<byte[]?> FetchMetadataAsync(
-        EngineAudience audience, string magnet, IReadOnlyList<IPEndPoint> peers,
-        Func<CancellationToken, Task<IReadOnlyCollection<IPEndPoint>>>? findPeers, TimeSpan timeout,
-        CancellationToken cancellation)
+        EngineAudience audience, string magnet, SeederList seeders, TimeSpan timeout, CancellationToken cancellation)
     {
         // uTP reaches more seeders, but delays those that have only TCP, and a standalone command gives up sooner.
         var engine = await LibtorrentEngine.CreateAsync(
             CreateOptions(audience, new EngineTuning()) with { DialsTcp = IsStandalone || !audience.FindsPeers });
         await using var temporary = await JoinLimitsAsync(engine, audience, cancellation);
         return await MagnetMetadataFetcher.FindAsync(
-            engine, magnet, isPrivate: !audience.FindsPeers, peers, findPeers, timeout, cancellation);
+            engine, magnet, isPrivate: !audience.FindsPeers, seeders.Known, seeders.FindAsync, timeout, cancellation);
     }
 
     internal TorrentEngineOptions CreateOptions(EngineAudience audience, EngineTuning tuning)
@@ -74,7 +72,7 @@ public sealed class TemporaryEngineFactory
     }
 
     private bool UsesLoopbackDht() => IsStandalone && Network.IsLoopbackOnly && Network.DhtNodes.Count > 0
-        && Network.DhtNodes.All(SeederResolver.IsLoopback);
+        && Network.DhtNodes.All(SeederList.IsLoopback);
 
     private List<string> ListSettings(EngineAudience audience)
     {

@@ -1,5 +1,4 @@
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.Storage.Scrub;
@@ -32,20 +31,14 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
         var original = ScrubbedModel.Files[0].Content[0];
         WriteFirstByte(held, (byte)~original);
         // As if behind NAT: a holder that could connect back would bypass its ban.
-        await using var engine = await LibtorrentEngine.CreateAsync(
-            LibtorrentTestFactory.Options with { Settings = ["enable_incoming_tcp=0"] });
+        await using var sources = await TestFetch.StartAsync(
+            LibtorrentTestFactory.Options with { Settings = ["enable_incoming_tcp=0"] }, holder.Address);
         using var staging = RestoreStagingFolder.Open(_content.Entry, Folder.Make("target"));
         var fetch = new RestoreDownloader(
-            engine, RestoreFileSelection.Create(_content, []).ToTorrent(), staging, new Clock(TimeProvider.System),
+            sources, RestoreFileSelection.Create(_content, []).ToTorrent(), staging, new Clock(TimeProvider.System),
             _ => { });
 
-        var running = fetch.RunAsync(
-            async (key, cancellation) =>
-            {
-                await engine.ConnectPeerAsync(key, holder.Address, cancellation);
-                return OriginUse.Never;
-            },
-            _timeout, default);
+        var running = fetch.DownloadAsync(_timeout, default);
         await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no corrupt piece arrived");
         WriteFirstByte(held, original);
 
@@ -66,16 +59,13 @@ public sealed class RestoreDownloaderTests : EngineContract<LibtorrentTestFactor
             SaveFolder = Folder.Make("holder"),
             ReadOnly = true,
         });
-        await using var engine = await LibtorrentEngine.CreateAsync(LibtorrentTestFactory.Options);
+        await using var sources = await TestFetch.StartAsync(LibtorrentTestFactory.Options, holder.Address);
         using var staging = RestoreStagingFolder.Open(_content.Entry, Folder.Make("target"));
         var fetch = new RestoreDownloader(
-            engine, RestoreFileSelection.Create(_content, []).ToTorrent(), staging, new Clock(TimeProvider.System),
-            _ => { })
-        {
-            Seeders = [holder.Address],
-        };
+            sources, RestoreFileSelection.Create(_content, []).ToTorrent(), staging, new Clock(TimeProvider.System),
+            _ => { });
 
-        Assert.True(await fetch.RunAsync(sources: null, _timeout, default));
+        Assert.True(await fetch.DownloadAsync(_timeout, default));
 
         Assert.Contains(_content.Manifest.Files[0], staging.HashedFiles);
     }

@@ -63,18 +63,15 @@ public sealed class CopyTorrentDownloadTests : IDisposable
         await using var seeder = new EngineProbe(await LibtorrentEngine.CreateAsync(LibtorrentTestFactory.Options));
         await seeder.AddAndCheckAsync(new() { Metainfo = copy.Source.Metainfo, SaveFolder = seeded });
 
-        await using var engine = await LibtorrentEngine.CreateAsync(
-            LibtorrentTestFactory.Options with { Settings = CopyTorrentDownload.EngineSettings });
+        await using var fetch = await TestFetch.StartAsync(
+            LibtorrentTestFactory.Options with { Settings = CopyTorrentDownload.EngineSettings }, seeder.Address);
         var request = new CopyRequest(null!, copy.Files, Staging)
         {
             ListSources = () => [],
             OnArrived = ReceiveAsync,
             Report = _ => { },
         };
-        var download = new CopyTorrentDownload(engine, copy.Info, request, new Clock(TimeProvider.System))
-        {
-            NamedSeeders = [seeder.Address],
-        };
+        var download = new CopyTorrentDownload(fetch, copy.Info, request, new Clock(TimeProvider.System));
         await download.RunAsync(_stop.Token);
         return download.FetchedBytes;
 

@@ -1,0 +1,151 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Downloads;
+
+/// <summary>
+/// Owns the temporary engine of one download, and connects its torrent to seeders, members and web seeds.
+/// <see cref="TorrentDownloadLoop"/> drives it. Not thread-safe.
+/// </summary>
+public sealed class TorrentFetch : IAsyncDisposable
+{
+    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000, PeerHeadStartMs = 15_000;
+
+    // Longer than a request for uTP lasts. While it does, a seeder that once answered uTP is never dialled with TCP.
+    private const long UtpIntervalMs = 50_000;
+
+    // The engine redials a seeder itself, but pings it whenever it is named.
+    private const long IdleNamingIntervalMs = 20_000;
+
+    // A download may wait for weeks, so the gap between its searches grows to a fraction of the time it has waited.
+    private const long IdleToSearchGapRatio = 60, LongWaitSearchGapMs = 300_000;
+
+    private readonly TemporaryEngine _engine;
+    private readonly FetchSources _sources;
+    private readonly Clock _clock;
+    private readonly OriginRegistry? _ownOrigins;
+    private readonly WebSeedProxyServer _proxy;
+    private readonly WebSeedAttacher _origin;
+    private readonly SiteWebSeedAttacher? _webSeeds;
+    private readonly SeederRefresher _refresher;
+    private readonly HashSet<IPEndPoint> _named = [];
+    private long _searchAtMs, _utpAtMs, _nameAllAtMs;
+    private long? _originAtMs;
+    private int _searches;
+
+    internal TorrentFetch(TemporaryEngine engine, DaemonOptions network, FetchSources sources, Clock clock)
+    {
+        (_engine, _sources, _clock) = (engine, sources, clock);
+        var origins = sources.Origins ?? (_ownOrigins = new(network, clock, NullLogger<OriginRegistry>.Instance));
+        _proxy = new WebSeedProxyServer(origins)
+        {
+            Address = sources.Audience.AvoidsLocalRanges ? SecretLoopbackAddress.Value : IPAddress.Loopback,
+        };
+        _origin = new WebSeedAttacher(origins, _proxy, Engine);
+        if (sources.Content is { } content) _webSeeds = new(origins, _proxy, Engine, content, sources.ListWebSeeds);
+        _refresher = new SeederRefresher(sources.Seeders is { } seeders ? seeders.FindAsync : null);
+    }
+
+    /// <inheritdoc cref="SiteWebSeedAttacher.Asked"/>
+    public IEnumerable<(string Server, OriginError? Error)> AskedWebSeeds => _webSeeds?.Asked ?? [];
+
+    internal ITorrentEngine Engine => _engine.Engine;
+
+    /// <inheritdoc cref="FetchSources.IsPrivate"/>
+    internal bool IsPrivate => _sources.IsPrivate;
+
+    /// <summary>If set, the engine is closed in the background, and this is released afterwards.</summary>
+    internal IDisposable? Slot { get; set; }
+
+    /// <summary>Starts the engine. Nothing is contacted for the torrent until a download runs.</summary>
+    /// <exception cref="TorrentEngineException">The engine cannot listen.</exception>
+    public static async Task<TorrentFetch> StartAsync(
+        TemporaryEngineFactory engines, FetchSources sources, Clock clock, CancellationToken cancellation) =>
+        new(await engines.StartAsync(sources.Audience, sources.Tuning, cancellation), engines.Network, sources, clock);
+
+    /// <summary>Closes the engine and its web seeds.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        // The download has closed its files by now. Closing the engine may wait seconds for DNS.
+        var closing = CloseAsync();
+        if (Slot is null) await closing;
+    }
+
+    /// <summary>Connects the torrent to the sources that are due. Call it about once a second.</summary>
+    /// <param name="key">The torrent.</param>
+    /// <param name="isChecked">Whether the engine has finished hashing the folder.</param>
+    /// <param name="idleMs">The time since the download last advanced.</param>
+    /// <param name="cancellation">Stops the call.</param>
+    internal async Task ConnectAsync(string key, bool isChecked, long idleMs, CancellationToken cancellation)
+    {
+        await NameSeedersAsync(key, idleMs, cancellation);
+        var use = _sources.ConnectMembers is { } connect
+            ? await connect(Engine, key, cancellation) : OriginUse.AfterHeadStart;
+        if (isChecked && _sources.Content is { } content)
+        {
+            var needsOrigin = NeedsOrigin(use, idleMs);
+            await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin(), cancellation);
+            await _webSeeds!.UpdateAsync(key, needsOrigin, cancellation);
+        }
+        await SearchAsync(key, idleMs, cancellation);
+    }
+
+    /// <summary>Forgets which sources the torrent was given. Call it when the engine has removed the torrent.</summary>
+    internal void OnRemoved()
+    {
+        _named.Clear();
+        _origin.Dispose();
+        _webSeeds?.RevokeAll();
+    }
+
+    private async Task NameSeedersAsync(string key, long idleMs, CancellationToken cancellation)
+    {
+        var nowMs = _clock.Now.MonotonicMs;
+        if (idleMs >= SearchAfterMs) await _refresher.UpdateAsync(nowMs, cancellation);
+        if (idleMs < IdleNamingIntervalMs || nowMs >= _nameAllAtMs)
+        {
+            _named.Clear();
+            _nameAllAtMs = nowMs + IdleNamingIntervalMs;
+        }
+        IPEndPoint[] seeders = [.. _sources.Seeders?.Known ?? [], .. _sources.ListFoundSeeders(), .. _refresher.Found];
+        foreach (var seeder in seeders)
+            if (_named.Add(seeder)) await Engine.ConnectPeerAsync(key, seeder, cancellation);
+    }
+
+    private bool NeedsOrigin(OriginUse use, long idleMs)
+    {
+        var nowMs = _clock.Now.MonotonicMs;
+        _originAtMs = idleMs >= _sources.OriginAfterIdleMs ? nowMs : _originAtMs ?? nowMs + PeerHeadStartMs;
+        return use == OriginUse.Now || (use == OriginUse.AfterHeadStart && nowMs >= _originAtMs);
+    }
+
+    private async Task SearchAsync(string key, long idleMs, CancellationToken cancellation)
+    {
+        if (_sources.MaxSearchIntervalMs is not { } maxIntervalMs || idleMs < SearchAfterMs) return;
+        var nowMs = _clock.Now.MonotonicMs;
+        // TCP is faster, but some seeders behind NAT can be reached only over UDP.
+        if (idleMs >= UtpAfterMs && nowMs >= _utpAtMs)
+        {
+            _utpAtMs = nowMs + UtpIntervalMs;
+            await Engine.PreferUtpAsync(cancellation);
+        }
+        if (nowMs < _searchAtMs) return;
+        var maxGapMs = Math.Max(maxIntervalMs, Math.Min(idleMs / IdleToSearchGapRatio, LongWaitSearchGapMs));
+        // The engine's own search may have run before any DHT node was known, and it waits minutes for the next.
+        _searchAtMs = nowMs + Backoff.Compute(SearchAfterMs, _searches++, maxGapMs);
+        await Engine.AnnounceAsync(key, cancellation);
+    }
+
+    private async Task CloseAsync()
+    {
+        using var slot = Slot;
+        _origin.Dispose();
+        _webSeeds?.Dispose();
+        await _engine.DisposeAsync();
+        await _proxy.DisposeAsync();
+        _ownOrigins?.Dispose();
+    }
+}
