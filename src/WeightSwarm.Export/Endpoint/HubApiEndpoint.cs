@@ -161,28 +161,30 @@ public sealed class HubApiEndpoint(
             context, new(ProxiedHubRoutes.Pin(target, revision.Revision.Model, "main"))
             {
                 AccessCheck = GetAccessCheck(revision.Revision, target),
-                EditListing = isListing
-                    ? hub =>
-                        UpstreamGgufListMerger.Merge(revision, json => WriteTree(json, context, revision, ""), hub)
-                    : null,
+                EditListing = isListing ? hub => UpstreamGgufListMerger.Merge(revision, WriteOwn, hub, context) : null,
                 OwnCommit = revision.Revision.Commit,
             });
+
+        void WriteOwn(Utf8JsonWriter json) => WriteTree(json, context, revision, "", fromCursor: false);
     }
 
     // Hugging Face lists a gated model's files to everyone, but a client without access cannot download them.
     private static string[]? GetAccessCheck(ModelRevision revision, HubRequestPath target) =>
         target.IsApi ? ProxiedHubRoutes.GetApiPath(revision.Model, "auth-check") : null;
 
-    private void WriteTree(Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder)
+    private void WriteTree(
+        Utf8JsonWriter json, HttpContext context, ServedModelRevision revision, string folder, bool fromCursor)
     {
         var recursive = IsSet(context, "recursive");
+        var entries = HubApiJsonWriter.ListTree(revision, folder, recursive);
+        if (fromCursor) entries = entries[FileListCursor.CountSkipped(context.Request, entries.Select(e => e.Path))..];
         var fallbackMayAddFiles = revision.MayLackQuantisations && fallback.IsEnabled;
         var mayBeIncomplete = revision.IsPartial || fallbackMayAddFiles;
         var preventCaching = mayBeIncomplete && recursive && folder.Length == 0
             && context.Request.Headers.UserAgent.ToString().Split("hf_hub/") is [_, var version, ..]
             // These versions may take the invalid Xet hash that prevents caching for a real one.
             && version.Split('.') is not ["1", "22" or "23" or "24" or "25" or "26", ..];
-        HubApiJsonWriter.WriteTree(json, revision, folder, recursive, IsSet(context, "expand"), preventCaching);
+        HubApiJsonWriter.WriteTree(json, revision.Revision, entries, IsSet(context, "expand"), preventCaching);
     }
 
     private async Task HandleApiAsync(HttpContext context, ServedModelRevision revision, HubRequestPath target)
@@ -199,7 +201,7 @@ public sealed class HubApiEndpoint(
                     json, revision, task, config, IsSet(context, "blobs"));
                 break;
             case "tree":
-                write = json => WriteTree(json, context, revision, target.Path);
+                write = json => WriteTree(json, context, revision, target.Path, fromCursor: true);
                 break;
             case "commits":
                 write = json => HubApiJsonWriter.WriteCommits(json, revision.Revision);

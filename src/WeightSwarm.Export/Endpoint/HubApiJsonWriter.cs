@@ -105,32 +105,42 @@ internal static class HubApiJsonWriter
         json.WriteEndArray();
     }
 
-    /// <summary>
-    /// Writes all entries of a folder (empty for the root) without pagination, which some clients lack.
-    /// <paramref name="expand"/> adds each file's last commit. <paramref name="preventCaching"/> stops huggingface_hub
-    /// from caching an incomplete listing, which it would later use with other servers too.
-    /// </summary>
+    /// <summary>Lists the entries of a folder (empty for the root). A subfolder has no file.</summary>
     /// <exception cref="ModelEndpointException">There is no such folder.</exception>
-    public static void WriteTree(
-        Utf8JsonWriter json, ServedModelRevision revision, string folder, bool recursive, bool expand,
-        bool preventCaching)
+    public static List<(string Path, ServedModelFile? File)> ListTree(
+        ServedModelRevision revision, string folder, bool recursive)
     {
         var start = folder.Length == 0 ? "" : $"{folder.TrimEnd('/')}/";
-        var files = revision.Files.Where(file => file.Key.StartsWith(start, StringComparison.Ordinal)).ToList();
-        if (files.Count == 0) throw revision.CreateNotFoundError(folder.TrimEnd('/'));
-        var marked = preventCaching ? files.MinBy(file => (file.Value.IsPointer, file.Value.File.Bytes)).Value : null;
         var folders = new HashSet<string>(StringComparer.Ordinal);
-        json.WriteStartArray();
-        foreach (var (path, file) in files)
+        List<(string, ServedModelFile?)> entries = [];
+        foreach (var (path, file) in revision.Files.Where(one => one.Key.StartsWith(start, StringComparison.Ordinal)))
         {
             var isNested = false;
             for (var end = path.IndexOf('/', start.Length); end >= 0; end = path.IndexOf('/', end + 1))
             {
-                if ((recursive || !isNested) && folders.Add(path[..end])) WriteFolder(json, path[..end]);
+                if ((recursive || !isNested) && folders.Add(path[..end])) entries.Add((path[..end], null));
                 isNested = true;
             }
-            if (recursive || !isNested) WriteFile(json, revision.Revision, file, expand, file == marked);
+            if (recursive || !isNested) entries.Add((path, file));
         }
+        return entries.Count > 0 ? entries : throw revision.CreateNotFoundError(folder.TrimEnd('/'));
+    }
+
+    /// <summary>
+    /// Writes entries of a folder in one page, because some clients never ask for a second.
+    /// <paramref name="expand"/> adds each file's last commit. <paramref name="preventCaching"/> stops huggingface_hub
+    /// from caching an incomplete listing, which it would later use with other servers too.
+    /// </summary>
+    public static void WriteTree(
+        Utf8JsonWriter json, ModelRevision revision, List<(string Path, ServedModelFile? File)> entries, bool expand,
+        bool preventCaching)
+    {
+        var files = entries.Select(entry => entry.File).OfType<ServedModelFile>();
+        var marked = preventCaching ? files.MinBy(file => (file.IsPointer, file.File.Bytes)) : null;
+        json.WriteStartArray();
+        foreach (var (path, file) in entries)
+            if (file is null) WriteFolder(json, path);
+            else WriteFile(json, revision, file, expand, file == marked);
         json.WriteEndArray();
     }
 

@@ -35,6 +35,9 @@ internal sealed record ProxiedHubRequest(string[] Parts)
     /// server's X-Repo-Commit header; null keeps that header.
     /// </summary>
     public string? OwnCommit { get; init; }
+
+    /// <summary>Whether the listing is this node's own, which takes only the upstream server's first page.</summary>
+    public bool IsOwnListing => OwnCommit is not null && EditListing is not null;
 }
 
 /// <summary>
@@ -108,7 +111,7 @@ public sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions option
         ProxiedHubResponse response;
         try
         {
-            response = await SendAsync(context, hub, parts, linked.Token);
+            response = await SendAsync(context, hub, parts, context.Request.QueryString, linked.Token);
         }
         catch (Exception e) when (IsHubFailure(e, context))
         {
@@ -142,7 +145,9 @@ public sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions option
             try
             {
                 if (await IsDeniedAsync(context, hub, request.AccessCheck, linked.Token)) return false;
-                response = await SendAsync(context, hub, request.Parts, linked.Token);
+                var query = !request.IsOwnListing ? context.Request.QueryString
+                    : QueryString.Create(context.Request.Query.Where(pair => pair.Key != FileListCursor.Parameter));
+                response = await SendAsync(context, hub, request.Parts, query, linked.Token);
                 if (!IsUsable(response.Message, request.MayBeAbsent)) return false;
                 if (request.EditListing is { } edit && response.Message.StatusCode != HttpStatusCode.NotFound)
                 {
@@ -158,12 +163,9 @@ public sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions option
                 return false;
             }
             HubResponseRelay.WriteHeaders(context, response);
-            if (request.OwnCommit is { } own)
-            {
-                context.Response.Headers["X-Repo-Commit"] = own;
-                // Each further page would repeat this node's files.
-                if (listing is not null) context.Response.Headers.Remove("Link");
-            }
+            if (request.OwnCommit is { } own) context.Response.Headers["X-Repo-Commit"] = own;
+            // Each further page would repeat this node's files.
+            if (request.IsOwnListing) context.Response.Headers.Remove("Link");
             if (listing is null) await HubResponseRelay.WriteBodyAsync(context, response.Message, clock.Time);
             else await HubResponseWriter.WriteJsonAsync(context, json => listing.WriteTo(json));
             return true;
@@ -199,18 +201,18 @@ public sealed class HubFallbackProxy(LiveSettings settings, DaemonOptions option
         HttpContext context, Uri hub, string[]? check, CancellationToken cancellation)
     {
         if (check is null) return false;
-        using var response = (await SendAsync(context, hub, check, cancellation, isCheck: true)).Message;
+        using var response = (await SendAsync(context, hub, check, default, cancellation, isCheck: true)).Message;
         return response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
     }
 
     /// <summary>Sends a request to the <c>hub.fallback</c> server, following only same-server redirects.</summary>
     private async Task<ProxiedHubResponse> SendAsync(
-        HttpContext context, Uri hub, string[] parts, CancellationToken cancellation, bool isCheck = false)
+        HttpContext context, Uri hub, string[] parts, QueryString query, CancellationToken cancellation,
+        bool isCheck = false)
     {
         var http = _clients.GetOrAdd(
             hub, root => new(() => HubClient.CreateHttpClient(new HubServerUrl(root), options))).Value;
-        var url = ProxiedHubRoutes.GetUrl(
-            hub, parts, isCheck ? "" : context.Request.QueryString.ToUriComponent());
+        var url = ProxiedHubRoutes.GetUrl(hub, parts, query.ToUriComponent());
         string? commit = null;
         for (var hops = 0; hops <= HttpRedirectPolicy.MaxHops; hops++)
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
 
 namespace WeightSwarm.Export.Endpoint;
 
@@ -12,9 +13,11 @@ internal static class UpstreamGgufListMerger
     /// <summary>
     /// Returns this node's file list for a model, with the upstream repository's other GGUF files appended. Returns
     /// null if no upstream GGUF file has the hash of a catalogued file: that repository may be an unrelated one with
-    /// the same name.
+    /// the same name. The request's cursor applies to the merged list.
     /// </summary>
-    public static JsonArray? Merge(ServedModelRevision revision, Action<Utf8JsonWriter> writeOwn, JsonArray hub)
+    /// <exception cref="ModelEndpointException">The cursor is invalid.</exception>
+    public static JsonArray? Merge(
+        ServedModelRevision revision, Action<Utf8JsonWriter> writeOwn, JsonArray hub, HttpContext context)
     {
         var hashes = revision.Files.Values.Select(file => file.File.Sha256.ToString()).ToHashSet();
         var files = hub.OfType<JsonObject>().Where(file => ServedModelRevision.IsGguf(GetText(file, "path")))
@@ -25,6 +28,8 @@ internal static class UpstreamGgufListMerger
         var merged = JsonNode.Parse(bytes.ToArray())!.AsArray();
         foreach (var file in files[false].Where(file => revision.MayOmit(GetText(file, "path"))))
             merged.Add(file.DeepClone());
+        var paths = merged.Select(entry => GetText(entry as JsonObject, "path"));
+        merged.RemoveRange(0, FileListCursor.CountSkipped(context.Request, paths));
         return merged;
     }
 
