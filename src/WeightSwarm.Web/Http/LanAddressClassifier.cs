@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Http;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
@@ -23,6 +24,21 @@ internal sealed class LanAddressClassifier(Clock clock, Func<IReadOnlyList<Local
     /// </summary>
     public bool Contains(IPAddress address) => _private.Allows(address)
         || GetInterfaces().Any(link => link.Addresses.Any(own => own.SharesSubnetWith(Unmap(address))));
+
+    /// <summary>
+    /// Returns why a port for the local network refuses a request; null if the client is local.
+    /// <paramref name="remedy"/> is the advice for a client on the internet.
+    /// </summary>
+    public string? ExplainRefusal(HttpContext context, string remedy)
+    {
+        const string Refusal = "this port is only for the local network";
+        var peer = Unmap(context.Connection.RemoteIpAddress!);
+        if (!Contains(peer)) return $"{Refusal}, and {peer} is outside it: {remedy}";
+        // docker-proxy hides where a caller is, but one that asks for a public address is probably outside.
+        var asksForPublic = IPAddress.TryParse(context.Request.Host.Host, out var asked) && !Contains(asked);
+        return asksForPublic && ContainerNetwork.IsProxy(peer)
+            ? $"{Refusal}: use the host's name or its private address" : null;
+    }
 
     /// <summary>Returns a client's rate-limiting key: its address, or its /64 if it is a non-local IPv6 one.</summary>
     public IPAddress GetClientKey(IPAddress address) =>

@@ -15,15 +15,13 @@ namespace WeightSwarm.Web.Http;
 /// the internet, public host names (to prevent DNS rebinding) and all requests for a private network's models.
 /// </summary>
 internal sealed partial class LanHttpServer(
-    DaemonOptions options, HubApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports,
+    DaemonOptions options, HubApiEndpoint endpoint, SwarmHandle swarm, HttpServerPorts ports, LanAddressClassifier lan,
     LiveSettings settings, HttpServerProblems problems, ILogger<LanHttpServer> log)
     : OptionalHttpServer("LAN", SettingTable.LanPort, settings, problems)
 {
     // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] _localSuffixes =
         [".local", ".lan", ".home", ".internal", ".localdomain", ".home.arpa"];
-
-    private static readonly OutboundAddressPolicy _localAddresses = new(Public: false, Private: true, Loopback: true);
 
     protected override IPEndPoint? ConfiguredAddress =>
         options.LanPort is { } port ? new IPEndPoint(options.BindAddress, port) : null;
@@ -58,8 +56,8 @@ internal sealed partial class LanHttpServer(
     private async Task HandleAsync(HttpContext context)
     {
         var host = context.Request.Host.Host;
-        if (context.Connection.RemoteIpAddress is not { } remote || !_localAddresses.Allows(remote))
-            await RejectAsync(context, StatusCodes.Status403Forbidden, "this port is only for the local network");
+        if (lan.ExplainRefusal(context, remedy: "use a VPN") is { } refusal)
+            await RejectAsync(context, StatusCodes.Status403Forbidden, refusal);
         else if (!IsLocalHostName(host, Dns.GetHostName()))
             await RejectAsync(
                 context, StatusCodes.Status421MisdirectedRequest,

@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using WeightSwarm.Node.State.Settings;
-using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 using IPNetwork = System.Net.IPNetwork;
 
@@ -100,19 +99,10 @@ internal sealed partial class RemoteDashboardServer(
         return forwarding;
     }
 
-    private Task CheckPeerAsync(HttpContext context, RequestDelegate next)
-    {
-        var peer = LanAddressClassifier.Unmap(context.Connection.RemoteIpAddress!);
-        // docker-proxy hides where a caller is, but one that asks for a public address is probably outside.
-        if (!IsProxy(peer) && IPAddress.TryParse(context.Request.Host.Host, out var asked) && !lan.Contains(asked)
-            && ContainerNetwork.IsProxy(peer))
-            return DashboardRoutes.RejectAsync(
-                context, StatusCodes.Status403Forbidden,
-                "this port is only for the local network: use the host's name or its private address");
-        return IsProxy(peer) || lan.Contains(peer) ? next(context) : DashboardRoutes.RejectAsync(
-            context, StatusCodes.Status403Forbidden,
-            $"this port is only for the local network, and {peer} is outside it: use a VPN or a TLS reverse proxy");
-    }
+    private Task CheckPeerAsync(HttpContext context, RequestDelegate next) =>
+        !IsProxy(context.Connection.RemoteIpAddress!)
+        && lan.ExplainRefusal(context, remedy: "use a VPN or a TLS reverse proxy") is { } refusal
+            ? DashboardRoutes.RejectAsync(context, StatusCodes.Status403Forbidden, refusal) : next(context);
 
     // A page whose own name resolves to this machine (DNS rebinding) could otherwise try passwords.
     private Task CheckHostAsync(HttpContext context, RequestDelegate next)

@@ -46,6 +46,9 @@ internal sealed class PrivateInternet : IAsyncDisposable
     /// <summary>Returns the prefix that runs a command on a machine.</summary>
     public string[] GetWrapper(int machine) => _network.GetWrapper(GetName(machine));
 
+    /// <summary>The prefix that runs a command on the router, which is on every machine's subnet.</summary>
+    public string[] RouterWrapper => _network.GetWrapper(Router);
+
     /// <summary>
     /// Options for a daemon on a machine: default ports, with the first machine as DHT bootstrap node.
     /// </summary>
