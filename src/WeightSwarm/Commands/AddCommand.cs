@@ -3,7 +3,6 @@ using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Cli.Usage;
-using WeightSwarm.Control.Adding;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Platform.Runtime;
@@ -11,10 +10,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>add PATH</c>: hashes a model, catalogues it if necessary, and seeds it in place. For <c>add ORG/MODEL</c>, see
-/// <see cref="HubAddRunner"/>.
-/// </summary>
+/// <summary>The options of <c>add</c>. <see cref="AddRunner"/> has its steps.</summary>
 internal static class AddCommand
 {
     /// <param name="Request">The options that the daemon applies; each model's request is a copy of it.</param>
@@ -164,12 +160,12 @@ internal static class AddCommand
         if (options.Group.Gated && !options.WithNeeded)
             throw CommandException.Usage("--gated applies only to 'ORG/GLOB', a collection's URL or --with-needed");
         if (PublicOriginRunner.Applies(options)) return await PublicOriginRunner.RunAsync(options, session);
-        if (options.Models.Length > 0) return await HubAddRunner.RunAsync(options, session);
+        if (options.Models.Length > 0) return await AddRunner.RunAsync(options, session);
         if ((options.Hub.Length > 0 && !options.WithNeeded) || options.Files.Length > 0)
             throw CommandException.Usage(
                 $"--hub and --files apply only to Hugging Face models, but '{options.Request.Path}' is a path");
         Task<ExitCode> RunOnceAsync() =>
-            ExistingPathCheck.RunAsync(options.Request.Path, machine, AddPathAsync(options, session));
+            ExistingPathCheck.RunAsync(options.Request.Path, machine, AddRunner.RunAsync(options, session));
         // A dry run changes nothing, not even the sandbox.
         if (options.DryRun) return await RunOnceAsync();
         var check = new UnreadableModelCheck(session, asksUser: ShouldConfirm(options, session));
@@ -191,79 +187,7 @@ internal static class AddCommand
         }
     }
 
-    private static async Task<ExitCode> AddPathAsync(Options options, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        if (options.Request.Name.Length == 0) options.Request.Hub = LocalModelSurvey.ReadHubEnvironment(session);
-        var shouldConfirm = ShouldConfirm(options, session);
-        var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Request.Name.Length == 0;
-        if (!needsPreview)
-            return AddedModelsReport.Print(
-                session, [await AddAsync(daemon, session, options.Request)]);
-        var query = MissingModelDependencies.Include(options.Request, options, session);
-        var preview = options.WithNeeded ? await JobWaitReasonPrinter.PreviewAsync(daemon, session, query)
-            : await daemon.Client.PreviewAsync(query, daemon.Streaming());
-        if (shouldConfirm && !options.DryRun)
-            foreach (var model in preview.Models) model.Problem ??= model.Obstacle;
-        var needed = MissingModelDependencies.Read(preview, options, session);
-        var shown = preview.Clone();
-        if (options.WithNeeded) shown.Models.AddRange(needed);
-        if (options.DryRun) return AddModelPreviewReport.Print(session, shown);
-        if (shouldConfirm && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
-        var withNeeded = options.WithNeeded
-            || (shouldConfirm && MissingModelDependencies.AskToAdd(session, preview, needed));
-        var results = new List<AddResult>();
-        var worst = ExitCode.Ok;
-        foreach (var model in preview.Models)
-        {
-            try
-            {
-                if (model.Problem is { } problem)
-                    throw CommandException.FromDaemon((ExitCode)problem.ExitCode, problem.Code, problem.Message);
-                var isConfirmed = !model.NameGuessed || shouldConfirm
-                    || await LocalModelSurvey.IsNameKnownAsync(daemon, session, model);
-                var request = new AddRequest(options.Request)
-                {
-                    Path = model.Path,
-                    NameUnconfirmed = !isConfirmed,
-                    Unnamed = model.Unnamed,
-                };
-                results.Add(await AddAsync(daemon, session, request));
-            }
-            catch (Exception e) when (preview.Models.Count > 1
-                && DaemonErrorMapper.TryFrom(e) is { ExitCode: not ExitCode.Interrupted } error)
-            {
-                // One failure does not stop the other models from being added.
-                session.PrintMessage(AddModelPreviewReport.FormatProblem(model.Path, error.Message));
-                if (worst == ExitCode.Ok) worst = error.ExitCode;
-            }
-        }
-        if (withNeeded && needed.Count > 0)
-        {
-            var requests = MissingModelDependencies.CreateRequests(needed, options, session).ToList();
-            var fetched = await HubAddRunner.FetchAsync(daemon, session, requests, results);
-            return worst == ExitCode.Ok ? fetched : worst;
-        }
-        AddedModelsReport.Print(session, results);
-        return worst;
-    }
-
     public static bool ShouldConfirm(Options options, CliSession session) => session.CanAsk && !options.Yes;
-
-    /// <summary>Shows what would be published and asks for confirmation.</summary>
-    /// <exception cref="CommandException">The user did not confirm.</exception>
-    public static void Confirm(CliSession session, PreviewReply preview)
-    {
-        AddModelPreviewReport.Write(session.Terminal.CreateErrorOutput(session.IsWide), preview);
-        session.PrintMessage(PrePublishNotices.DescribeAudience(preview.PrivateNetwork));
-        var question = preview.Models.Any(model => model.Problem is not null) ? "Publish those that can be added?"
-            : preview.Models.Count == 1 ? "Publish it?" : "Publish them?";
-        if (!session.Confirm(question))
-            throw new CommandException(ErrorCode.NotConfirmed, "nothing was published");
-    }
-
-    private static Task<AddResult> AddAsync(DaemonConnection daemon, CliSession session, AddRequest request) =>
-        FollowAsync(session, () => daemon.Client.Add(request, daemon.Streaming()));
 
     public static Task<AddResult> FollowAsync(CliSession session, Func<AsyncServerStreamingCall<AddEvent>> start)
     {

@@ -52,67 +52,6 @@ internal static class HubAddRunner
             "be added together");
     }
 
-    /// <summary>Downloads and adds models, or previews them.</summary>
-    /// <exception cref="CommandException">The command was interrupted; the jobs keep running.</exception>
-    public static async Task<ExitCode> RunAsync(AddCommand.Options options, CliSession session)
-    {
-        using var daemon = await session.ConnectAsync();
-        var requests = options.Models
-            .Select(model => CreateRequest(options, model, session)).ToList();
-        var asks = AddCommand.ShouldConfirm(options, session);
-        if (!options.DryRun && !asks && !options.WithNeeded)
-            return await FetchAsync(daemon, session, requests, []);
-        var (preview, failures) = await PreviewAsync(
-            daemon, session, requests.ConvertAll(one => MissingModelDependencies.Include(one, options, session)));
-        var needed = MissingModelDependencies.Read(preview, options, session);
-        if (options.WithNeeded) preview.Models.AddRange(needed);
-        // A catalogued model is already public and needs no confirmation.
-        var needsConfirmation = asks && preview.Models.Any(model => model.Alike.Length == 0);
-        preview.Models.AddRange(failures);
-        if (options.DryRun) return AddModelPreviewReport.Print(session, preview);
-        if (needsConfirmation) AddCommand.Confirm(session, preview);
-        else foreach (var failure in failures) session.PrintMessage(FormatFailure(failure));
-        requests.RemoveAll(request => failures.Exists(failure => failure.Path == request.Path));
-        if (options.WithNeeded || (asks && MissingModelDependencies.AskToAdd(session, preview, needed)))
-            requests.AddRange(MissingModelDependencies.CreateRequests(needed, options, session));
-        var code = await FetchAsync(daemon, session, requests, []);
-        return failures is [var first, ..] ? (ExitCode)first.Problem.ExitCode : code;
-    }
-
-    /// <summary>Previews the models that can be added, and returns the others separately.</summary>
-    /// <exception cref="CommandException">No model can be added. The error lists all of them.</exception>
-    private static async Task<(PreviewReply Preview, List<PreviewInfo> Failures)> PreviewAsync(
-        DaemonConnection daemon, CliSession session, List<AddRequest> requests)
-    {
-        var (preview, failures) = (new PreviewReply(), new List<PreviewInfo>());
-        foreach (var request in requests)
-            try
-            {
-                preview.MergeFrom(await JobWaitReasonPrinter.PreviewAsync(daemon, session, request));
-            }
-            catch (RpcException e) when (requests.Count > 1 && DaemonErrorMapper.From(e) is
-            { ExitCode: not (ExitCode.Interrupted or ExitCode.DaemonUnreachable) } error)
-            {
-                var problem = new PreviewProblem
-                {
-                    Code = error.CodeName,
-                    Message = error.Message,
-                    ExitCode = (uint)error.ExitCode,
-                };
-                failures.Add(new PreviewInfo { Path = request.Path, Problem = problem });
-            }
-        if (failures.Count < requests.Count) return (preview, failures);
-        var first = failures[0].Problem;
-        var cause = CommandException.FromDaemon((ExitCode)first.ExitCode, first.Code, first.Message);
-        throw new CommandException(cause, FormatFailure(failures[0]))
-        {
-            Details = failures[1..].ConvertAll(FormatFailure),
-        };
-    }
-
-    private static string FormatFailure(PreviewInfo model) =>
-        AddModelPreviewReport.FormatProblem(model.Path, model.Problem.Message);
-
     /// <summary>
     /// Downloads and adds models, and prints their results after those of models added earlier by this command.
     /// </summary>
@@ -237,8 +176,8 @@ internal static class HubAddRunner
         report(activity, (ulong)all.Sum(j => (long)j.BytesDone), (ulong)all.Sum(j => (long)j.BytesTotal));
     }
 
-    private static AddRequest CreateRequest(
-        AddCommand.Options options, string model, CliSession session)
+    /// <exception cref="CommandException">An option does not apply to this kind of download.</exception>
+    public static AddRequest CreateRequest(AddCommand.Options options, string model, CliSession session)
     {
         // In Hugging Face's client, --include selects files, and a user who expects that would publish all of them.
         if (options.Request.Include.Any(path => path.AsSpan().ContainsAny("*?") || ModelFileNames.IsWeightsName(path)))
