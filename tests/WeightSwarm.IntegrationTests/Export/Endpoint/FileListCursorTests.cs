@@ -12,7 +12,8 @@ public sealed class FileListCursorTests(PartialModelFixture node) : IClassFixtur
     public async Task Cursor_ContinuesAfterTheEntryThatItNames()
     {
         await node.SetFallbackAsync("");
-        foreach (var (seed, path) in new[] { "a.bin", "a/b.bin", "c.bin" }.Index())
+        string[] files = ["a.bin", "a/b.bin", "c.bin"];
+        foreach (var (seed, path) in files.Index())
             ModelFolder.Write(node.Swarm.At("nested"), path, 20_000, seed);
         await node.Swarm.AddAsync(0, node.Swarm.At("nested"), "acme/nested", "--force");
 
