@@ -47,7 +47,7 @@ public sealed record StandaloneOptions(
 /// <summary>Downloads a restore's pieces from seeders, with a temporary engine and no membership or state.</summary>
 public sealed class StandaloneDownloader
 {
-    private const long OriginAfterMs = 3_000, WarnAfterMs = 8_000, AnnounceIntervalMs = 5_000;
+    private const long WarnAfterMs = 8_000, AnnounceIntervalMs = 5_000;
 
     private static readonly TimeSpan _internetTimeout = TimeSpan.FromSeconds(60),
         _loopbackTimeout = TimeSpan.FromSeconds(15);
@@ -114,7 +114,6 @@ public sealed class StandaloneDownloader
             MaxSearchIntervalMs = AnnounceIntervalMs,
             Content = content,
             ListWebSeeds = () => listed,
-            OriginAfterIdleMs = OriginAfterMs,
         };
         await using var fetch = await TorrentFetch.StartAsync(_engines, sources, _clock, cancellation);
         var download = new RestoreDownloader(fetch, torrent, staging, _clock, _report) { WarnAfterMs = WarnAfterMs };

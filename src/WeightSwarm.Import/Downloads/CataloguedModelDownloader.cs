@@ -35,8 +35,7 @@ internal sealed class CataloguedModelDownloader(
         while (swarm.Charter is null) await Task.Delay(attempt.Space.RetryInterval, clock.Time, cancellation);
         if (content is not null && attempt.Job.Stored.IsFollowed)
             await adder.CheckDeclinesAsync(entry, content.Manifest, cancellation);
-        var rules = new CataloguedTorrentRules(
-            swarm.IsPrivate, content, OriginAfterMs: TimeoutMs / 4, CheckIdle, webSeeds);
+        var rules = new CataloguedTorrentRules(swarm.IsPrivate, content, CheckIdle, webSeeds);
         var request = await torrents.DownloadAsync(attempt, rules, cancellation);
         return OriginUrl.Parse(entry.Origin, out _) is { } url && origins.GetRejectionReason(url) is null
             ? request with { Origin = entry.Origin } : request;

@@ -13,12 +13,10 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>How the download of a catalogued model differs from that of another torrent.</summary>
 /// <param name="IsPrivate">Whether the download is not announced, and uses only its saved peers.</param>
 /// <param name="Content">The model, which is needed to use its origin; null if its manifest is unavailable.</param>
-/// <param name="OriginAfterMs">The idle time after which the origin is asked early.</param>
 /// <param name="CheckIdle">Receives the idle time in milliseconds, and throws to give up.</param>
 /// <param name="WebSeeds">Finds the gateways of followed sites.</param>
 internal sealed record CataloguedTorrentRules(
-    bool IsPrivate, ModelContent? Content, long OriginAfterMs, Action<long> CheckIdle,
-    IFollowedWebSeeds WebSeeds);
+    bool IsPrivate, ModelContent? Content, Action<long> CheckIdle, IFollowedWebSeeds WebSeeds);
 
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
 internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRegistry origins, Clock clock)
@@ -78,7 +76,6 @@ internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRe
             Content = content,
             ListWebSeeds = () => rules!.WebSeeds.Find(content!),
             UsesOrigin = () => true,
-            OriginAfterIdleMs = rules?.OriginAfterMs,
             Origins = origins,
         };
     }

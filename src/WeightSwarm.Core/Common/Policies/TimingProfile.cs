@@ -249,8 +249,13 @@ public sealed record TimingProfile(bool IsDrill)
     /// <see cref="Drill"/> with stall timeouts that a busy machine does not reach. Other nodes do not depend on them,
     /// so one node may use this profile locally. It is never part of the network rules.
     /// </summary>
-    public static TimingProfile DrillWithLongTimeouts { get; } =
-        Drill with { OriginStallMs = Real.OriginStallMs, RestoreTimeoutMs = Minute, CommitProofWaitMs = 20 * Second };
+    public static TimingProfile DrillWithLongTimeouts { get; } = Drill with
+    {
+        HolderHeadStartMs = Real.HolderHeadStartMs,
+        OriginStallMs = Real.OriginStallMs,
+        RestoreTimeoutMs = Minute,
+        CommitProofWaitMs = 20 * Second,
+    };
 
     /// <summary>Returns the profile with this name, or null.</summary>
     public static TimingProfile? FindByName(string name) => name switch { "real" => Real, "drill" => Drill, _ => null };

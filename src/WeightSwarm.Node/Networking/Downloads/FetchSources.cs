@@ -1,20 +1,10 @@
+using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Downloads;
-
-/// <summary>When a download uses the model's origin besides its peers.</summary>
-internal enum OriginUse
-{
-    /// <summary>Once the peers have had their head start, so that a quick download does not reach the origin.</summary>
-    AfterHeadStart,
-    /// <summary>Immediately, because too few peers have the data.</summary>
-    Now,
-    /// <summary>Not at all, because the model has vanished there and enough peers have it.</summary>
-    Never,
-}
 
 /// <summary>Says where a <see cref="TorrentFetch"/> looks for data. Its functions are called every second.</summary>
 /// <param name="Audience">The peers that the engine may contact.</param>
@@ -41,15 +31,12 @@ public sealed record FetchSources(EngineAudience Audience)
     /// <summary>Returns whether the origin in the model's catalogue entry may be asked.</summary>
     public Func<bool> UsesOrigin { get; init; } = () => false;
 
-    /// <summary>The idle time that ends the peers' head start over the origin early; null for none.</summary>
-    public long? OriginAfterIdleMs { get; init; }
-
     /// <summary>The daemon's record of servers' failures; null to keep one for this download alone.</summary>
     public OriginRegistry? Origins { get; init; }
 
     /// <summary>Whether the torrent is announced nowhere, and every connection is encrypted.</summary>
     internal bool IsPrivate { get; init; } = !Audience.FindsPeers;
 
-    /// <summary>Connects an engine's torrent to this network's nodes. Returns when to use the origin.</summary>
-    internal Func<ITorrentEngine, string, CancellationToken, Task<OriginUse>>? ConnectMembers { get; init; }
+    /// <summary>Connects an engine's torrent to this network's nodes. Returns what they can supply.</summary>
+    internal Func<ITorrentEngine, string, CancellationToken, Task<MemberSupply>>? ConnectMembers { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Threading.RateLimiting;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
@@ -59,13 +60,10 @@ public sealed class MemberFetchFactory(
         }
     }
 
-    private async Task<OriginUse> ConnectAsync(
+    private async Task<MemberSupply> ConnectAsync(
         Hash256 model, SliceSet wanted, ITorrentEngine engine, string key, CancellationToken cancellation)
     {
         await connector.ConnectAsync(engine, key, model, [.. wanted.Slices], cancellation);
-        var snapshot = await swarm.GetSnapshotAsync(cancellation);
-        if (wanted.Slices.Any(ModelSourceFinder.GetScarceSlices(snapshot, model).Contains)) return OriginUse.Now;
-        return ModelSourceFinder.UsesOrigin(snapshot, model, wanted.Slices)
-            ? OriginUse.AfterHeadStart : OriginUse.Never;
+        return ModelSourceFinder.GetSupply(await swarm.GetSnapshotAsync(cancellation), model, [.. wanted.Slices]);
     }
 }

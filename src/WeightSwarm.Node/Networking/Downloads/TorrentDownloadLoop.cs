@@ -162,7 +162,7 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
     {
         // The engine dials no peer while it checks the folder.
         if (_isChecked) _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
-        await fetch.ConnectAsync(key, _isChecked, IdleMs, cancellation);
+        await fetch.ConnectAsync(key, _isChecked ? _doneBytes : null, IdleMs, cancellation);
     }
 
     private async Task SaveAndRescheduleAsync(string key, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Downloads;
 /// </summary>
 public sealed class TorrentFetch : IAsyncDisposable
 {
-    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000, PeerHeadStartMs = 15_000;
+    private const long SearchAfterMs = 3_000, UtpAfterMs = 16_000;
 
     // Longer than a request for uTP lasts. While it does, a seeder that once answered uTP is never dialled with TCP.
     private const long UtpIntervalMs = 50_000;
@@ -26,26 +27,26 @@ public sealed class TorrentFetch : IAsyncDisposable
     private readonly TemporaryEngine _engine;
     private readonly FetchSources _sources;
     private readonly Clock _clock;
-    private readonly OriginRegistry? _ownOrigins;
+    private readonly OriginRegistry _origins;
+    private readonly OriginRule _originRule = new();
     private readonly WebSeedProxyServer _proxy;
     private readonly WebSeedAttacher _origin;
     private readonly SiteWebSeedAttacher? _webSeeds;
     private readonly SeederRefresher _refresher;
     private readonly HashSet<IPEndPoint> _named = [];
     private long _searchAtMs, _utpAtMs, _nameAllAtMs;
-    private long? _originAtMs;
     private int _searches;
 
     internal TorrentFetch(TemporaryEngine engine, DaemonOptions network, FetchSources sources, Clock clock)
     {
         (_engine, _sources, _clock) = (engine, sources, clock);
-        var origins = sources.Origins ?? (_ownOrigins = new(network, clock, NullLogger<OriginRegistry>.Instance));
-        _proxy = new WebSeedProxyServer(origins)
+        _origins = sources.Origins ?? new(network, clock, NullLogger<OriginRegistry>.Instance);
+        _proxy = new WebSeedProxyServer(_origins)
         {
             Address = sources.Audience.AvoidsLocalRanges ? SecretLoopbackAddress.Value : IPAddress.Loopback,
         };
-        _origin = new WebSeedAttacher(origins, _proxy, Engine);
-        if (sources.Content is { } content) _webSeeds = new(origins, _proxy, Engine, content, sources.ListWebSeeds);
+        _origin = new WebSeedAttacher(_origins, _proxy, Engine);
+        if (sources.Content is { } content) _webSeeds = new(_origins, _proxy, Engine, content, sources.ListWebSeeds);
         _refresher = new SeederRefresher(sources.Seeders is { } seeders ? seeders.FindAsync : null);
     }
 
@@ -76,17 +77,16 @@ public sealed class TorrentFetch : IAsyncDisposable
 
     /// <summary>Connects the torrent to the sources that are due. Call it about once a second.</summary>
     /// <param name="key">The torrent.</param>
-    /// <param name="isChecked">Whether the engine has finished hashing the folder.</param>
+    /// <param name="doneBytes">The download's progress; null while the engine is hashing the folder.</param>
     /// <param name="idleMs">The time since the download last advanced.</param>
     /// <param name="cancellation">Stops the call.</param>
-    internal async Task ConnectAsync(string key, bool isChecked, long idleMs, CancellationToken cancellation)
+    internal async Task ConnectAsync(string key, long? doneBytes, long idleMs, CancellationToken cancellation)
     {
         await NameSeedersAsync(key, idleMs, cancellation);
-        var use = _sources.ConnectMembers is { } connect
-            ? await connect(Engine, key, cancellation) : OriginUse.AfterHeadStart;
-        if (isChecked && _sources.Content is { } content)
+        var members = _sources.ConnectMembers is { } connect ? await connect(Engine, key, cancellation) : null;
+        if (doneBytes is { } done && _sources.Content is { } content)
         {
-            var needsOrigin = NeedsOrigin(use, idleMs);
+            var needsOrigin = _originRule.ShouldAsk(members, done, _clock.Now.MonotonicMs, _origins.Timings);
             await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin(), cancellation);
             await _webSeeds!.UpdateAsync(key, needsOrigin, cancellation);
         }
@@ -115,13 +115,6 @@ public sealed class TorrentFetch : IAsyncDisposable
             if (_named.Add(seeder)) await Engine.ConnectPeerAsync(key, seeder, cancellation);
     }
 
-    private bool NeedsOrigin(OriginUse use, long idleMs)
-    {
-        var nowMs = _clock.Now.MonotonicMs;
-        _originAtMs = idleMs >= _sources.OriginAfterIdleMs ? nowMs : _originAtMs ?? nowMs + PeerHeadStartMs;
-        return use == OriginUse.Now || (use == OriginUse.AfterHeadStart && nowMs >= _originAtMs);
-    }
-
     private async Task SearchAsync(string key, long idleMs, CancellationToken cancellation)
     {
         if (_sources.MaxSearchIntervalMs is not { } maxIntervalMs || idleMs < SearchAfterMs) return;
@@ -146,6 +139,6 @@ public sealed class TorrentFetch : IAsyncDisposable
         _webSeeds?.Dispose();
         await _engine.DisposeAsync();
         await _proxy.DisposeAsync();
-        _ownOrigins?.Dispose();
+        if (_sources.Origins is null) _origins.Dispose();
     }
 }

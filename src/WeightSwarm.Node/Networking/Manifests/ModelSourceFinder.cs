@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Swarm;
@@ -143,13 +144,15 @@ public static class ModelSourceFinder
         this SwarmHandle swarm, CatalogueEntry entry, CancellationToken cancellation) =>
         GetSlicesNotHeldByPeers(await swarm.GetSnapshotAsync(cancellation), entry, Staying);
 
-    /// <summary>
-    /// Whether to download the <paramref name="wanted"/> slices from the origin too, however many nodes have them. An
-    /// origin from which the model has vanished is tried only for scarce slices.
-    /// </summary>
-    public static bool UsesOrigin(SwarmSnapshot? snapshot, Hash256 model, IEnumerable<int> wanted) =>
-        snapshot?.View?.Find(model) is { Origin.HasVanished: false }
-            ? wanted.Any() : wanted.Any(GetScarceSlices(snapshot, model).Contains);
+    /// <summary>Describes the <paramref name="wanted"/> slices for <see cref="OriginRule"/>.</summary>
+    internal static MemberSupply GetSupply(SwarmSnapshot? snapshot, Hash256 model, IReadOnlyList<int> wanted)
+    {
+        if (snapshot?.View is not { } view || view.Find(model) is not { } seen || wanted.Count == 0)
+            return new(IsWanted: false, LacksHolder: false, IsScarce: false, HasVanished: false);
+        return new(
+            IsWanted: true, LacksHolder: wanted.Any(view.GetSlicesWithFewerHolders(seen, 1, Fetchable).Contains),
+            IsScarce: wanted.Any(GetScarceSlices(snapshot, model).Contains), seen.Origin.HasVanished);
+    }
 
     /// <summary>Returns the slices that have fewer than two independent replicas elsewhere.</summary>
     public static SliceSet GetScarceSlices(SwarmSnapshot? snapshot, Hash256 model) =>

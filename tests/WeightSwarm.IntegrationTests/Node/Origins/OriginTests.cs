@@ -90,6 +90,22 @@ public sealed class OriginTests
         Assert.Equal(requests, origin.Log.Count);
     }
 
+    [Fact]
+    public async Task OneFastHolder_SparesTheOrigin_InARestoreAsInACopy()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await using var origin = await StartOriginAsync(swarm, Misbehaviours.FromName("none"));
+        await swarm.AddAsync(0, GetModelFolder(swarm), Model, "--origin", origin.Url);
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 1);
+
+        await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
+        await swarm.DonateAsync(1, "100MB");
+        await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
+
+        ModelFolder.AssertSame(swarm.At("origin"), swarm.At("restored"));
+        Assert.Empty(origin.Log);
+    }
+
     /// <summary>The holders alone would need more than two minutes for each of the two downloads.</summary>
     [Fact]
     public async Task TwoSlowHolders_DoNotHideTheOrigin()

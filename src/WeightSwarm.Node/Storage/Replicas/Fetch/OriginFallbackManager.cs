@@ -47,14 +47,13 @@ internal sealed class OriginFallbackManager(
         if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
         replica.Origin ??= new WebSeedAttacher(origins, proxy, host.Engine);
         var snapshot = await swarm.GetSnapshotAsync(stopping);
-        var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
-        bool HoldersFallShort() => replica.Wanted.Any(sourceless.Contains)
-            || replica.HeadStart.AreHoldersSlow(CountDoneBytes(replica), nowMs, swarm.Timings);
-        var wanted = !replica.Stopped && ModelSourceFinder.UsesOrigin(snapshot, replica.Entry.ModelId, replica.Wanted)
-            && HoldersFallShort();
+        var supply = ModelSourceFinder.GetSupply(snapshot, replica.Entry.ModelId, replica.Wanted);
+        var wanted = !replica.Stopped
+            && replica.OriginRule.ShouldAsk(supply, CountDoneBytes(replica), nowMs, swarm.Timings);
         await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
         if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
+        var sourceless = ModelSourceFinder.GetSlicesWithoutSource(snapshot, replica.Entry.ModelId);
         foreach (var slice in replica.Wanted.Where(sourceless.Contains)) replica.CancelFetch(slice);
     }
 

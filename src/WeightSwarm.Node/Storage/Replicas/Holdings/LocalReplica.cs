@@ -116,7 +116,7 @@ internal sealed class LocalReplica(
     /// <summary>Attaches the model's download origin to the torrent as a web seed; null until first needed.</summary>
     public WebSeedAttacher? Origin { get; set; }
 
-    public HolderHeadStart HeadStart => field ??= new HolderHeadStart();
+    public OriginRule OriginRule => field ??= new OriginRule();
 
     public LocalPieceTracker Pieces { get; } =
         new(content.Entry, Select(slices, slice => slice.State == SliceState.Held));

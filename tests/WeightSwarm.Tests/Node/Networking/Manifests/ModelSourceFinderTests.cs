@@ -13,7 +13,7 @@ public sealed class ModelSourceFinderTests
     [InlineData(PeerCopy.Draining, false)]
     [InlineData(PeerCopy.Unplugged, true)]
     [InlineData(PeerCopy.FailedAudit, true)]
-    public void TwoHolders_MakeTheOriginUnnecessary_OnlyIfTheyCanBeRead(PeerCopy copy, bool isScarce) => Assert.Equal(
+    public void TwoHolders_EndTheScarcity_OnlyIfTheyCanBeRead(PeerCopy copy, bool isScarce) => Assert.Equal(
         isScarce ? SliceSet.All(4) : SliceSet.Empty,
         ModelSourceFinder.GetScarceSlices(PeerHoldingsRig.CreateCore(_entry, copy, copy).Snapshot, _entry.ModelId));
 
@@ -27,6 +27,7 @@ public sealed class ModelSourceFinderTests
     {
         var core = PeerHoldingsRig.CreateCore(_entry, copy);
         Assert.Equal(isSource, ModelSourceFinder.GetSlicesWithoutSource(core.Snapshot, _entry.ModelId).IsEmpty);
+        Assert.Equal(!isSource, ModelSourceFinder.GetSupply(core.Snapshot, _entry.ModelId, [0]).LacksHolder);
         Assert.Equal(complete, ModelSourceFinder.GetCompleteHolders(core.Snapshot, _entry.ModelId).Count);
     }
 
