@@ -36,13 +36,13 @@ public static class RestoreFromMagnetHandler
             ErrorCode.BadMagnet,
             $"'{request.Model}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         using var rights = UnixUserImpersonation.Become(restore.User);
-        var named = link.PeerTexts.Concat(options.Peers).Concat(options.DhtNodes)
+        var named = link.Peers.Concat(options.Peers).Concat(options.DhtNodes)
             .Select(SeederList.IsLoopback).Concat(link.Trackers.Select(TorrentAddPlan.IsLoopback)).ToList();
         var downloader = new StandaloneDownloader(options, named.Count > 0 && !named.Contains(false), restore.Report);
         if (options.IsPrivate) link = link with { Trackers = [] };
         if (downloader.IsLoopbackOnly)
             link = link with { Trackers = [.. link.Trackers.Where(TorrentAddPlan.IsLoopback)] };
-        await downloader.Seeders.AddAsync(options.Peers.Concat(link.PeerTexts), _ => true, cancellation);
+        await downloader.Seeders.AddAsync(options.Peers.Concat(link.Peers), _ => true, cancellation);
         var metainfo = await downloader.FetchMetadataAsync(link, cancellation);
         var torrent = Version1Layout.Parse(metainfo) ?? throw new CommandException(
             ErrorCode.BadTorrent,

@@ -21,13 +21,13 @@ public sealed record CataloguedDownload(byte[] Entry, byte[] Manifest, byte[] Pr
         RecordBodyCodec.ParseEntry(Entry) ?? throw new IOException("the download's saved catalogue entry is damaged");
 
     /// <summary>Plans the download. The caller must have checked that the peers are allowed.</summary>
-    internal TorrentAddPlan CreatePlan(byte[] metainfo, IEnumerable<IPEndPoint> peers, ImmutableArray<string> trackers)
+    internal TorrentAddPlan CreatePlan(byte[] metainfo, IEnumerable<string> peers, ImmutableArray<string> trackers)
     {
         var entry = ReadEntry();
         return new TorrentAddPlan(
             ModelName.Parse(entry.Model, out _)!, entry.Licence,
             $"magnet:?xt=urn:btih:{Convert.ToHexStringLower(entry.InfoHashV1.AsSpan())}",
-            new(metainfo, trackers, [.. peers.Select(peer => peer.ToString())]) { Catalogued = this },
+            new(metainfo, trackers, [.. peers]) { Catalogued = this },
             ThirdPartyTorrent.Parse(metainfo, out _)?.Files ?? []);
     }
 }

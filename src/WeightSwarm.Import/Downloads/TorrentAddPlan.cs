@@ -9,7 +9,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Import.Downloads;
 
 /// <summary>
-/// A torrent's .torrent file, tracker URLs and known peers (ADDRESS:PORT), saved so that its download can resume.
+/// A torrent's .torrent file, tracker URLs and known peers (HOST:PORT), saved so that its download can resume.
 /// Trackers and the DHT supply more peers.
 /// </summary>
 public sealed record SavedTorrentDownload(
@@ -69,11 +69,11 @@ public sealed record TorrentAddPlan(
 
     /// <summary>
     /// Builds the plan from a .torrent, adding the given trackers to its own. A loopback-only daemon ignores remote
-    /// trackers and peers.
+    /// trackers.
     /// </summary>
     /// <exception cref="CommandException">The torrent is invalid or may not be downloaded.</exception>
     internal static TorrentAddPlan Create(
-        AddOptions options, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
+        AddOptions options, byte[] metainfo, IEnumerable<string> trackers, ImmutableArray<string> peers,
         DaemonOptions daemon)
     {
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
@@ -87,18 +87,13 @@ public sealed record TorrentAddPlan(
             throw CatalogueService.CreateNoLicenceError(options.Name, "");
         var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
             .Where(url => !daemon.IsLoopbackOnly || IsLoopback(url));
-        var list = new SavedTorrentDownload(
-            metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, daemon).Select(peer => peer.ToString())]);
+        var list = new SavedTorrentDownload(metainfo, [.. allowedTrackers], peers);
         return new TorrentAddPlan(
             options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files)
         {
             Commit = ModelName.IsCommit(torrent.Name) ? torrent.Name : "",
         };
     }
-
-    /// <summary>Returns the peers that this daemon may connect to.</summary>
-    internal static IEnumerable<IPEndPoint> FilterAllowed(IEnumerable<IPEndPoint> peers, DaemonOptions options) =>
-        peers.Where(peer => !options.IsLoopbackOnly || IPAddress.IsLoopback(peer.Address));
 
     /// <summary>Whether a tracker URL has a loopback IP address; host names are not resolved.</summary>
     public static bool IsLoopback(string url) => Uri.TryCreate(url, UriKind.Absolute, out var at)

@@ -61,7 +61,7 @@ public sealed class TorrentAddPlanner(
         var content = listed?.Content ?? (await contents.GetAsync(entry, cancellation)).Content;
         link = FilterAllowed(new(
             [$"urn:btih:{Convert.ToHexStringLower(entry.InfoHashV1.AsSpan())}", $"urn:btmh:1220{entry.ModelId}"],
-            swarm.IsPrivate ? [] : link.Trackers, [.. link.Peers.Union(seeders)]));
+            swarm.IsPrivate ? [] : link.Trackers, [.. link.Peers.Union(seeders.Select(seeder => $"{seeder}"))]));
         var metainfo =
             content?.Metainfo.ToEngineBytes() ?? await FetchMetainfoAsync(link, swarm.IsPrivate, cancellation);
         var plan = CataloguedDownload.Create(entry, content?.Manifest, listed?.Proof)
@@ -103,18 +103,17 @@ public sealed class TorrentAddPlanner(
     private MagnetLink FilterAllowed(MagnetLink link) => link with
     {
         Trackers = [.. link.Trackers.Where(url => !daemon.IsLoopbackOnly || TorrentAddPlan.IsLoopback(url))],
-        Peers = [.. TorrentAddPlan.FilterAllowed(link.Peers, daemon)],
     };
 
     private async Task<byte[]> FetchMetainfoAsync(MagnetLink link, bool isPrivate, CancellationToken cancellation)
     {
         var seeders = new SeederList(daemon, clock.Time);
-        await seeders.AddAsync(link.Peers.Select(peer => $"{peer}"), _ => true, cancellation);
+        await seeders.AddAsync(link.Peers, _ => true, cancellation);
         var audience = isPrivate ? EngineAudience.NamedSeeders : EngineAudience.Anyone;
         return await engines.FetchMetadataAsync(audience, $"{link}", seeders, _timeout, cancellation)
             ?? throw new CommandException(
                 ErrorCode.NoPeer,
                 $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
-                "later, name a seeder by appending &x.pe=ADDRESS:PORT to the link, or give the .torrent file");
+                "later, name a seeder by appending &x.pe=HOST:PORT to the link, or give the .torrent file");
     }
 }

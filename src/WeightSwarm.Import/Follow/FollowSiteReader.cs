@@ -103,7 +103,8 @@ public sealed class FollowSiteReader(
                 .OrderBy(one => one.Value.AddedMs).Select(one => one.Key),
                 .. own.Where(one => one.Model == entry.Model).Select(one => $"{one.ModelId}")],
         };
-        return download.CreatePlan(content.Metainfo.ToEngineBytes(), await ResolveAsync(follower, cancellation), [])
+        var seeders = await ResolveAsync(follower, cancellation);
+        return download.CreatePlan(content.Metainfo.ToEngineBytes(), seeders.Select(seeder => $"{seeder}"), [])
             .ToDownload(follower.GetOptions(repository));
     }
 

@@ -1,14 +1,13 @@
-using System.Net;
 using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
 /// An immutable, parsed magnet link (BEP 9 and BEP 52). <c>Hashes</c> has urn:btih:…, urn:btmh:… or both. <c>Peers</c>
-/// has the "x.pe" addresses, except those given by host name.
+/// has the "x.pe" values as written, which should be HOST:PORT but are not validated.
 /// </summary>
 public sealed record MagnetLink(
-    ImmutableArray<string> Hashes, ImmutableArray<string> Trackers, ImmutableArray<IPEndPoint> Peers)
+    ImmutableArray<string> Hashes, ImmutableArray<string> Trackers, ImmutableArray<string> Peers)
 {
     private const string Scheme = "magnet:?";
 
@@ -16,9 +15,6 @@ public sealed record MagnetLink(
     public IEnumerable<string> InfoHashes => Hashes.Select(urn => urn.Split(':')[^1]).Select(hash =>
         hash.Length == 32 && Base32.TryDecode(hash, out var bytes) ? Convert.ToHexStringLower(bytes)
             : hash[Math.Max(0, hash.Length - 64)..].ToLowerInvariant());
-
-    /// <summary>All "x.pe" values as written, including those with host names. They are not validated.</summary>
-    public ImmutableArray<string> PeerTexts { get; private init; } = [];
 
     /// <summary>Whether the text starts with the magnet scheme.</summary>
     public static bool IsMagnetLink(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
@@ -30,13 +26,7 @@ public sealed record MagnetLink(
         var pairs = text[Scheme.Length..].Split('&').Select(pair => pair.Split('=', 2)).Where(pair => pair.Length == 2)
             .Select(pair => (Key: pair[0].ToLowerInvariant(), Value: Uri.UnescapeDataString(pair[1]))).ToList();
         var hashes = GetValues("xt").Where(IsHash).Distinct(StringComparer.OrdinalIgnoreCase).ToImmutableArray();
-        return hashes.IsEmpty ? null : new MagnetLink(
-            hashes, [.. GetValues("tr")],
-            [.. GetValues("x.pe").Select(peer => IPEndPoint.TryParse(peer, out var at) ? at : null)
-                .OfType<IPEndPoint>()])
-        {
-            PeerTexts = [.. GetValues("x.pe")],
-        };
+        return hashes.IsEmpty ? null : new MagnetLink(hashes, [.. GetValues("tr")], [.. GetValues("x.pe")]);
 
         // Repeated keys may be numbered: tr.1, tr.2.
         IEnumerable<string> GetValues(string key) => pairs

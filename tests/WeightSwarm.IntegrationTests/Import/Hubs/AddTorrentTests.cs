@@ -120,7 +120,32 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         ModelFolder.AssertSame(folder, swarm.At("restored"));
     }
 
-    /// <summary>Creates a .torrent and returns its magnet link.</summary>
+    [Fact]
+    public async Task Magnet_WithASeedersHostName_IsFetched_AndResumesAfterRestart()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "100MB");
+        await swarm[0].AskAsync("limits", "set", "--down", "20kB");
+        var folder = ModelFolder.Create(swarm.At("seeds", "model"), seed: 6, shards: 2, 4 * ModelFolder.MiB);
+        var magnet = await CreateTorrentAsync(swarm.At("model.torrent"), folder, "v1");
+        await using var seeder = await StockClient.ServeAsync(swarm.At("model.torrent"), swarm.At("seeds"));
+
+        var command = swarm[0].RunAsync(
+            "add", $"{magnet}&x.pe=localhost:{seeder.Port}", "--name", Model, "--licence", "MIT");
+        await swarm.UntilAsync(
+            async () => (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
+                .Any(job => job.GetProperty("phase_bytes_done").GetInt64() > 0),
+            "data to arrive");
+        await swarm[0].KillAsync();
+        Assert.NotEqual(0, (await command).ExitCode);
+        await swarm[0].RestartAsync();
+        await swarm[0].AskAsync("limits", "set", "--down", "100MB");
+
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 1);
+        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
+    }
+
     [Theory]
     [InlineData("v1", 7)]
     [InlineData("v2", 8)]
@@ -166,7 +191,8 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         file.Write(inverted);
     }
 
-    private static async Task<string> CreateTorrentAsync(
+    /// <summary>Creates a .torrent and returns its magnet link.</summary>
+    internal static async Task<string> CreateTorrentAsync(
         string torrent, string folder, string version, params string[] trackers) =>
         (await RunResult.RunAsync(
             "/usr/bin/python3", [StockClient.GetScriptPath(), "make", torrent, folder, version, .. trackers]))
