@@ -23,8 +23,8 @@ public sealed class PublishedSitesHandler : IDisposable
     private readonly List<PublishedSite> _sites = [];
     private readonly Action<string> _warn;
 
-    /// <summary>The commit that a name means on one site.</summary>
-    private sealed record SiteMatch(PublishedSite Site, ModelCommit Commit, ResolvedName Name)
+    /// <summary>The commit that a name means on one site, and the warnings that apply if it is restored.</summary>
+    private sealed record SiteMatch(PublishedSite Site, ModelCommit Commit, ResolvedName Name, List<string> Warnings)
     {
         /// <summary>Whether the user's link has the site's key.</summary>
         public bool IsPinned => Site.Address.Key is not null;
@@ -174,9 +174,10 @@ public sealed class PublishedSitesHandler : IDisposable
             {
                 var found = await site.ResolveAsync(name, restore.Globs, cancellation);
                 if (found.Revision is null) continue;
-                found = await new RestoreChoice(_warn, restore.IsArchive)
-                    .ChooseAsync(found, _ => Task.FromResult(true), "its page on the site lists its files");
-                matches.Add(new SiteMatch(site, found.Commit!, found));
+                List<string> warnings = [];
+                found = await new RestoreChoice(warnings.Add, restore.IsArchive).ChooseAsync(
+                    found, one => site.HasAttachedAsync(one, cancellation), "its page on the site lists its files");
+                matches.Add(new SiteMatch(site, found.Commit!, found, warnings));
             }
             catch (CommandException e) when (!IsForgery(e) && e.Code != ErrorCode.Ambiguous)
             {
@@ -195,6 +196,7 @@ public sealed class PublishedSitesHandler : IDisposable
         if (models.IsEmpty) throw CreateNotFoundError(ErrorCode.NoSuchModel, name);
 
         var ranked = RankByTrust(matches);
+        ranked[0].Warnings.ForEach(_warn);
         return (ranked.ConvertAll(match => (match.Site, match.Commit)), ranked[0].Name);
     }
 

@@ -96,6 +96,19 @@ public sealed record PublishedSite(
             ? found.Entry.ModelId.ToString() : text;
     }
 
+    /// <summary>Whether the site has the file list and the small files of an attached commit.</summary>
+    /// <exception cref="CommandException">The site is unreachable, or a file list is forged.</exception>
+    public async Task<bool> HasAttachedAsync(ModelCommit commit, CancellationToken cancellation)
+    {
+        if (!await Reader.HasAttachedAsync(commit, commit.ManifestHash, cancellation)) return false;
+        var own = await Reader.ReadManifestAsync(commit, cancellation);
+        var torrent = await Reader.ReadManifestAsync(commit.Entry.FirstCommit, cancellation);
+        foreach (var file in CommitAttachment.ListFiles(own, torrent))
+            if (!await Reader.HasAttachedAsync(commit, file.Sha256, cancellation))
+                return false;
+        return true;
+    }
+
     /// <summary>Resolves a name against this site alone.</summary>
     /// <exception cref="CommandException">A file list is forged, or one that is needed cannot be read.</exception>
     public async Task<ResolvedName> ResolveAsync(

@@ -99,6 +99,21 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
         }
     }
 
+    /// <summary>Whether the site has a file of an attached commit. Its content is neither read nor checked.</summary>
+    public async Task<bool> HasAttachedAsync(ModelCommit commit, Hash256 hash, CancellationToken cancellation)
+    {
+        try
+        {
+            var path = SiteLayout.GetPath(commit.ModelId, CommitAttachment.GetFileName(hash));
+            await GetAsync(path, maxBytes: null, cancellation);
+            return true;
+        }
+        catch (CommandException e) when (e.Code == ErrorCode.NotOnSite)
+        {
+            return false;
+        }
+    }
+
     private void CheckLinkKey(string key)
     {
         if (site.Key is not null && site.Key != key)
@@ -121,7 +136,8 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
             : throw Refuse(path, $"does not match its hash in the signed entry of {commit.Model}");
     }
 
-    private async Task<byte[]> GetAsync(string path, long maxBytes, CancellationToken cancellation)
+    /// <summary>Downloads a file. If <paramref name="maxBytes"/> is null, only the response's status is read.</summary>
+    private async Task<byte[]> GetAsync(string path, long? maxBytes, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -153,7 +169,7 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
     private static bool IsTransient(Exception e) => e is (IOException and not ConnectionSetupException)
         or HttpRequestException { StatusCode: HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError };
 
-    private async Task<byte[]> DownloadAsync(string path, long maxBytes, CancellationToken cancellation)
+    private async Task<byte[]> DownloadAsync(string path, long? maxBytes, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(_chunkTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
@@ -166,12 +182,13 @@ public sealed class SiteReader(RestrictedHttpClient http, SiteAddress site, Time
                     : "try again after the site's next update, or tell its publisher"));
         if (response.StatusCode != HttpStatusCode.OK)
             throw new HttpRequestException($"HTTP status {(int)response.StatusCode}", null, response.StatusCode);
+        if (maxBytes is null) return [];
 
         var (headers, sent) = (response.Content.Headers, await response.Content.ReadAsStreamAsync(linked.Token));
         // Object stores send a file that was uploaded compressed as it is, whatever the request accepts.
         await using var body = headers.ContentEncoding.Intersect(["gzip", "x-gzip"], StringComparer.OrdinalIgnoreCase)
             .Any() ? new GZipStream(sent, CompressionMode.Decompress) : sent;
-        using var content = new MemoryStream((int)Math.Min(headers.ContentLength ?? 0, maxBytes));
+        using var content = new MemoryStream((int)Math.Min(headers.ContentLength ?? 0, maxBytes.Value));
         var chunk = new byte[ChunkBytes];
         // Only a full chunk extends the timeout, so that a server cannot hold a reader by sending single bytes.
         while (await body.ReadAtLeastAsync(chunk, ChunkBytes, false, linked.Token) is > 0 and var read)

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.IntegrationTests.Torrent;
 
@@ -79,6 +81,28 @@ public sealed class AttachedCommitTests
         await swarm.UntilAsync(async () => (await swarm[1].ListAsync("name")).Length == 0, "the withdrawal");
         await swarm[1].AskAsync("publish", swarm.At("site"));
         Assert.Empty(Directory.GetFiles(swarm.At("site"), "attached-*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public async Task SiteWithoutTheNewestSmallFiles_GivesTheLatestCommitThatItHas()
+    {
+        await using var lab = await LabUnderTest.StartAsync();
+        await using var site = await MirroredSite.StartAsync();
+        var swarm = lab.Swarm;
+        await ReleaseHistoryAsync(lab);
+        await swarm.WaitForCopiesAsync(swarm[0], Model, 1);
+        await swarm[0].AskAsync("publish", swarm.At("site"), "--seeder", $"127.0.0.1:{swarm[0].TorrentPort}");
+        var lost = CommitAttachment.GetFileName(Hash256.Compute(lab.Commits[2].Read(Template)));
+        File.Delete(Assert.Single(Directory.GetFiles(swarm.At("site"), lost, SearchOption.AllDirectories)));
+        site.Serve(swarm.At("site"));
+
+        var restored = await swarm[0].AskAsync("restore", Model, swarm.At("restored"), "--from", site.Url);
+
+        ModelFolder.AssertSame(lab.Commits[1].Folder, swarm.At("restored"));
+        Assert.Contains("small files of the newest commit", $"{restored}", StringComparison.Ordinal);
+        var named = await swarm[0].RunAsync(
+            "restore", $"{Model}@{lab.Commits[2].Commit}", swarm.At("named"), "--from", site.Url);
+        Assert.Equal(7, named.ExitCode);
     }
 
     [Fact]
