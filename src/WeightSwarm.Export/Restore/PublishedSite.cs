@@ -81,7 +81,7 @@ public sealed record PublishedSite(
         || Client.Router.Pinned?.Addresses.Contains(address) == true;
 
     /// <summary>Lists the site's gateways and origin for a model; none if it does not list the model.</summary>
-    internal IEnumerable<SiteWebSeed> ListWebSeeds(ModelContent content, InterfaceBoundConnector connector) =>
+    internal IEnumerable<ListedWebSeed> ListWebSeeds(ModelContent content, InterfaceBoundConnector connector) =>
         Entries.FirstOrDefault(entry => entry.ModelId == content.Entry.ModelId) is not { } listed ? []
         : GatewayUrl.ListWebSeeds(
             Catalogue.Gateways, listed.Origin, content,

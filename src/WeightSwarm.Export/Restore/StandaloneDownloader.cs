@@ -1,6 +1,5 @@
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Node.Networking.Downloads;
-using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Platform.Runtime;
@@ -121,8 +120,7 @@ public sealed class StandaloneDownloader
 
         var reason = download.ReceivedCorruptPiece ? "a seeder sent damaged data"
             : download.Peers == 0 ? "no seeder could be reached" : "no seeder with the missing parts could be reached";
-        foreach (var (server, error) in fetch.AskedWebSeeds)
-            reason += $", and {server} sent nothing" + (error is null ? "" : $" ({PlainText.Sanitise(error.Detail)})");
+        reason += fetch.DescribeSilentWebSeeds();
         if (staging.GetAllocatedBytes() == 0) staging.Delete();
         else reason += $"; the partial download is kept in {staging.Folder}";
         throw CreateStallError(torrent.Name, reason);

@@ -10,7 +10,7 @@ namespace WeightSwarm.Import.Downloads;
 /// <summary>Finds the HTTP sources and seeders that followed sites name for a model. Thread-safe.</summary>
 internal interface IFollowedWebSeeds
 {
-    IEnumerable<SiteWebSeed> Find(ModelContent content);
+    IEnumerable<ListedWebSeed> Find(ModelContent content);
 
     /// <summary>Resolves the seeders that the sites list now, and returns the addresses that may be dialled.</summary>
     Task<IReadOnlyCollection<IPEndPoint>> FindSeedersAsync(CatalogueEntry entry, CancellationToken cancellation);

@@ -15,6 +15,9 @@ namespace WeightSwarm.Import.Downloads;
 public sealed record SavedTorrentDownload(
     byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers)
 {
+    /// <summary>The web seed URLs of a third party's magnet link; null or empty if it has none.</summary>
+    public IReadOnlyList<string>? WebSeeds { get; init; }
+
     /// <summary>Null for a third-party torrent.</summary>
     public CataloguedDownload? Catalogued { get; init; }
 
@@ -68,13 +71,11 @@ public sealed record TorrentAddPlan(
     }
 
     /// <summary>
-    /// Builds the plan from a .torrent, adding the given trackers to its own. A loopback-only daemon ignores remote
-    /// trackers.
+    /// Builds the plan from a .torrent, adding the sources of its magnet link if there is one. A loopback-only daemon
+    /// ignores remote trackers.
     /// </summary>
     /// <exception cref="CommandException">The torrent is invalid or may not be downloaded.</exception>
-    internal static TorrentAddPlan Create(
-        AddOptions options, byte[] metainfo, IEnumerable<string> trackers, ImmutableArray<string> peers,
-        DaemonOptions daemon)
+    internal static TorrentAddPlan Create(AddOptions options, byte[] metainfo, MagnetLink? link, DaemonOptions daemon)
     {
         var torrent = ThirdPartyTorrent.Parse(metainfo, out var reason)
             ?? throw new CommandException(ErrorCode.BadTorrent, $"this torrent cannot be downloaded: {reason}");
@@ -85,9 +86,12 @@ public sealed record TorrentAddPlan(
         var licence = options.ParseLicence();
         if (licence.Length == 0 && !torrent.Files.Any(file => ModelCardReader.IsCard(file.Path)))
             throw CatalogueService.CreateNoLicenceError(options.Name, "");
-        var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
+        var allowedTrackers = torrent.Trackers.Concat(link?.Trackers ?? []).Distinct(StringComparer.Ordinal)
             .Where(url => !daemon.IsLoopbackOnly || IsLoopback(url));
-        var list = new SavedTorrentDownload(metainfo, [.. allowedTrackers], peers);
+        var list = new SavedTorrentDownload(metainfo, [.. allowedTrackers], link?.Peers ?? [])
+        {
+            WebSeeds = link?.WebSeeds,
+        };
         return new TorrentAddPlan(
             options.ParseName()!, licence, CreateMagnetLink(metainfo), list, torrent.Files)
         {

@@ -90,14 +90,14 @@ public sealed class TorrentAddPlanner(
         V1.TorrentSource source, AddOptions options, CancellationToken cancellation)
     {
         if (source.Magnet.Length == 0)
-            return TorrentAddPlan.Create(options, source.Metainfo.ToByteArray(), [], [], daemon);
+            return TorrentAddPlan.Create(options, source.Metainfo.ToByteArray(), link: null, daemon);
         var link = MagnetLink.Parse(source.Magnet) ?? throw new CommandException(
             ErrorCode.BadMagnet,
             $"'{source.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
         TorrentAddPlan.Validate(options, torrentName: "");
         link = FilterAllowed(link);
         var found = await FetchMetainfoAsync(link, isPrivate: false, cancellation);
-        return TorrentAddPlan.Create(options, found, link.Trackers, link.Peers, daemon);
+        return TorrentAddPlan.Create(options, found, link, daemon);
     }
 
     private MagnetLink FilterAllowed(MagnetLink link) => link with

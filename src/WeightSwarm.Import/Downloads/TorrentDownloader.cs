@@ -68,16 +68,26 @@ internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRe
             FindMore = content is null ? null : token => rules!.WebSeeds.FindSeedersAsync(content.Entry, token),
         };
         await seeders.AddAsync(torrent.Peers, _ => true, cancellation);
-        return new FetchSources(rules is { IsPrivate: true } ? EngineAudience.NamedSeeders : EngineAudience.Anyone)
+        var audience = rules is { IsPrivate: true } ? EngineAudience.NamedSeeders : EngineAudience.Anyone;
+        var sources = new FetchSources(audience)
         {
             Tuning = new EngineTuning { MayLackPieceLayers = true },
             Seeders = seeders,
             MaxSearchIntervalMs = MaxSearchIntervalMs,
-            Content = content,
-            ListWebSeeds = () => rules!.WebSeeds.Find(content!),
-            UsesOrigin = () => true,
             Origins = origins,
         };
+        if (content is not null)
+            return sources with
+            {
+                Content = content,
+                ListWebSeeds = () => rules!.WebSeeds.Find(content),
+                UsesOrigin = () => true,
+            };
+        if (rules is not null || ThirdPartyTorrent.Parse(torrent.Metainfo, out _) is not { } parsed) return sources;
+        // A stranger chose these servers, so they get the same rule for addresses as an origin, and no proxy.
+        var listed = ListedWebSeed.ParseAll(
+            parsed.WebSeeds.Concat(torrent.WebSeeds ?? []), parsed, origins.CreateRouter());
+        return sources with { ThirdParty = parsed, ListWebSeeds = () => listed };
     }
 
     private static FileProvenance DescribeFiles(DownloadAttempt attempt, SavedTorrentDownload saved, bool isCatalogued)
@@ -138,7 +148,7 @@ internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRe
             var phase = status.State == TorrentState.Checking ? AddPhase.Checking : AddPhase.Downloading;
             job.Progress.Set(phase, status.TotalWantedDoneBytes, status.TotalWantedBytes);
             if (status is { State: TorrentState.Downloading, Peers: 0 })
-                job.Progress.Wait(JobWaitKind.Holder, NoPeer);
+                job.Progress.Wait(JobWaitKind.Holder, NoPeer + Fetch.DescribeSilentWebSeeds());
             if (!IsComplete(status)) return false;
             await Engine.FlushAsync(key, cancellation);
             return true;

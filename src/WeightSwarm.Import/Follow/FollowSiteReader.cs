@@ -136,7 +136,7 @@ public sealed class FollowSiteReader(
         return seeders;
     }
 
-    IEnumerable<SiteWebSeed> IFollowedWebSeeds.Find(ModelContent content) => store.All.SelectMany(follower =>
+    IEnumerable<ListedWebSeed> IFollowedWebSeeds.Find(ModelContent content) => store.All.SelectMany(follower =>
     {
         if (follower.Site is not { } site || !site.Models.TryGetValue($"{content.Entry.ModelId}", out var model))
             return [];

@@ -28,7 +28,7 @@ public sealed record GatewayUrl
         [.. texts.Select(text => Parse(text, out _)).OfType<GatewayUrl>().Distinct()];
 
     /// <summary>Lists the web seeds of a site's model: its gateways, and its origin if it has one.</summary>
-    public static IEnumerable<SiteWebSeed> ListWebSeeds(
+    public static IEnumerable<ListedWebSeed> ListWebSeeds(
         IEnumerable<GatewayUrl> gateways, string origin, ModelContent content, OutboundHttpConnector router)
     {
         foreach (var gateway in gateways)

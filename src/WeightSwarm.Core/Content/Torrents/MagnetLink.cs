@@ -16,6 +16,9 @@ public sealed record MagnetLink(
         hash.Length == 32 && Base32.TryDecode(hash, out var bytes) ? Convert.ToHexStringLower(bytes)
             : hash[Math.Max(0, hash.Length - 64)..].ToLowerInvariant());
 
+    /// <summary>The "ws" values, which should be URLs of web seeds (BEP 19) but are not validated.</summary>
+    public ImmutableArray<string> WebSeeds { get; private init; } = [];
+
     /// <summary>Whether the text starts with the magnet scheme.</summary>
     public static bool IsMagnetLink(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
 
@@ -26,7 +29,10 @@ public sealed record MagnetLink(
         var pairs = text[Scheme.Length..].Split('&').Select(pair => pair.Split('=', 2)).Where(pair => pair.Length == 2)
             .Select(pair => (Key: pair[0].ToLowerInvariant(), Value: Uri.UnescapeDataString(pair[1]))).ToList();
         var hashes = GetValues("xt").Where(IsHash).Distinct(StringComparer.OrdinalIgnoreCase).ToImmutableArray();
-        return hashes.IsEmpty ? null : new MagnetLink(hashes, [.. GetValues("tr")], [.. GetValues("x.pe")]);
+        return hashes.IsEmpty ? null : new MagnetLink(hashes, [.. GetValues("tr")], [.. GetValues("x.pe")])
+        {
+            WebSeeds = [.. GetValues("ws")],
+        };
 
         // Repeated keys may be numbered: tr.1, tr.2.
         IEnumerable<string> GetValues(string key) => pairs

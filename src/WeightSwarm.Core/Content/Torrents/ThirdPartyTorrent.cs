@@ -18,6 +18,12 @@ public sealed record ThirdPartyTorrent(
     /// <summary>The number of pieces; 0 if the torrent does not say.</summary>
     public int Pieces { get; init; }
 
+    /// <summary>The URLs of its web seeds (BEP 19), which are not validated.</summary>
+    public ImmutableArray<string> WebSeeds { get; init; } = [];
+
+    /// <summary>Whether the torrent is one file without a folder.</summary>
+    public bool IsSingleFile { get; init; }
+
     /// <summary>Parser limits for third-party torrents.</summary>
     public static BencodeLimits Limits { get; } = new(100, 10_000_000);
 
@@ -52,6 +58,8 @@ public sealed record ThirdPartyTorrent(
         {
             InfoHashes = hashes,
             Pieces = CountPieces(info, v2Files),
+            WebSeeds = ReadWebSeeds(document.Root),
+            IsSingleFile = !info.TryGet("files"u8, out _) && files is [var only] && only.Path == name,
         };
     }
 
@@ -92,6 +100,14 @@ public sealed record ThirdPartyTorrent(
         if (root.TryGet("announce-list"u8, out var tiers))
             urls.AddRange(tiers.Items.SelectMany(tier => tier.Items).Select(ReadText));
         return [.. urls.Where(url => url.Length > 0).Distinct(StringComparer.Ordinal)];
+    }
+
+    private static ImmutableArray<string> ReadWebSeeds(BencodeNode root)
+    {
+        if (!root.TryGet("url-list"u8, out var node)) return [];
+        // A single URL need not be in a list.
+        var items = node.Kind == BencodeKind.List ? node.Items : [node];
+        return [.. items.Select(ReadText).Where(url => url.Length > 0)];
     }
 
     private static string ReadText(BencodeNode node) => Encoding.UTF8.GetString(node.Span);

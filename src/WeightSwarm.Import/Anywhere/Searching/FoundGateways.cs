@@ -23,7 +23,7 @@ public static class FoundGateways
     private static readonly TimeSpan _stepTimeout = TimeSpan.FromSeconds(2.5);
 
     /// <summary>Lists the web seeds of the copies that have a torrent.</summary>
-    public static IEnumerable<SiteWebSeed> ListWebSeeds(
+    public static IEnumerable<ListedWebSeed> ListWebSeeds(
         IEnumerable<FoundCopy> copies, ModelContent content, DaemonOptions network)
     {
         foreach (var copy in copies.Where(one => one.Commit.ModelId == content.Entry.ModelId))

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Replication.Transfers;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
@@ -22,11 +23,14 @@ public sealed record FetchSources(EngineAudience Audience)
     /// <summary>The longest gap between extra searches for seeders, early in a wait; null for no searches.</summary>
     public long? MaxSearchIntervalMs { get; init; }
 
-    /// <summary>The model; null for a torrent without a manifest, which then has no origin and no web seeds.</summary>
+    /// <summary>The model; null for a torrent without a manifest, which has no origin.</summary>
     public ModelContent? Content { get; init; }
 
-    /// <summary>Lists the gateways and origins that sites name for the model.</summary>
-    public Func<IEnumerable<SiteWebSeed>> ListWebSeeds { get; init; } = () => [];
+    /// <summary>The torrent, whose files web seeds need to know if there is no <see cref="Content"/>.</summary>
+    public ThirdPartyTorrent? ThirdParty { get; init; }
+
+    /// <summary>Lists the servers that sites or the torrent name for its files.</summary>
+    public Func<IEnumerable<ListedWebSeed>> ListWebSeeds { get; init; } = () => [];
 
     /// <summary>Returns whether the origin in the model's catalogue entry may be asked.</summary>
     public Func<bool> UsesOrigin { get; init; } = () => false;

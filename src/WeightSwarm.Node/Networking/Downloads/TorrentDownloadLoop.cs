@@ -38,6 +38,9 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
     /// <summary>The time since the download last advanced or hashed its files.</summary>
     public long IdleMs => clock.Now.MonotonicMs - _progressAtMs;
 
+    /// <summary>The engine and its sources.</summary>
+    protected TorrentFetch Fetch => fetch;
+
     /// <summary>The temporary engine, whose events only this loop reads.</summary>
     protected ITorrentEngine Engine => fetch.Engine;
 

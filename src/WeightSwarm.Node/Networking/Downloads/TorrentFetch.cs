@@ -31,7 +31,7 @@ public sealed class TorrentFetch : IAsyncDisposable
     private readonly OriginRule _originRule = new();
     private readonly WebSeedProxyServer _proxy;
     private readonly WebSeedAttacher _origin;
-    private readonly SiteWebSeedAttacher? _webSeeds;
+    private readonly ListedWebSeedAttacher? _webSeeds;
     private readonly SeederRefresher _refresher;
     private readonly HashSet<IPEndPoint> _named = [];
     private long _searchAtMs, _utpAtMs, _nameAllAtMs;
@@ -46,12 +46,11 @@ public sealed class TorrentFetch : IAsyncDisposable
             Address = sources.Audience.AvoidsLocalRanges ? SecretLoopbackAddress.Value : IPAddress.Loopback,
         };
         _origin = new WebSeedAttacher(_origins, _proxy, Engine);
-        if (sources.Content is { } content) _webSeeds = new(_origins, _proxy, Engine, content, sources.ListWebSeeds);
+        var files = sources.Content is { } content ? new WebSeedFiles(content)
+            : sources.ThirdParty is { } torrent ? new WebSeedFiles(torrent) : null;
+        if (files is not null) _webSeeds = new(_origins, _proxy, Engine, files, sources.ListWebSeeds);
         _refresher = new SeederRefresher(sources.Seeders is { } seeders ? seeders.FindAsync : null);
     }
-
-    /// <inheritdoc cref="SiteWebSeedAttacher.Asked"/>
-    public IEnumerable<(string Server, OriginError? Error)> AskedWebSeeds => _webSeeds?.Asked ?? [];
 
     internal ITorrentEngine Engine => _engine.Engine;
 
@@ -66,6 +65,10 @@ public sealed class TorrentFetch : IAsyncDisposable
     public static async Task<TorrentFetch> StartAsync(
         TemporaryEngineFactory engines, FetchSources sources, Clock clock, CancellationToken cancellation) =>
         new(await engines.StartAsync(sources.Audience, sources.Tuning, cancellation), engines.Network, sources, clock);
+
+    /// <summary>Continues the reason for a stall with a clause for each listed server that was asked.</summary>
+    public string DescribeSilentWebSeeds() => string.Concat((_webSeeds?.Asked ?? []).Select(asked =>
+        $", and {asked.Server} sent nothing" + (asked.Error is { } e ? $" ({PlainText.Sanitise(e.Detail)})" : "")));
 
     /// <summary>Closes the engine and its web seeds.</summary>
     public async ValueTask DisposeAsync()
@@ -84,11 +87,12 @@ public sealed class TorrentFetch : IAsyncDisposable
     {
         await NameSeedersAsync(key, idleMs, cancellation);
         var members = _sources.ConnectMembers is { } connect ? await connect(Engine, key, cancellation) : null;
-        if (doneBytes is { } done && _sources.Content is { } content)
+        if (doneBytes is { } done)
         {
             var needsOrigin = _originRule.ShouldAsk(members, done, _clock.Now.MonotonicMs, _origins.Timings);
-            await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin(), cancellation);
-            await _webSeeds!.UpdateAsync(key, needsOrigin, cancellation);
+            if (_sources.Content is { } content)
+                await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin(), cancellation);
+            if (_webSeeds is not null) await _webSeeds.UpdateAsync(key, needsOrigin, cancellation);
         }
         await SearchAsync(key, idleMs, cancellation);
     }

@@ -1,22 +1,16 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Content.Torrents;
-using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>The file URLs and circuit breaker for one model at its download origin. Thread-safe.</summary>
 internal sealed class ModelOriginState(
-    ModelContent metadata, OriginUrl origin, OriginThrottle server, RestrictedHttpClient client)
+    WebSeedFiles served, OriginUrl origin, OriginThrottle server, RestrictedHttpClient client, Uri? onlyFile = null)
 {
     private const int MaxVerifiers = 16;
 
     private readonly Dictionary<(int File, long Offset), StreamingPieceVerifier> _verifiers = [];
-    private readonly Dictionary<string, int> _files =
-        metadata.Metainfo.Files.Index().ToDictionary(file => file.Item.Path, file => file.Index);
 
-    public string Name => metadata.Entry.Model;
-
-    public Hash256 ModelId => metadata.Entry.ModelId;
+    public WebSeedFiles Served => served;
 
     public OriginUrl Origin => origin;
 
@@ -24,37 +18,25 @@ internal sealed class ModelOriginState(
 
     public RestrictedHttpClient Client => client;
 
-    public OriginFileUrls Files { get; } =
-        new(origin, file => (metadata.Metainfo.Files[file].Path, metadata.Metainfo.Files[file].Bytes));
+    public OriginFileUrls Files { get; } = new(origin, file => served[file]) { OnlyFile = onlyFile };
 
     /// <summary>The circuit breaker for this model alone; <see cref="Server"/> has its own.</summary>
     public OriginCircuitBreaker Health { get; } = new();
 
-    /// <inheritdoc cref="SiteWebSeed.MaxBackoffMs"/>
+    /// <inheritdoc cref="ListedWebSeed.MaxBackoffMs"/>
     public long MaxBackoffMs { get; init; } = long.MaxValue;
 
-    public MetainfoFileEntry GetFile(int file) => metadata.Metainfo.Files[file];
-
     /// <summary>
-    /// Returns the index of the file for a path below the web seed; -1 if there is none. The path is the torrent's name
-    /// followed by the file's path. For a single-file torrent libtorrent sends only the name, even if the file is in a
-    /// folder of that name.
+    /// Returns the piece verifier that an earlier request left at this file offset, or a new one. Null for a third
+    /// party's torrent, which only the engine verifies.
     /// </summary>
-    public int FindFile(string path)
+    public StreamingPieceVerifier? TakeVerifier(int file, long offset)
     {
-        var name = metadata.Metainfo.Name;
-        if (metadata.Metainfo.Files.Length == 1 && path == name) return 0;
-        if (path.StartsWith(name + "/", StringComparison.Ordinal)) path = path[(name.Length + 1)..];
-        return _files.GetValueOrDefault(path, -1);
-    }
-
-    /// <summary>Returns the piece verifier that an earlier request left at this file offset, or a new one.</summary>
-    public StreamingPieceVerifier TakeVerifier(int file, long offset)
-    {
+        if (served.Content?.Metainfo is not { } metainfo) return null;
         lock (_verifiers)
             return _verifiers.Remove((file, offset), out var known)
                 ? known
-                : new StreamingPieceVerifier(metadata.Metainfo, GetFile(file), offset);
+                : new StreamingPieceVerifier(metainfo, metainfo.Files[file], offset);
     }
 
     /// <summary>

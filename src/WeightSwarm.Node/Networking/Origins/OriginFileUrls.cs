@@ -11,6 +11,9 @@ public sealed class OriginFileUrls(OriginUrl origin, Func<int, (string Path, lon
 {
     private readonly ConcurrentDictionary<int, (Uri Target, long UntilMs)> _targets = new();
 
+    /// <summary>The URL of a torrent's only file; null if files are found by their paths.</summary>
+    internal Uri? OnlyFile { get; init; }
+
     /// <summary>Whether an access token was given.</summary>
     public bool HasToken => token.Length > 0;
 
@@ -21,7 +24,7 @@ public sealed class OriginFileUrls(OriginUrl origin, Func<int, (string Path, lon
     public (string Path, long Bytes) this[int file] => fileAt(file);
 
     /// <summary>Returns a file's URL at the download origin, before any redirect.</summary>
-    internal Uri GetOriginUrl(int file) => origin.GetFileUrl(fileAt(file).Path);
+    internal Uri GetOriginUrl(int file) => OnlyFile ?? origin.GetFileUrl(fileAt(file).Path);
 
     /// <summary>
     /// Returns the URL that last served a file, which is its own URL if there was no redirect; null if that is unknown

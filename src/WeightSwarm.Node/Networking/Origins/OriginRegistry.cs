@@ -92,9 +92,9 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     }
 
     /// <summary>Lists the models whose origins last reported a file as missing or forbidden.</summary>
-    public IEnumerable<Hash256> ListRefusedModels() => _models.Values
-        .Where(model => model.Health.LastError?.Kind is OriginErrorKind.Gone or OriginErrorKind.Refused)
-        .Select(model => model.ModelId);
+    public IEnumerable<Hash256> ListRefusedModels() => _models
+        .Where(pair => pair.Value.Health.LastError?.Kind is OriginErrorKind.Gone or OriginErrorKind.Refused)
+        .Select(pair => pair.Key.Model);
 
     /// <summary>Returns the origin's status, worded to follow "the origin is"; empty if there is none.</summary>
     public string Describe(CatalogueEntry entry)
@@ -112,7 +112,7 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
         if (metadata.Entry.Origin.Length == 0 || OriginUrl.Parse(metadata.Entry.Origin, out _) is not { } origin)
             return null;
         return IssueToken(_models.GetOrAdd((metadata.Entry.ModelId, origin.ToString()), _ => new ModelOriginState(
-            metadata, origin, GetServer(origin), _client)));
+            new WebSeedFiles(metadata), origin, GetServer(origin), _client)));
     }
 
     /// <summary>Creates the secret token for a web seed URL that leads to the given server.</summary>
@@ -128,8 +128,8 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     {
         // A model's state holds its metadata, and is worth keeping only while it records a failure.
         if (_modelsByToken.TryRemove(token, out var model) && model.Health.LastError is null
-            && !_modelsByToken.Values.Contains(model))
-            _models.TryRemove(KeyValuePair.Create((model.ModelId, model.Origin.ToString()), model));
+            && !_modelsByToken.Values.Contains(model) && model.Served.Content is { } content)
+            _models.TryRemove(KeyValuePair.Create((content.Entry.ModelId, model.Origin.ToString()), model));
     }
 
     /// <summary>
@@ -156,7 +156,8 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     /// <summary>Returns a problem if a model's download origin is faulty; null if it is only slow or busy.</summary>
     private Diagnostic? Diagnose(ModelOriginState model) => DescribeBackoff(model.Health) is { } backoff
         ? new Diagnostic(
-            DiagnosticKinds.OriginUnusable, $"{model.Origin}", $"{model.Name}: its origin {model.Origin} is {backoff}",
+            DiagnosticKinds.OriginUnusable, $"{model.Origin}",
+            $"{model.Served.Name}: its origin {model.Origin} is {backoff}",
             "No action is needed: the model is downloaded from other sources")
         : null;
 

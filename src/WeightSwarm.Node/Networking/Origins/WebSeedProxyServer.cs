@@ -61,7 +61,7 @@ public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedSe
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return;
         }
-        var bytes = model.GetFile(file).Bytes;
+        var bytes = model.Served[file].Bytes;
         var header = context.Request.Headers.Range.ToString();
         if (ByteRange.Parse(header, bytes) is not { } range)
         {
@@ -96,7 +96,7 @@ public sealed class WebSeedProxyServer(OriginRegistry origins) : KestrelHostedSe
         var parts = target[Root.Length..].Split('/', 2);
         if (parts.Length < 2 || origins.FindByToken(parts[0]) is not { } model) return null;
         var path = string.Join('/', parts[1].Split('/').Select(Uri.UnescapeDataString));
-        var file = model.FindFile(path);
+        var file = model.Served.Find(path);
         return file < 0 ? null : (model, file);
     }
 }

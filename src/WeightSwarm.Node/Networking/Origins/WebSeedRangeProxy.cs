@@ -24,15 +24,16 @@ internal sealed partial class WebSeedRangeProxy(Func<TimingProfile> timings, Clo
         try
         {
             var until = ComputeDeadline();
-            while (verifier.Offset <= range.Last)
+            for (var offset = range.First; offset <= range.Last;)
             {
                 if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
                 var (received, error) = await downloader.CopyAsync(
-                    model.Server.Slots, model.Files, file, range with { First = verifier.Offset }, timings, WriteAsync,
+                    model.Server.Slots, model.Files, file, range with { First = offset }, timings, WriteAsync,
                     cancellation);
-                if (error is not null && verifier.BadPiece is null) RecordFailure(model, error);
+                offset += received;
+                if (error is not null && verifier?.BadPiece is null) RecordFailure(model, error);
                 if (received > 0) until = ComputeDeadline();
-                if (verifier.BadPiece is { } bad) return OnBadPiece(model, bad);
+                if (verifier?.BadPiece is { } bad) return OnBadPiece(model, bad);
             }
             var now = clock.Now.MonotonicMs;
             model.Health.RecordSuccess(now);
@@ -41,15 +42,15 @@ internal sealed partial class WebSeedRangeProxy(Func<TimingProfile> timings, Clo
         }
         finally
         {
-            if (verifier.BadPiece is null) model.ReturnVerifier(file, verifier);
-            else verifier.Dispose();
+            if (verifier is { BadPiece: null }) model.ReturnVerifier(file, verifier);
+            else verifier?.Dispose();
         }
 
         async ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> bytes, long _)
         {
             await write(bytes, cancellation);
-            verifier.Append(bytes.Span);
-            return verifier.BadPiece is null;
+            verifier?.Append(bytes.Span);
+            return verifier?.BadPiece is null;
         }
     }
 
@@ -73,7 +74,7 @@ internal sealed partial class WebSeedRangeProxy(Func<TimingProfile> timings, Clo
     {
         var (health, now) = (error.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
         health.RecordFailure(error, timings(), now, RandomNumberGenerator.GetInt32(1000), model.MaxBackoffMs);
-        LogDiagnostic(model.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
+        LogDiagnostic(model.Served.Name, model.Origin, error.Detail, health.GetRemainingBackoffMs(now));
     }
 
     /// <summary>Suspends a download origin that sent a corrupt piece. Returns false, to end the request.</summary>
@@ -81,7 +82,7 @@ internal sealed partial class WebSeedRangeProxy(Func<TimingProfile> timings, Clo
     {
         var error = new OriginError(OriginErrorKind.WrongBytes, $"piece {piece} failed its hash check");
         model.Health.RecordFailure(error, timings(), clock.Now.MonotonicMs, 0);
-        LogBadPiece(model.Name, model.Origin, piece);
+        LogBadPiece(model.Served.Name, model.Origin, piece);
         return false;
     }
 

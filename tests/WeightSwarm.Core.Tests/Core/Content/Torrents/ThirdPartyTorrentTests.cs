@@ -58,6 +58,7 @@ public class ThirdPartyTorrentTests
             $"magnet:?xt=urn:btih:{Sha1}&xt=urn:sha1:x&dn=m&tr.1=http%3A%2F%2Fa%2F&x.pe=127.0.0.1:5&x.pe=host:6&ws=u")!;
         Assert.Equal($"magnet:?xt=urn:btih:{Sha1}&tr=http%3A%2F%2Fa%2F", link.ToString());
         Assert.Equal("127.0.0.1:5 host:6", string.Join(' ', link.Peers));
+        Assert.Equal("u", Assert.Single(link.WebSeeds));
     }
 
     [Theory]
