@@ -2,8 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Export.Gateway;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Import.Adopt;
-using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export;
 
@@ -13,10 +11,8 @@ public static class ExportServices
     /// <summary>Registers <c>restore</c>, the Hugging Face and Ollama endpoints and the public gateway.</summary>
     public static IServiceCollection AddExport(this IServiceCollection services) => services
         .AddSingleton<ServedModelLibrary>()
-        .AddSingleton<OnDemandFetcher>()
-        .AddSingleton<PieceDamageReporter>()
         .AddSingleton<VerifiedFileStreamer>()
-        .AddSingleton<IModelFileSource, ReplicaFileSource>()
+        .AddSingleton<IModelFileSource, ModelReaderFileSource>()
         .AddSingleton<ModelFileRequestHandler>()
         .AddSingleton<InferenceTaskMetadataReader>()
         .AddSingleton<HubFallbackProxy>()
@@ -28,9 +24,9 @@ public static class ExportServices
         .AddSingleton<GatewayFileSource>()
         .AddSingleton<GatewayEndpoint>()
         .AddSingleton<RestoreMetadataSource>()
-        .AddSingleton<LocalRestoreSource>()
+        .AddSingleton<IncompleteRestoreExplainer>()
         .AddSingleton<RestorePieceFetcher>()
         .AddSingleton<ModelRestorer>()
-        .AddSingleton<ISmallFileFetcher, SmallFileFetcher>()
-        .AddHosted<TestRestoreService>(StartupOrder.Limits);
+        .AddSingleton<CommitReadTest>()
+        .AddSingleton<TestRestoreService>();
 }

@@ -44,6 +44,7 @@ public static class ImportServices
             .AddSingleton<PublicModelLookup>()
             .AddSingleton<LocalModelCatalogueMatcher>()
             .AddSingleton<LocalSliceSeeder>()
+            .AddSingleton<SmallFileFetcher>()
             .AddSingleton<DiscoveredModelSharer>()
             .AddSingleton<GitCommitCatalogueMatcher>()
             .AddSingleton<CommitFetcher>()

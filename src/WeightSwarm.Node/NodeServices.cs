@@ -18,6 +18,7 @@ using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Node.State.Store;
@@ -44,6 +45,7 @@ public static class NodeServices
         .AddNetworking(options)
         .AddStorage()
         .AddCatalogue()
+        .AddReading()
         .AddDiagnosticSources()
         .AddMonitoring()
         .AddLifecycle()
@@ -78,6 +80,10 @@ public static class NodeServices
         .AddSingleton<ModelProposalService>()
         .AddSingleton<AttachmentFetcher>()
         .AddSingleton<CommitProofProvider>();
+
+    private static IServiceCollection AddReading(this IServiceCollection services) => services
+        .AddSingleton<PieceDamageReporter>()
+        .AddSingleton<OwnDisks>();
 
     /// <summary>Registers the diagnostic sources of every layer, in the order in which they are checked.</summary>
     private static IServiceCollection AddDiagnosticSources(this IServiceCollection services) => services
@@ -149,6 +155,7 @@ public static class NodeServices
     {
         services
             .AddHosted<StoreResumeLoop>(StartupOrder.Limits)
+            .AddHosted<ModelReaderFactory>(StartupOrder.Limits)
             .AddHosted<PauseConditionMonitor>(StartupOrder.Limits)
             .AddHosted<BandwidthLimitLoop>(StartupOrder.Limits)
             .AddHosted<TrafficTotalsSaver>(StartupOrder.Limits)

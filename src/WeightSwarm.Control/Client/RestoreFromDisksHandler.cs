@@ -55,10 +55,7 @@ public sealed class RestoreFromDisksHandler(
         bool IsPresent(ModelCommit one) =>
             ModelCompletenessReport.IsPresent(_models.First(model => model.Id == one.ModelId), restore.Cancellation);
 
-        Task<long> AssembleAsync(RestoreFileSelection needed, RestoreStagingFolder staging)
-        {
-            restorer.Assemble(needed, staging, restore.Cancellation);
-            return Task.FromResult(0L);
-        }
+        Task<long> AssembleAsync(RestoreFileSelection needed, RestoreStagingFolder staging) =>
+            restorer.AssembleAsync(needed, staging, restore.Cancellation);
     }
 }

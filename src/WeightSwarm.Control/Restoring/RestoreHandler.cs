@@ -22,7 +22,7 @@ namespace WeightSwarm.Control.Restoring;
 /// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreHandler(
     ModelLookup lookup, ModelFileLookup files, ModelRestorer restorer, TestRestoreService testRestores,
-    LocalRestoreSource local, MonthlyTrafficCounter traffic, SwarmHandle swarm, Clock clock) : IControlHandler
+    RestorePieceFetcher local, MonthlyTrafficCounter traffic, SwarmHandle swarm, Clock clock) : IControlHandler
 {
     private const int MaxGlobs = 1024;
 
@@ -51,9 +51,9 @@ internal sealed class RestoreHandler(
                     new RestoreEvent { Progress = new() { Phase = RestorePhase.HolderPaused.ToName() } }, cancellation),
                 cancellation);
         var commit = name.Commit
-            ?? testRestores.PickRandom(await lookup.ListCataloguedAsync(cancellation), request.Folder);
+            ?? TestRestoreService.PickRandom(await lookup.ListCataloguedAsync(cancellation));
         RestoreResult result;
-        if (request.Drill) result = await DrillAsync(commit, request.Folder, Report, warnings, cancellation);
+        if (request.Drill) result = await DrillAsync(commit, Report, warnings, cancellation);
         else
         {
             var job = new RestoreJob(commit, Path.GetFullPath(request.Folder), name.Files)
@@ -113,11 +113,12 @@ internal sealed class RestoreHandler(
         // The command may hash files for hours between requests, which must not delay the daemon's shutdown.
         while (await restorer.RunUntilStoppedAsync(entry.FirstCommit, token => requests.MoveNext(token), cancellation))
         {
+            var sender = new PieceSender(responseStream, requests.Current.StagingFolder);
             if (Hash256.TryRead(requests.Current.Content.Span, out var hash))
             {
                 var bytes = await restorer.ReadAttachedAsync(
                     entry, new(hash, CommitAttachment.MaxFileBytes), cancellation);
-                await new PieceSender(content, [], responseStream).SendAsync(0, bytes, cancellation);
+                await sender.WriteAsync(new(0, bytes), cancellation);
                 await responseStream.WriteAsync(new TransferEvent { Done = new TransferDone() }, cancellation);
                 continue;
             }
@@ -126,9 +127,8 @@ internal sealed class RestoreHandler(
                 throw new CommandException(
                     ErrorCode.BadPieces,
                     $"{entry.Model} has {entry.Pieces} pieces, but the request's piece bitmap has {bits.Length} bytes");
-            var wanted = new BitArray(bits);
-            var sender = new PieceSender(content, Enumerable.Range(0, entry.Pieces).Where(wanted.Get), responseStream);
-            var fetched = await restorer.SendAsync(content, sender, requests.Current.StagingFolder, cancellation);
+            var wanted = Enumerable.Range(0, entry.Pieces).Where(new BitArray(bits).Get);
+            var fetched = await restorer.SendAsync(content, [.. wanted], sender, cancellation);
             await responseStream.WriteAsync(
                 new TransferEvent { Done = new TransferDone { BytesFetched = (ulong)fetched } }, cancellation);
         }
@@ -158,9 +158,10 @@ internal sealed class RestoreHandler(
             throw new CommandException(
                 ErrorCode.BadDrill,
                 "--drill restores a complete model, so it cannot be combined with --verify or --files");
-        if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
+        if (request.Drill) return;
+        if (!Path.IsPathRooted(request.Folder))
             throw new CommandException(ErrorCode.BadPath, $"{request.Folder} is not an absolute path");
-        if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
+        CheckSandbox(request.Folder, request.Verify);
         CheckGlobs(request.Files);
     }
 
@@ -182,10 +183,10 @@ internal sealed class RestoreHandler(
     }
 
     private async Task<RestoreResult> DrillAsync(
-        ModelCommit commit, string into, Action<Export.Restore.RestoreProgress> report, List<string> warnings,
+        ModelCommit commit, Action<Export.Restore.RestoreProgress> report, List<string> warnings,
         CancellationToken cancellation)
     {
-        var record = await testRestores.RunAsync(commit, into, report, cancellation);
+        var record = await testRestores.RunAsync(commit, report, cancellation);
         if (record.ProofProblem.Length > 0) warnings.Add(record.ProofProblem);
         return new() { Files = (uint)commit.Files, Bytes = (ulong)record.Bytes, Drill = MapTestRestore(record) };
     }

@@ -1,6 +1,6 @@
-using WeightSwarm.Export.Endpoint;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Streaming;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Replicas.Holdings;

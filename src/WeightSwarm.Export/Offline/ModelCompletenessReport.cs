@@ -1,6 +1,8 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Offline;
@@ -58,24 +60,32 @@ public sealed record ModelCompletenessReport(
             return new ModelCompletenessReport(
                 id, model.Entries.Select(CatalogueEntrySummary.FromEntry).FirstOrDefault(), model.Folders, null,
                 problem);
-        using var reader = new MultiDiskPieceReader(content.Metainfo, model);
-        List<int> missing = [];
-        var (entry, done) = (content.Entry, 0L);
-        for (var piece = 0; piece < entry.Pieces; piece++)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            if (verify ? reader.Read(piece).IsEmpty : !reader.HasData(piece)) missing.Add(piece);
-            done += content.Metainfo.GetPieceBytes(piece);
-            if (verify) report(new RestoreProgress(RestorePhase.Verifying, done, entry.Bytes, 0, 0, entry.Model));
-        }
+        var (disks, entry) = (model.OpenDisks(content.Metainfo), content.Entry);
+        var missing = verify ? FindUnreadable(disks, content, report, cancellation)
+            : [.. disks.FindData(cancellation).Index().Where(piece => !piece.Item).Select(piece => piece.Index)];
         var damaged = verify ? RecoveryFolderCheck.FindDamaged(model).ToList() : [];
-        foreach (var warning in reader.Warnings.Concat(damaged.Select(path => $"{path} is damaged"))) warn(warning);
+        foreach (var warning in disks.Warnings.Concat(damaged.Select(path => $"{path} is damaged"))) warn(warning);
         return new ModelCompletenessReport(
             id, CatalogueEntrySummary.FromEntry(entry), model.Folders, MissingFileRange.FromPieces(content, missing),
             DescribeLost([.. RecoveryFolderCheck.FindLost(model, entry, verify)]))
         {
-            HasFault = damaged.Count > 0 || (missing.Count > 0 && reader.Warnings.Any()),
+            HasFault = damaged.Count > 0 || (missing.Count > 0 && disks.Warnings.Any()),
         };
+    }
+
+    private static List<int> FindUnreadable(
+        ModelDisks disks, ModelContent content, Action<RestoreProgress> report, CancellationToken cancellation)
+    {
+        List<int> missing = [];
+        var (entry, done) = (content.Entry, 0L);
+        var pieces = disks.ReadAsync(Enumerable.Range(0, entry.Pieces), cancellation);
+        foreach (var (piece, bytes) in pieces.ToBlockingEnumerable(cancellation))
+        {
+            if (bytes.IsEmpty) missing.Add(piece);
+            done += content.Metainfo.GetPieceBytes(piece);
+            report(new RestoreProgress(RestorePhase.Verifying, done, entry.Bytes, 0, 0, entry.Model));
+        }
+        return missing;
     }
 
     private static string DescribeLost(List<RequiredFile> lost) => lost switch

@@ -77,48 +77,16 @@ public sealed class OfflineDiskRestorer(
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");
     }
 
-    /// <summary>Copies each needed piece that the staging folder lacks.</summary>
+    /// <summary>Copies each needed piece that the staging folder lacks, as a <see cref="RestoreFetcher"/>.</summary>
     /// <exception cref="MissingRangesException">Some pieces are on no disk.</exception>
-    public void Assemble(RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
+    public async Task<long> AssembleAsync(
+        RestoreFileSelection needed, RestoreStagingFolder staging, CancellationToken cancellation)
     {
-        // A download's record of verified pieces would not cover those added here. Without it, the files are hashed.
-        staging.Pieces.Delete();
-        var writer = new StagedPieceWriter(needed, staging, report);
-        var (metainfo, done, total) = (content.Metainfo, 0L, needed.Bytes);
-        using var reader = OpenDisks();
-        using var staged = new FolderPieceReader(metainfo, staging.Files, metainfo.Pieces);
-        List<int> missing = [];
-        foreach (var file in needed.Indexes.Select(index => metainfo.Files[index]))
-        {
-            var path = Path.Combine(staging.Files, metainfo.Name, file.Path);
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            using var output = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
-            if (RandomAccess.GetLength(output) > file.Bytes) RandomAccess.SetLength(output, file.Bytes);
-            foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
-            {
-                cancellation.ThrowIfCancellationRequested();
-                done += metainfo.GetPieceBytes(piece);
-                report(new RestoreProgress(RestorePhase.Reading, done, total, 0, 0, file.Path));
-                if (reader.IsIntactIn(staged, piece)) continue;
-                var bytes = ReadFromDisks(reader, piece);
-                if (bytes.IsEmpty) missing.Add(piece);
-                else writer.Write(file, piece, 0, bytes);
-            }
-        }
-        foreach (var warning in reader.Warnings) warn(warning);
-        if (missing.Count > 0)
-            throw new MissingRangesException(content.Entry.Model, MissingFileRange.FromPieces(content, missing));
-    }
-
-    // Under sudo, the target is written with the caller's rights, but the disks belong to the service.
-    private MultiDiskPieceReader OpenDisks()
-    {
-        using (UnixUserImpersonation.ReadAsRoot()) return new MultiDiskPieceReader(content.Metainfo, model);
-    }
-
-    private static ReadOnlySpan<byte> ReadFromDisks(MultiDiskPieceReader reader, int piece)
-    {
-        using (UnixUserImpersonation.ReadAsRoot()) return reader.Read(piece);
+        var disks = model.OpenDisks(content.Metainfo);
+        var missing = await new LocalPieceCopier(disks, needed, staging, report).CopyAsync(cancellation);
+        foreach (var warning in disks.Warnings) warn(warning);
+        return missing.Count == 0 ? 0
+            : throw new MissingRangesException(content.Entry.Model, MissingFileRange.FromPieces(content, missing));
     }
 
     private static async Task<ResolvedName> ResolveAsync(

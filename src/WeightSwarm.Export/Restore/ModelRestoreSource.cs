@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
@@ -20,8 +21,6 @@ public sealed class ModelRestoreSource(
     Func<ImmutableArray<ManifestFile>, Func<ManifestFile, string?>, Task<CommitProofResult?>> checkProof)
     : IRestoreSource
 {
-    private static readonly TimeSpan _pieceReadTimeout = TimeSpan.FromMinutes(2);
-
     /// <inheritdoc/>
     public Hash256 Id => selection.Content.Entry.ModelId;
 
@@ -84,7 +83,7 @@ public sealed class ModelRestoreSource(
         CancellationToken cancellation)
     {
         var damaged = new LocalPieceSource(folder, ModelDiskLayout.CreateWhole(selection.Content.Metainfo));
-        var reader = new LocalPieceReader(selection.Content, [damaged], replica: null, _pieceReadTimeout);
+        var reader = new ModelDisks(selection.Content.Metainfo, [damaged]);
         return new LocalPieceCopier(reader, selection.Narrow(files), staging, report).CopyAsync(cancellation);
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;
@@ -21,10 +22,8 @@ public sealed record RestoreProgress(
 
 /// <summary>
 /// A request to restore a model into a folder, given as an absolute path. Empty <c>Files</c> selects all files.
-/// <c>SwarmOnly</c> forbids downloading from the model's original URL, even if too few nodes hold it.
 /// </summary>
-public sealed record RestoreJob(
-    ModelCommit Commit, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false)
+public sealed record RestoreJob(ModelCommit Commit, string Folder, ImmutableArray<FileGlob> Files)
 {
     /// <summary>Whether to compare the folder with the model, without modifying anything.</summary>
     public bool OnlyVerifies { get; init; }
@@ -60,9 +59,8 @@ public sealed record RestoreOutcome(int Files, long Bytes)
 /// to the CLI.
 /// </summary>
 public sealed class ModelRestorer(
-    RestoreMetadataSource metadata, RestorePieceFetcher fetcher,
-    AttachmentFetcher attachments, SwarmHandle swarm, IVolumeInspector volumes, StateFolder state,
-    IHostApplicationLifetime lifetime)
+    RestoreMetadataSource metadata, RestorePieceFetcher fetcher, ModelReaderFactory readers,
+    AttachmentFetcher attachments, SwarmHandle swarm, IVolumeInspector volumes, IHostApplicationLifetime lifetime)
 {
     /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
     /// <exception cref="CommandException">A file is in the way, data is missing or corrupt, or there is no
@@ -83,20 +81,15 @@ public sealed class ModelRestorer(
             return (content, await metadata.CheckCommitProofAsync(content, token));
         }, cancellation);
 
-    /// <summary>
-    /// Streams the requested pieces to the CLI, and returns the number of bytes downloaded to do so.
-    /// <paramref name="stagingFolder"/> is where the CLI keeps them, and is used only in error messages.
-    /// </summary>
+    /// <summary>Streams pieces to the CLI, and returns the number of bytes downloaded to do so.</summary>
     /// <exception cref="CommandException">Data is missing or corrupt, or the state folder is full.</exception>
     public Task<long> SendAsync(
-        ModelContent content, PieceSender sender, string stagingFolder, CancellationToken cancellation) =>
+        ModelContent content, IReadOnlyList<int> pieces, PieceSender sender, CancellationToken cancellation) =>
         RunUntilStoppedAsync(content.Commit, async token =>
         {
-            return await fetcher.SendAsync(content, sender, stagingFolder, CreateBuffer, token);
-
-            DownloadedPieceBuffer CreateBuffer() => new(
-                content, sender, state, volumes,
-                ended => fetcher.GetSlicesWithoutSourceAsync(content.Entry.ModelId, ended));
+            await using var reader = readers.Create(usesOrigin: true);
+            await fetcher.ReadAsync(reader, content, pieces, sender, token);
+            return reader.FetchedBytes;
         }, cancellation);
 
     /// <inheritdoc cref="AttachmentFetcher.ReadAsync"/>
@@ -133,7 +126,7 @@ public sealed class ModelRestorer(
         var content = await metadata.LocateAsync(request.Commit, report, cancellation);
         var source = new ModelRestoreSource(
             RestoreFileSelection.Create(content, request.Files),
-            (missing, staging) => fetcher.FetchAsync(missing, request.SwarmOnly, staging, report, cancellation),
+            (missing, staging) => fetcher.FetchAsync(missing, staging, report, cancellation),
             attached => ReadAttachedAsync(request.Commit.Entry, attached, cancellation),
             request.ProofPolicy,
             (files, getPath) => metadata.CheckCommitProofAsync(content, files, getPath, cancellation));

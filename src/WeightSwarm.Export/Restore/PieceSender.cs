@@ -1,53 +1,38 @@
 using Google.Protobuf;
 using Grpc.Core;
-using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Export.Restore;
 
 /// <summary>
-/// Streams verified pieces from the daemon to the CLI during a restore, with backpressure. Not thread-safe.
+/// Streams verified pieces from the daemon to the CLI during a restore, with backpressure. The CLI keeps them in
+/// <paramref name="stagingFolder"/>. Not thread-safe.
 /// </summary>
-public sealed class PieceSender(
-    ModelContent content, IEnumerable<int> wanted, IAsyncStreamWriter<TransferEvent> stream)
+public sealed class PieceSender(IAsyncStreamWriter<TransferEvent> stream, string stagingFolder) : IPieceSink
 {
     // Below the size at which arrays go to the large object heap.
     private const int ChunkBytes = 64 << 10;
 
-    private readonly SortedSet<int> _missing = [.. wanted];
+    bool IPieceSink.NeedsOrder => false;
 
-    /// <summary>The wanted pieces that have not been sent yet, in ascending order.</summary>
-    internal IReadOnlyCollection<int> Missing => _missing;
+    string? IPieceSink.StagingFolder => stagingFolder;
 
     /// <summary>Sends one piece, in chunks.</summary>
-    public async Task SendAsync(int piece, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    public async Task WriteAsync(Piece piece, CancellationToken cancellation)
     {
+        var (index, bytes) = piece;
         for (var offset = 0; offset < bytes.Length; offset += ChunkBytes)
         {
             var data = UnsafeByteOperations.UnsafeWrap(bytes[offset..Math.Min(bytes.Length, offset + ChunkBytes)]);
-            var chunk = new TransferChunk { Piece = (uint)piece, Offset = (uint)offset, Data = data };
+            var chunk = new TransferChunk { Piece = (uint)index, Offset = (uint)offset, Data = data };
             await stream.WriteAsync(new TransferEvent { Chunk = chunk }, cancellation);
         }
-        _missing.Remove(piece);
     }
 
-    /// <summary>Sends the CLI each piece in <see cref="Missing"/> that is on this node's disks.</summary>
-    internal async Task<LocalPieceCopyResult> SendLocalAsync(LocalPieceReader source, CancellationToken cancellation)
-    {
-        foreach (var piece in _missing.ToArray())
-            if (await source.ReadAsync(piece, cancellation) is { IsEmpty: false } bytes)
-                await SendAsync(piece, bytes, cancellation);
-        var metainfo = content.Metainfo;
-        return new LocalPieceCopyResult(
-            [.. _missing.Select(metainfo.GetFileIndex).Distinct().Select(index => metainfo.Files[index])],
-            SliceSet.Create(_missing.Select(content.Entry.GetSliceIndex).Distinct()),
-            [.. _missing.Where(source.IsHeld)]);
-    }
-
-    internal Task ReportAsync(int sources, long bytesPerSecond, CancellationToken cancellation) => stream.WriteAsync(
+    Task IPieceSink.ReportAsync(FetchStatus status, CancellationToken cancellation) => stream.WriteAsync(
         new TransferEvent
         {
-            Download = new TransferDownload { Sources = (uint)sources, BytesPerSecond = (ulong)bytesPerSecond },
+            Download = new() { Sources = (uint)status.Peers, BytesPerSecond = (ulong)status.BytesPerSecond },
         }, cancellation);
 }

@@ -14,7 +14,7 @@ public sealed record RestoreTorrent(string Name, byte[] Metainfo, byte[] Priorit
     public IReadOnlyList<string> Trackers { get; init; } = [];
 }
 
-/// <summary>Downloads the files selected for a restore into a staging folder, or streams them to the CLI.</summary>
+/// <summary>Downloads the files selected for a restore into a staging folder.</summary>
 internal sealed class RestoreDownloader(
     TorrentFetch fetch, RestoreTorrent torrent, RestoreStagingFolder staging, Clock clock,
     Action<RestoreProgress> report) : TorrentDownloadLoop(fetch, clock)
@@ -25,35 +25,29 @@ internal sealed class RestoreDownloader(
     /// <summary>After how many idle milliseconds the phase is reported as waiting.</summary>
     public long WarnAfterMs { get; init; } = long.MaxValue;
 
-    /// <summary>
-    /// The sliding window through which pieces are streamed to the CLI; null to keep them in the staging folder.
-    /// </summary>
-    public DownloadedPieceBuffer? Buffer { get; init; }
-
     protected override TimeSpan PollInterval => TimeSpan.FromMilliseconds(torrent.Selection is null ? 200 : 50);
 
-    protected override VerifiedPieceFile? SavedPieces => Buffer is null ? staging.Pieces : null;
-
-    protected override long? ForwardedBytes => Buffer?.SentBytes;
+    protected override VerifiedPieceFile? SavedPieces => staging.Pieces;
 
     /// <summary>Returns true once every wanted piece is written, or false if no data arrives in time.</summary>
     /// <exception cref="CommandException">The disk is full or faulty.</exception>
     public Task<bool> DownloadAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        if (Buffer is not null || torrent.Selection is null) return RunAsync(timeout, cancellation);
+        if (torrent.Selection is null) return RunAsync(timeout, cancellation);
         _hasher = new ArrivingFileHasher(torrent.Selection, staging, report);
         return _hasher.HashDuringAsync(() => RunAsync(timeout, cancellation), cancellation);
     }
 
-    protected override async Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation) => new()
-    {
-        Metainfo = torrent.Metainfo,
-        SaveFolder = staging.Files,
-        PiecePriorities = Buffer is null ? torrent.Priorities : await Buffer.FillWindowAsync(cancellation),
-        VerifiedPieces = LoadVerified() ?? [],
-        Sequential = _hasher is not null,
-        Trackers = torrent.Trackers,
-    };
+    protected override Task<TorrentSpec> CreateSpecAsync(CancellationToken cancellation) =>
+        Task.FromResult(new TorrentSpec
+        {
+            Metainfo = torrent.Metainfo,
+            SaveFolder = staging.Files,
+            PiecePriorities = torrent.Priorities,
+            VerifiedPieces = (torrent.Selection is { } all ? staging.LoadVerified(all.Content.Metainfo) : null) ?? [],
+            Sequential = _hasher is not null,
+            Trackers = torrent.Trackers,
+        });
 
     protected override async Task<bool> OnStatusAsync(string key, TorrentStatus status, CancellationToken cancellation)
     {
@@ -63,18 +57,11 @@ internal sealed class RestoreDownloader(
         report(new RestoreProgress(
             phase, status.TotalWantedDoneBytes, status.TotalWantedBytes, status.Peers, status.DownloadBytesPerSecond,
             ""));
-        if (Buffer is not null && isChecked) await Buffer.ForwardAsync(Engine, status, cancellation);
-        if (Buffer?.IsComplete ?? IsComplete(status)) return true;
+        if (IsComplete(status)) return true;
         if (isChecked) _hasher?.Advance(await Engine.GetPiecesAsync(key, cancellation));
         return false;
     }
 
     protected override Exception CreateError(TorrentFileError error) =>
         staging.CreateWriteError(error.File.Length > 0 ? error.File : "a file", error.Message, error.NoSpace);
-
-    private bool[]? LoadVerified()
-    {
-        if (Buffer is not null) return new bool[torrent.Priorities.Length];
-        return torrent.Selection is { } selection ? staging.LoadVerified(selection.Content.Metainfo) : null;
-    }
 }

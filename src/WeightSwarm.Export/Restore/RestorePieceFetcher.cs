@@ -1,138 +1,91 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
-using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Swarm;
-using WeightSwarm.Platform.Linux;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Export.Restore;
 
 /// <summary>
-/// Gets the pieces for a restore. Those that this node has are read from its own folders, and a separate torrent engine
-/// downloads the rest, so local replicas are never modified. The methods return the number of bytes downloaded.
+/// Gets the pieces for a restore: from this node's disks, and the rest from other nodes. Its methods throw
+/// <see cref="CommandException"/> if no data arrives in time, or a disk is full or faulty.
 /// </summary>
 public sealed class RestorePieceFetcher(
-    LocalRestoreSource localSource, SwarmHandle swarm, MemberFetchFactory members, OriginRegistry origins, Clock clock)
+    OwnDisks disks, IReadOnlyReplicaTable table, MemberFetchFactory members, SwarmHandle swarm,
+    IncompleteRestoreExplainer explainer, Clock clock)
 {
-    /// <summary>
-    /// The steps that differ between a restore into a staging folder and one streamed to the CLI: how local pieces are
-    /// copied, and how the rest are downloaded.
-    /// </summary>
-    private sealed record FetchPlan(
-        ModelContent Content, string StagingFolder,
-        Func<LocalPieceReader, Task<LocalPieceCopyResult>> CopyLocal,
-        Func<TorrentFetch, RestoreDownloader> CreateDownloader)
-    {
-        public bool SwarmOnly { get; init; }
+    private static readonly TimeSpan _statusInterval = TimeSpan.FromMilliseconds(200);
 
-        public IReadOnlyList<string> EngineSettings { get; init; } = [];
+    /// <summary>Lists where this node stores a model, so that whole files can be copied.</summary>
+    public IEnumerable<StoredExtent> ListExtents(Hash256 model) =>
+        table.Find(model) is { } replica ? StoredExtent.List(replica) : [];
 
-        /// <summary>Called when an uncatalogued model turns out to be incomplete on this node.</summary>
-        public Action? OnLocalOnlyFailure { get; init; }
-    }
-
-    /// <summary>Streams pieces to the CLI. The buffer is created only if some must be downloaded.</summary>
-    internal async Task<long> SendAsync(
-        ModelContent content, PieceSender sender, string stagingFolder,
-        Func<DownloadedPieceBuffer> createBuffer, CancellationToken cancellation)
-    {
-        var selection = RestoreFileSelection.Create(content, []);
-        DownloadedPieceBuffer? buffer = null;
-        var plan = new FetchPlan(content, stagingFolder, local => sender.SendLocalAsync(local, cancellation), fetch =>
-        {
-            buffer = createBuffer();
-            return new RestoreDownloader(fetch, selection.ToTorrent(), buffer.Staging, clock, _ => { })
-            {
-                Buffer = buffer,
-            };
-        });
-        try
-        {
-            return await FetchAsync(plan with { EngineSettings = DownloadedPieceBuffer.EngineSettings }, cancellation);
-        }
-        finally
-        {
-            buffer?.Dispose();
-        }
-    }
-
-    /// <summary>Writes the pieces of the selected files to a staging folder.</summary>
-    internal Task<long> FetchAsync(
-        RestoreFileSelection selection, bool swarmOnly, RestoreStagingFolder staging, Action<RestoreProgress> report,
+    /// <summary>Passes pieces to a receiver that writes them elsewhere, or only checks them.</summary>
+    internal async Task ReadAsync(
+        ModelReader reader, ModelContent content, IReadOnlyList<int> pieces, IPieceSink sink,
         CancellationToken cancellation)
     {
-        var wasEmpty = staging.GetAllocatedBytes() == 0;
-        var plan = new FetchPlan(
-            selection.Content, staging.Folder,
-            source => new LocalPieceCopier(source, selection, staging, report).CopyAsync(cancellation),
-            fetch => new RestoreDownloader(fetch, selection.ToTorrent(), staging, clock, report))
+        var isKnown = await IsKnownToNetworkAsync(content, cancellation);
+        await using var read = reader.Open(
+            content, pieces, new ReadOptions(sink.NeedsOrder) { MayFetch = () => isKnown }, cancellation);
+        while (!read.IsComplete)
         {
-            SwarmOnly = swarmOnly,
-            OnLocalOnlyFailure = wasEmpty ? staging.Delete : null,
-        };
-        return FetchAsync(plan, cancellation);
+            var next = await read.NextAsync(_statusInterval);
+            var status = read.Status;
+            if (status is not null) await sink.ReportAsync(status.Value, cancellation);
+            if (next is { } piece) await sink.WriteAsync(piece, cancellation);
+            else if (status is null) throw explainer.ExplainLocalOnly(content, read.Missing);
+            else if (status.Value.IdleMs > swarm.Timings.RestoreTimeoutMs)
+                throw await explainer.ExplainStallAsync(
+                    content, status.Value, read.FoundDamage, sink.StagingFolder, cancellation);
+        }
     }
-
-    internal async Task<SliceSet> GetSlicesWithoutSourceAsync(Hash256 model, CancellationToken cancellation) =>
-        ModelSourceFinder.GetSlicesWithoutSource(await swarm.GetSourceSnapshotAsync(model, cancellation), model);
 
     /// <summary>
-    /// Copies local pieces to the plan's destination, then downloads the rest. Returns the bytes downloaded.
+    /// Writes the pieces of the selected files to a staging folder, and returns the bytes downloaded. The engine writes
+    /// there directly, which takes half the CPU time of a buffer.
     /// </summary>
-    private async Task<long> FetchAsync(FetchPlan plan, CancellationToken cancellation)
+    internal async Task<long> FetchAsync(
+        RestoreFileSelection selection, RestoreStagingFolder staging, Action<RestoreProgress> report,
+        CancellationToken cancellation)
     {
-        var entry = plan.Content.Entry;
-        var timeout = TimeSpan.FromMilliseconds(swarm.Timings.RestoreTimeoutMs);
-        var isCatalogued = (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId) is not null;
-        var local = await CopyLocalAsync();
-        if (local.Incomplete.Count == 0) return 0;
-        _ = localSource.ReportDamageAsync(entry.ModelId, local.Damaged);
-        if ((await swarm.GetSourceSnapshotAsync(entry.ModelId, cancellation))?.View?.Find(entry.ModelId) is null)
+        var (content, wasEmpty) = (selection.Content, staging.GetAllocatedBytes() == 0);
+        var isOwnCopyDamaged = false;
+        var missing = await CopyLocalAsync();
+        if (missing.Count == 0) return 0;
+        if (!await IsKnownToNetworkAsync(content, cancellation))
         {
-            plan.OnLocalOnlyFailure?.Invoke();
-            throw localSource.CreateLocalOnlyError(entry, local.Incomplete);
+            if (wasEmpty) staging.Delete();
+            throw explainer.ExplainLocalOnly(content, missing);
         }
 
-        await using var sources = await members.StartAsync(
-            plan.Content, plan.EngineSettings, () => local.MissingSlices, () => !plan.SwarmOnly, cancellation);
-        var fetch = plan.CreateDownloader(sources);
-        if (await fetch.DownloadAsync(timeout, cancellation)) return fetch.FetchedBytes;
+        var slices = SliceSet.Create(missing.Select(content.Entry.GetSliceIndex).Distinct());
+        await using var fetch = await members.StartAsync(content, [], () => slices, () => true, cancellation);
+        var download = new RestoreDownloader(fetch, selection.ToTorrent(), staging, clock, report);
+        var isDone = await download.DownloadAsync(
+            TimeSpan.FromMilliseconds(swarm.Timings.RestoreTimeoutMs), cancellation);
         // This node may have fetched the rest for itself, or got a disk back, in the meantime.
-        var last = await CopyLocalAsync();
-        if (last.Incomplete.Count == 0) return fetch.FetchedBytes;
-        var isOwnCopyDamaged = local.Damaged.Count > 0 || last.Damaged.Count > 0;
-        throw await CreateStallErrorAsync(
-            entry, plan.StagingFolder, timeout, DescribeStall(fetch, isOwnCopyDamaged), cancellation);
+        if (isDone || await CopyLocalAsync() is []) return download.FetchedBytes;
+        var status = new FetchStatus(download.Peers, 0, download.IdleMs, download.ReceivedCorruptPiece);
+        throw await explainer.ExplainStallAsync(content, status, isOwnCopyDamaged, staging.Folder, cancellation);
 
-        async Task<LocalPieceCopyResult> CopyLocalAsync() =>
-            await plan.CopyLocal(await localSource.OpenAsync(plan.Content, isCatalogued, timeout, cancellation));
+        async Task<IReadOnlyList<int>> CopyLocalAsync()
+        {
+            var source = disks.Open(content);
+            var copier = new LocalPieceCopier(source, selection, staging, report)
+            {
+                Extents = ListExtents(content.Entry.ModelId),
+            };
+            var lacking = await copier.CopyAsync(cancellation);
+            isOwnCopyDamaged |= source.FoundDamage;
+            return lacking;
+        }
     }
 
-    private async Task<CommandException> CreateStallErrorAsync(
-        CatalogueEntry entry, string staging, TimeSpan timeout, string stall, CancellationToken cancellation)
-    {
-        var missing = await GetSlicesWithoutSourceAsync(entry.ModelId, cancellation);
-        var reason = missing.IsEmpty
-            ? $"every part is on a node that is online, but {stall}"
-            : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
-                $"(see `weightswarm why {ShellQuoting.Quote(entry.Model)}`)";
-        if (!missing.IsEmpty && (await swarm.GetViewAsync(cancellation))?.Find(entry.ModelId) is null)
-            reason = "the node that proposed it is offline";
-        if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
-        return new CommandException(
-            ErrorCode.Incomplete,
-            $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
-            $"The partial download is kept in {staging}; run the same command again to resume");
-    }
-
-    private static string DescribeStall(RestoreDownloader fetch, bool isOwnCopyDamaged) => fetch switch
-    {
-        _ when isOwnCopyDamaged =>
-            "this node's copy is damaged or unreadable: find and repair the damage with `weightswarm verify`",
-        { ReceivedCorruptPiece: true } =>
-            "a node sent damaged data: its owner can repair its copy with `weightswarm verify`",
-        { Peers: 0 } => "no copy can be reached, directly or through a relay: see `weightswarm status`",
-        _ => $"no node is sending data ({fetch.Peers} connected); they may be paused, or their logs may say why",
-    };
+    /// <summary>Whether the model is catalogued or proposed, so that other nodes may have it.</summary>
+    private async Task<bool> IsKnownToNetworkAsync(ModelContent content, CancellationToken cancellation) =>
+        (await swarm.GetSourceSnapshotAsync(content.Entry.ModelId, cancellation))?.View?.Find(content.Entry.ModelId)
+            is not null;
 }

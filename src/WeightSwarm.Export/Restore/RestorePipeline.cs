@@ -25,8 +25,8 @@ namespace WeightSwarm.Export.Restore;
 /// </list>
 /// <para><c>RestoreCommand</c> chooses one of these ways in. All but the last start at step 1.</para>
 /// <list type="bullet">
-/// <item>The daemon writes the files (the <c>Restore</c> RPC, also for <c>--drill</c>): <see cref="ModelRestorer"/>
-/// runs the steps, and <see cref="RestorePieceFetcher"/> fetches.</item>
+/// <item>The daemon writes the files (the <c>Restore</c> RPC): <see cref="ModelRestorer"/> runs the steps, and
+/// <see cref="RestorePieceFetcher"/> fetches.</item>
 /// <item>The CLI writes what the daemon streams (the <c>Transfer</c> RPC): <c>ClientRestore</c> runs the steps, and
 /// <see cref="PieceReceiver"/> fetches.</item>
 /// <item><c>--from</c>: <c>ClientRestore</c> runs the steps. <see cref="StandaloneDownloader"/> fetches for a site, and

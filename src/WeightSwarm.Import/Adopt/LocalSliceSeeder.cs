@@ -18,7 +18,7 @@ namespace WeightSwarm.Import.Adopt;
 /// </summary>
 public sealed class LocalSliceSeeder(
     ReplicaWorkQueue replicas, NodeStore store, LinkFolderSharer links, FilePublishPermissionCheck permissions,
-    ISmallFileFetcher fetcher, SwarmHandle swarm)
+    SmallFileFetcher fetcher, SwarmHandle swarm)
 {
     /// <summary>
     /// Hashes the files and shares the model slices that they contain. The result is on disk on return; if cancelled,

@@ -135,7 +135,7 @@ internal sealed class ModelDownload(
                 return true;
             }
             // The SHA-256 in another revision's manifest is only its curator's assertion.
-            if (transfer.HashFailures == 0) await Task.Run(() => CopyLocalAsync(file, part, writer), cancellation);
+            if (transfer.HashFailures == 0) await CopyLocalAsync(file, part, writer, cancellation);
             return await fetcher.FetchAsync(file, _written.GetMissing(file, part), Write, cancellation);
         }
         catch (Exception e) when (Disk.IsError(e))
@@ -146,10 +146,11 @@ internal sealed class ModelDownload(
     }
 
     /// <summary>Copies as much of a range as this node has already.</summary>
-    private async Task CopyLocalAsync(int file, int range, DownloadFileWriter writer)
+    private async Task CopyLocalAsync(int file, int range, DownloadFileWriter writer, CancellationToken cancellation)
     {
         var missing = _written.GetMissing(file, range);
-        foreach (var (offset, bytes) in local.ReadBlocks(model.Files[file], missing.First, missing.Last + 1))
+        var blocks = local.ReadBlocksAsync(model.Files[file], missing.First, missing.Last + 1, cancellation);
+        await foreach (var (offset, bytes) in blocks)
             await WriteAsync(file, writer, bytes, offset, isFetched: false);
         await writer.DrainAsync();
     }

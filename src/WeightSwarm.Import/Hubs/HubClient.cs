@@ -114,7 +114,7 @@ public sealed class HubClient(
         if (LocalFiles is null) return null;
         if (LocalFiles.FindRecent(target.Model, file) is { } recent) return recent;
         var stored = _stored ??= await LocalFiles.OpenAsync(target.Model, cancellation);
-        return await Task.Run(() => stored.Read(file), cancellation);
+        return await stored.ReadAsync(file, cancellation);
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
@@ -9,7 +10,8 @@ namespace WeightSwarm.Import.Hubs;
 /// stored revisions, or among the small files that were recently read to inspect a commit. Files of other repositories
 /// are never used, because a hub could then have this node publish any file whose hash it knows. Thread-safe.
 /// </summary>
-public sealed class LocalHubFiles(SwarmHandle swarm, IReadOnlyReplicaTable table, ContentAddressedStore store)
+public sealed class LocalHubFiles(
+    SwarmHandle swarm, IReadOnlyReplicaTable table, ContentAddressedStore store, OwnDisks disks)
 {
     private const int MaxRecentBytes = 16 << 20, MaxRecentFiles = 4096, MaxRevisions = 8;
 
@@ -24,7 +26,7 @@ public sealed class LocalHubFiles(SwarmHandle swarm, IReadOnlyReplicaTable table
         var entries = models
             .Where(model => model.Entry.Model == name || model.Entry.Attachments.Any(commit => commit.Model == name))
             .OrderByDescending(model => model.AddedMs).Take(MaxRevisions).Select(model => model.Entry);
-        return new LocalRepositoryFiles(entries, table, store, file => FindRecent(repository, file));
+        return new LocalRepositoryFiles(entries, table, store, disks, file => FindRecent(repository, file));
     }
 
     internal byte[]? FindRecent(string repository, HubFile file)

@@ -1,14 +1,15 @@
+using System.Runtime.CompilerServices;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Replicas.Holdings;
-using WeightSwarm.Platform.Disks;
 
 namespace WeightSwarm.Import.Hubs;
 
 /// <summary>
 /// Reads a hub's files from this node's revisions of their repository. Data that is damaged or unreadable counts as
-/// absent. Thread-safe, and blocks on the disks.
+/// absent. Thread-safe.
 /// </summary>
 internal sealed class LocalRepositoryFiles
 {
@@ -16,6 +17,7 @@ internal sealed class LocalRepositoryFiles
     private const int MaxCandidates = 4;
 
     private readonly ContentAddressedStore _store;
+    private readonly OwnDisks _disks;
     private readonly Func<HubFile, byte[]?> _findRecent;
     private readonly ILookup<Hash256, Copy> _byHash;
     private readonly ILookup<(string Path, long Bytes), Copy> _byPath;
@@ -25,9 +27,9 @@ internal sealed class LocalRepositoryFiles
 
     public LocalRepositoryFiles(
         IEnumerable<CatalogueEntry> latestFirst, IReadOnlyReplicaTable table, ContentAddressedStore store,
-        Func<HubFile, byte[]?> findRecent)
+        OwnDisks disks, Func<HubFile, byte[]?> findRecent)
     {
-        (_store, _findRecent) = (store, findRecent);
+        (_store, _disks, _findRecent) = (store, disks, findRecent);
         List<Copy> copies = [];
         foreach (var entry in latestFirst)
         {
@@ -48,14 +50,15 @@ internal sealed class LocalRepositoryFiles
             : file.GitId == GitObject.ComputeId("blob", bytes));
 
     /// <summary>Returns a small file's verified content, or null.</summary>
-    public byte[]? Read(HubFile file)
+    public async Task<byte[]?> ReadAsync(HubFile file, CancellationToken cancellation)
     {
         if (_findRecent(file) is { } recent) return recent;
         if (file.Bytes > CommitAttachment.MaxFileBytes) return null;
         foreach (var copy in ListCandidates(file))
         {
             var bytes = new byte[file.Bytes];
-            foreach (var (offset, block) in ReadBlocks(copy, 0, file.Bytes)) block.CopyTo(bytes.AsMemory((int)offset));
+            await foreach (var (offset, block) in ReadBlocksAsync(copy, 0, file.Bytes, cancellation))
+                block.CopyTo(bytes.AsMemory((int)offset));
             if (IsContentOf(file, bytes)) return bytes;
         }
         return null;
@@ -65,15 +68,17 @@ internal sealed class LocalRepositoryFiles
     /// Lists consecutive blocks of a file of any size, from <paramref name="start"/> up to <paramref name="end"/> or
     /// the first byte that this node lacks. A block is valid until the next. The caller must verify the whole file.
     /// </summary>
-    public IEnumerable<(long Offset, ReadOnlyMemory<byte> Bytes)> ReadBlocks(HubFile file, long start, long end)
+    public async IAsyncEnumerable<(long Offset, ReadOnlyMemory<byte> Bytes)> ReadBlocksAsync(
+        HubFile file, long start, long end, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (file.Sha256.Length == 0 || _findRecent(file) is not null)
         {
-            if (Read(file) is { } bytes) yield return (start, bytes.AsMemory((int)start..(int)end));
+            if (await ReadAsync(file, cancellation) is { } bytes)
+                yield return (start, bytes.AsMemory((int)start..(int)end));
             yield break;
         }
         foreach (var copy in ListCandidates(file))
-            foreach (var block in ReadBlocks(copy, start, end))
+            await foreach (var block in ReadBlocksAsync(copy, start, end, cancellation))
             {
                 yield return block;
                 start += block.Bytes.Length;
@@ -86,7 +91,8 @@ internal sealed class LocalRepositoryFiles
         return copies.Where(copy => copy.File.Bytes == file.Bytes).Take(MaxCandidates);
     }
 
-    private IEnumerable<(long Offset, ReadOnlyMemory<byte> Bytes)> ReadBlocks(Copy copy, long start, long end)
+    private async IAsyncEnumerable<(long Offset, ReadOnlyMemory<byte> Bytes)> ReadBlocksAsync(
+        Copy copy, long start, long end, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (start == end) yield break;
         if (copy.Replica is not { } replica)
@@ -95,28 +101,14 @@ internal sealed class LocalRepositoryFiles
                 yield return (start, bytes.AsMemory((int)start..(int)end));
             yield break;
         }
-        var (metainfo, length) = (replica.Content.Metainfo, replica.Entry.PieceLength);
-        var buffer = new byte[Math.Min(length, copy.File.Bytes)];
-        for (var offset = start / length * length; offset < end; offset += length)
+        var (first, length) = (replica.Content.Metainfo.Files[copy.Index].FirstPiece, replica.Entry.PieceLength);
+        var pieces = Enumerable.Sequence(first + (int)(start / length), first + (int)((end - 1) / length), 1);
+        await foreach (var (piece, bytes) in _disks.Open(replica.Content).ReadAsync(pieces, cancellation))
         {
-            var piece = buffer.AsMemory(0, (int)Math.Min(length, copy.File.Bytes - offset));
-            if (!TryRead(replica, metainfo.Files[copy.Index].FirstPiece + (int)(offset / length), piece)) yield break;
+            if (bytes.IsEmpty) yield break;
+            var offset = (piece - first) * length;
             var from = Math.Max(start, offset);
-            yield return (from, piece[(int)(from - offset)..(int)Math.Min(piece.Length, end - offset)]);
-        }
-    }
-
-    private static bool TryRead(IReadOnlyReplica replica, int piece, Memory<byte> bytes)
-    {
-        var slice = replica.Entry.GetSliceIndex(piece);
-        try
-        {
-            return replica.Held.Contains(slice)
-                && replica.GetSource(slice).TryRead(replica.Content.Metainfo, piece, bytes);
-        }
-        catch (Exception e) when (Disk.IsError(e))
-        {
-            return false;
+            yield return (from, bytes[(int)(from - offset)..(int)Math.Min(bytes.Length, end - offset)]);
         }
     }
 }

@@ -36,10 +36,10 @@ internal sealed class TestRestoreRunner(TestRestoreService testRestores, ModelLo
 
     private async Task RunAsync(CancellationToken stopping)
     {
-        var entry = testRestores.PickRandom(await lookup.ListCataloguedAsync(stopping), into: "");
+        var entry = TestRestoreService.PickRandom(await lookup.ListCataloguedAsync(stopping));
         try
         {
-            await testRestores.RunAsync(entry, into: "", report: _ => { }, stopping);
+            await testRestores.RunAsync(entry, report: _ => { }, stopping);
         }
         catch (Exception e) when (ControlService.ToExpectedError(e) is { } error)
         {

@@ -2,17 +2,15 @@ using System.Collections.Concurrent;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Export.Restore;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
-using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
-using WeightSwarm.Torrent;
 using WeightSwarm.Web.Dashboard.Markup;
 
 namespace WeightSwarm.Web.Publishing;
@@ -25,8 +23,8 @@ internal sealed record ShownCard(Html Body, string Task);
 /// node's other metadata, because the publisher may store no weights. Thread-safe.
 /// </summary>
 internal sealed class ModelCardStore(
-    NodeStore store, IStoredModelSource stored, ModelRestorer restorer, StateFolder state, WorkPauseGate pause,
-    Clock clock)
+    NodeStore store, IStoredModelSource stored, ModelContentProvider contents, ModelReaderFactory readers,
+    StateFolder state, WorkPauseGate pause, Clock clock)
 {
     private const int MaxCardBytes = 1 << 20, MaxQuantisations = 40;
     private const long StartDownloadsForMs = 5_000, RetryMs = 3_600_000;
@@ -76,7 +74,7 @@ internal sealed class ModelCardStore(
                 else if (IsDue(entry)) hasNew |= await DownloadAsync(entry, card, cancellation);
             }
             catch (Exception e) when (e is CommandException or IOException or UnauthorizedAccessException
-                or TorrentEngineException or OperationCanceledException && !cancellation.IsCancellationRequested)
+                or OperationCanceledException && !cancellation.IsCancellationRequested)
             {
                 // The page works without its card.
             }
@@ -98,17 +96,11 @@ internal sealed class ModelCardStore(
         _retryAtMs[entry.ModelId] = clock.Now.MonotonicMs + RetryMs;
         using var timeout = new CancellationTokenSource(_downloadTimeout, clock.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
-        var folder = Path.Combine(state.FolderPath, "model-card");
-        try
-        {
-            var job = new RestoreJob(entry.FirstCommit, folder, [new FileGlob(card.Path)], SwarmOnly: true);
-            await restorer.RestoreAsync(job, _ => { }, either.Token);
-            return Put(card, await File.ReadAllBytesAsync(Path.Combine(folder, card.Path), cancellation));
-        }
-        finally
-        {
-            ScratchFiles.DeleteFolder(folder);
-        }
+        if ((await contents.GetAsync(entry.FirstCommit, either.Token)).Content is not { } content) return false;
+        await using var reader = readers.Create(usesOrigin: false);
+        await foreach (var (_, bytes) in reader.ReadFilesAsync(content, [card], (_, _) => true, either.Token))
+            return Put(card, bytes);
+        return false;
     }
 
     private bool Put(ManifestFile card, byte[]? bytes)

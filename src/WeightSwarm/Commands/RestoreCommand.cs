@@ -197,8 +197,7 @@ internal static class RestoreCommand
         session.Print(
             new RestoreDrillOutput { Model = result.Model, Drill = drill },
             text => text.Line($"Test restore of {result.Model.Name}@{result.Model.Revision}: " +
-                $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified, temporary files " +
-                "removed"));
+                $"{TestRestoreReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified"));
     }
 
     /// <summary>
@@ -301,10 +300,10 @@ internal static class RestoreCommand
             Syntax.BareFlag("--verify", "Compare the files in DIR with the model, without downloading");
 
         public Option<bool> Drill { get; } = Syntax.BareFlag(
-            "--drill", "Test a restore of MODEL (default: any model) in a temporary folder that is then removed");
+            "--drill", "Test a restore of MODEL (default: any model): fetch and verify it, but write no files");
 
-        public Option<string> Into { get; } = Syntax.Value<string>(
-            "--into", "DIR", "With --drill: create the temporary folder in DIR (default: the state folder)");
+        public Option<string> Into { get; } =
+            Syntax.Value<string>("--into", "DIR", "With --drill: ignored, because a test needs no folder");
 
         public Option<string[]> From { get; } = StandaloneSession.CreateOption();
 
@@ -334,7 +333,7 @@ internal static class RestoreCommand
         public RestoreRequest Read(ParseResult parsed)
         {
             var (model, isDrill) = (parsed.GetValue(Model) ?? "", parsed.GetValue(Drill));
-            var folder = isDrill ? parsed.GetValue(Into) : ListArguments(parsed.CommandResult)[^1];
+            var folder = isDrill ? null : ListArguments(parsed.CommandResult)[^1];
             return new RestoreRequest
             {
                 Model = model,
@@ -389,7 +388,7 @@ internal static class RestoreCommand
             if (IsGiven(From) && !hasFolder) return "MODEL and DIR are both required, and must come before --from";
             if (!IsGiven(Drill))
                 return IsGiven(Into) ? "--into requires --drill" : hasFolder ? null : "MODEL and DIR are both required";
-            if (hasFolder) return "--drill takes no DIR; use --into to choose where its temporary folder goes";
+            if (hasFolder) return "--drill takes no DIR, because it writes no files";
             return IsGiven(Verify) || IsGiven(Files)
                 ? "--drill always restores every file, so it cannot be used with --verify or --files" : null;
         }

@@ -36,9 +36,8 @@ internal sealed class StoredFileReuser(DownloadAttempt attempt, JobCommitTarget 
         DiskFiles.CreateEmptyFile(scratch);
         await using (var writer = new DiskFileWriter(scratch))
         {
-            foreach (var (offset, bytes) in local.ReadBlocks(Describe(file), 0, file.Bytes))
+            await foreach (var (offset, bytes) in local.ReadBlocksAsync(Describe(file), 0, file.Bytes, cancellation))
             {
-                cancellation.ThrowIfCancellationRequested();
                 await writer.WriteAsync(bytes, offset);
                 copied += bytes.Length;
                 attempt.Job.Progress.Add(bytes.Length, isFetched: true);

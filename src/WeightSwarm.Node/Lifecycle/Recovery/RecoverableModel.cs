@@ -3,6 +3,7 @@ using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Reading;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;
@@ -114,6 +115,22 @@ public sealed record RecoverableModel(Hash256 Id, IReadOnlyList<string> Folders)
             .SelectMany(same => same.Any(HasManifest) ? same.Where(HasManifest) : same));
 
         bool HasManifest(CommitAttachment commit) => Has(CommitAttachment.GetFileName(commit.ManifestHash));
+    }
+
+    /// <summary>Opens the model's data. The slice size of split files is inferred from those files.</summary>
+    public ModelDisks OpenDisks(Metainfo metainfo)
+    {
+        // Under sudo, the target is written with the caller's rights, but the disks belong to the service.
+        using var root = UnixUserImpersonation.ReadAsRoot();
+        return new(metainfo, [.. Folders.Select(Open)]) { AreForeign = true };
+
+        LocalPieceSource Open(string folder)
+        {
+            var files = Path.Combine(folder, metainfo.Name);
+            return new(files, ModelDiskLayout.CreateSplit(
+                metainfo, SliceSizeDetector.Detect(metainfo, folder, this) ?? metainfo.Pieces,
+                file => Directory.Exists(Path.Combine(files, file.Path))));
+        }
     }
 
     /// <summary>Whether any of the recovery folders has a file with this name. It is not read.</summary>

@@ -21,7 +21,7 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
     private Task? _reading;
     private bool _isChecked;
     private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs, _doneBytes = -1, _progressAtMs;
-    private long _doneAtRecheck = -1;
+    private long _movedAtMs, _doneAtRecheck = -1;
     private int _rechecks;
 
     private enum RoundOutcome { Done, Stalled, AddAgain }
@@ -41,6 +41,9 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
     /// <summary>The engine and its sources.</summary>
     protected TorrentFetch Fetch => fetch;
 
+    /// <summary>The time since any payload arrived, even if it completed no piece.</summary>
+    protected long SilentMs => clock.Now.MonotonicMs - _movedAtMs;
+
     /// <summary>The temporary engine, whose events only this loop reads.</summary>
     protected ITorrentEngine Engine => fetch.Engine;
 
@@ -52,6 +55,9 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
 
     /// <summary>The bytes passed on so far, if pieces are forwarded instead of kept; otherwise null.</summary>
     protected virtual long? ForwardedBytes => null;
+
+    /// <summary>Whether to remove the torrent and add it again, which closes its connections.</summary>
+    protected virtual bool MustAddAgain => false;
 
     /// <summary>
     /// Returns true once the download is complete, or false if no data arrives for <paramref name="timeout"/>. Progress
@@ -101,7 +107,7 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
     private async Task<RoundOutcome> PollAsync(string key, TimeSpan timeout, CancellationToken cancellation)
     {
         var earlierBytes = FetchedBytes;
-        var (movedBytes, movedAtMs) = (-1L, 0L);
+        var movedBytes = -1L;
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
         using var timer = new PeriodicTimer(PollInterval, clock.Time);
         while (true)
@@ -113,16 +119,16 @@ public abstract class TorrentDownloadLoop(TorrentFetch fetch, Clock clock)
             var doneBytes = ForwardedBytes ?? status.TotalWantedDoneBytes;
             if (!_isChecked || doneBytes > _doneBytes)
                 (_doneBytes, _progressAtMs) = (doneBytes, clock.Now.MonotonicMs);
+            // No data arrives while the folder is being hashed, however long that takes.
+            if (!_isChecked || status.TotalDownloadedBytes != movedBytes)
+                (movedBytes, _movedAtMs) = (status.TotalDownloadedBytes, clock.Now.MonotonicMs);
+            var isStalled = SilentMs > timeout.TotalMilliseconds;
             if (await OnStatusAsync(key, status, cancellation)) return RoundOutcome.Done;
 
             var nowMs = clock.Now.MonotonicMs;
-            if (_bans.ShouldLift(status.TotalDownloadedBytes, ForwardedBytes ?? status.TotalWantedDoneBytes, nowMs))
+            if (MustAddAgain || _bans.ShouldLift(status.TotalDownloadedBytes, doneBytes, nowMs))
                 return RoundOutcome.AddAgain;
-
-            // No data arrives while the folder is being hashed or the receiver is busy, however long that takes.
-            var bytes = status.TotalDownloadedBytes + (ForwardedBytes ?? 0);
-            if (!_isChecked || bytes != movedBytes) (movedBytes, movedAtMs) = (bytes, nowMs);
-            if (nowMs - movedAtMs > timeout.TotalMilliseconds) return RoundOutcome.Stalled;
+            if (isStalled) return RoundOutcome.Stalled;
 
             if (nowMs >= _connectAtMs) await ConnectAsync(key, cancellation);
             if (nowMs >= _saveAtMs && _isChecked) await SaveAndRescheduleAsync(key, cancellation);

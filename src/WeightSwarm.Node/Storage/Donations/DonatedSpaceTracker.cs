@@ -17,6 +17,8 @@ internal sealed class DonatedSpaceTracker(
 
     public DonationUsageTracker this[Guid donation] => _accounts[donation];
 
+    public BorrowedSpace Borrowed { get; } = new();
+
     private TimeSpan Elapsed => time.GetElapsedTime(_started);
 
     public DonationUsageTracker? Find(Guid donation) => _accounts.GetValueOrDefault(donation);
@@ -79,6 +81,7 @@ internal sealed class DonatedSpaceTracker(
             SpareBytes = Math.Min(inQuota - historyBytes, aboveReserve - volumeHistoryBytes) - kept,
             IsSuspended = isPresent && fault is not null,
             UnfreedBytes = onVolume.Sum(a => unfreed.GetBytes(a.Donation)),
+            BorrowedBytes = Borrowed.GetBytes(volume.Device),
             Volume = volume.Device,
             IsWritable = isWritable,
             IsPool = account.IsPool,

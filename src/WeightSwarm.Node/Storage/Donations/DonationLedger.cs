@@ -54,6 +54,8 @@ public sealed class DonationLedger
 
     internal UnfreedSpaceTracker Unfreed { get; }
 
+    internal BorrowedSpace Borrowed => _space.Borrowed;
+
     internal BackupRollbackDetector Rollbacks { get; }
 
     /// <summary>

@@ -65,8 +65,14 @@ public sealed record DonationStatus(
     /// </summary>
     internal long UnfreedBytes { get; init; }
 
+    /// <summary>The volume's <see cref="BorrowedSpace"/>.</summary>
+    internal long BorrowedBytes { get; init; }
+
+    /// <summary>The bytes by which the volume is below its reserve, apart from what reads have borrowed.</summary>
+    internal long ReserveShortfallBytes => Donation.ReserveBytes - VolumeFreeBytes - BorrowedBytes;
+
     /// <summary>Whether the folder is available, and its volume has less free space than the reserve.</summary>
-    internal bool IsLowOnSpace => State != DonationState.Away && VolumeFreeBytes < Donation.ReserveBytes;
+    internal bool IsLowOnSpace => State != DonationState.Away && ReserveShortfallBytes > 0;
 
     /// <summary>The folder's <see cref="VolumeInfo.Device"/>; 0 while it is unavailable.</summary>
     internal ulong Volume { get; init; }

@@ -33,7 +33,7 @@ internal static class SpaceToFreeCalculator
     public static long GetExcessBytes(DonationStatus status) =>
         status.State == DonationState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes + status.MetadataBacklogBytes - status.Donation.QuotaBytes,
-        status.Donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes);
+        status.ReserveShortfallBytes - status.UnfreedBytes);
 
     private static (ReleaseReason Reason, long Bytes)? GetRequiredRelease(
         DonationStatus status, long spareBytes, bool isDraining)
@@ -43,7 +43,7 @@ internal static class SpaceToFreeCalculator
         if (status.State == DonationState.Draining) return (ReleaseReason.DiskFault, long.MaxValue);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
         if (over > 0) return (ReleaseReason.Shrink, over);
-        var low = donation.ReserveBytes - status.VolumeFreeBytes - status.UnfreedBytes - spareBytes;
+        var low = status.ReserveShortfallBytes - status.UnfreedBytes - spareBytes;
         return low > 0 ? (ReleaseReason.LowSpace, low) : null;
     }
 }

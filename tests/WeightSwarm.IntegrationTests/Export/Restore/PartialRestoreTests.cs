@@ -108,7 +108,7 @@ public sealed class PartialRestoreTests
         Assert.False((await Swarm.GetHealthAsync(swarm[1], Model)).TryGetProperty("last_drill", out _));
         var drill = (await swarm[1].AskAsync("restore", "--drill")).GetProperty("drill");
         Assert.True(drill.GetProperty("ok").GetBoolean());
-        Assert.False(Directory.Exists(Path.Combine(swarm[1].State, "drill")));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(Path.Combine(swarm[1].State, "restore-buffers")));
         Directory.CreateDirectory(swarm.At("elsewhere"));
         await swarm[1].AskAsync("restore", "--drill", Model, "--into", swarm.At("elsewhere"));
         Assert.Empty(Directory.EnumerateFileSystemEntries(swarm.At("elsewhere")));
@@ -122,6 +122,6 @@ public sealed class PartialRestoreTests
         (await swarm[1].RunAsync("restore", "--drill", Model)).Failed(7, "incomplete", Model);
         last = (await Swarm.GetHealthAsync(swarm[1], Model)).GetProperty("last_drill");
         Assert.Equal("incomplete", last.GetProperty("outcome").GetString());
-        Assert.False(Directory.Exists(Path.Combine(swarm[1].State, "drill")));
+        Assert.Empty(Directory.EnumerateFileSystemEntries(Path.Combine(swarm[1].State, "restore-buffers")));
     }
 }

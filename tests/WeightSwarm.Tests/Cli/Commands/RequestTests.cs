@@ -152,12 +152,11 @@ public class RequestTests
         "restore", "m", "/r", "--files", "*.json", "--files", "a/**");
 
     [Theory]
-    [InlineData("", "", "restore", "--drill")]
-    [InlineData("m", "", "restore", "--drill", "m")]
-    [InlineData("m", "/t", "restore", "m", "--drill", "--into", "/t")]
-    public async Task RestoreDrill_SendsGivenModelAndFolder(string model, string folder, params string[] args) =>
-        await AssertRequestAsync(
-        new RestoreRequest { Model = model, Folder = folder, Drill = true },
+    [InlineData("", "restore", "--drill")]
+    [InlineData("m", "restore", "--drill", "m")]
+    [InlineData("m", "restore", "m", "--drill", "--into", "/t")]
+    public async Task RestoreDrill_SendsOnlyTheModel(string model, params string[] args) => await AssertRequestAsync(
+        new RestoreRequest { Model = model, Drill = true },
         new RestoreEvent { Result = new RestoreResult { Model = Samples.Model(), Drill = new DrillInfo() } }, args);
 
     [Fact]

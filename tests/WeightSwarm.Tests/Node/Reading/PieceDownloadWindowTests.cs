@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Export.Restore;
+using WeightSwarm.Node.Reading;
 
-namespace WeightSwarm.Tests.Export.Restore;
+namespace WeightSwarm.Tests.Node.Reading;
 
 public sealed class PieceDownloadWindowTests
 {
@@ -9,10 +9,12 @@ public sealed class PieceDownloadWindowTests
     public void TerabyteModel_DeliversEachPieceOnce_WithinTheCapacity()
     {
         const int Pieces = 65_536, Capacity = 32;
-        var window = new PieceDownloadWindow(Enumerable.Range(0, Pieces), piecesPerSlice: 64, Capacity, run: 1);
+        var window = new PieceDownloadWindow(Enumerable.Range(0, Pieces), piecesPerSlice: 64);
         List<int> delivered = [];
-        for (window.Fill(SliceSet.Empty); window.Active.ToList() is [_, ..] active; window.Fill(SliceSet.Empty))
+        while (delivered.Count < Pieces)
         {
+            window.Fill(Capacity, run: 1, SliceSet.Empty);
+            var active = window.Active.ToList();
             Assert.InRange(active.Count, 1, Capacity);
             active.ForEach(window.Complete);
             delivered.AddRange(active);
@@ -23,10 +25,10 @@ public sealed class PieceDownloadWindowTests
     [Fact]
     public void SlowSlice_OccupiesOnlyItsShareOfTheWindow()
     {
-        var window = new PieceDownloadWindow(Enumerable.Range(0, 200), piecesPerSlice: 100, capacity: 8, run: 2);
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 200), piecesPerSlice: 100);
         for (var round = 0; round < 10; round++)
         {
-            window.Fill(SliceSet.Empty);
+            window.Fill(capacity: 8, run: 2, SliceSet.Empty);
             Assert.Equal([0, 1, 2, 3], window.Active.Where(piece => piece < 100));
             Assert.Equal(8, window.Active.Count());
             window.Active.Where(piece => piece >= 100).ToList().ForEach(window.Complete);
@@ -36,15 +38,15 @@ public sealed class PieceDownloadWindowTests
     [Fact]
     public void SliceWithoutASource_IsDeferredToTheEnd()
     {
-        var window = new PieceDownloadWindow(Enumerable.Range(0, 8), piecesPerSlice: 4, capacity: 4, run: 1);
-        window.Fill(SliceSet.Empty);
+        var window = new PieceDownloadWindow(Enumerable.Range(0, 8), piecesPerSlice: 4);
+        window.Fill(capacity: 4, run: 1, SliceSet.Empty);
         Assert.Equal([0, 1, 4, 5], window.Active);
 
-        window.Fill(SliceSet.Create([0]));
+        window.Fill(capacity: 4, run: 1, SliceSet.Create([0]));
         Assert.Equal([4, 5, 6, 7], window.Active);
 
         window.Active.ToList().ForEach(window.Complete);
-        window.Fill(SliceSet.Create([0]));
+        window.Fill(capacity: 4, run: 1, SliceSet.Create([0]));
         Assert.Equal([0, 1, 2, 3], window.Active);
     }
 }

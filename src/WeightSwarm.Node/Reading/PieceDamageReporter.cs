@@ -3,15 +3,15 @@ using WeightSwarm.Node.Storage.Scrub;
 using WeightSwarm.Platform.Linux;
 using WeightSwarm.Platform.Runtime;
 
-namespace WeightSwarm.Export.Endpoint;
+namespace WeightSwarm.Node.Reading;
 
-/// <summary>Starts the repair of a stored piece that failed verification while it was read for a client.</summary>
+/// <summary>Starts the repair of a stored piece that failed verification while it was read.</summary>
 public sealed class PieceDamageReporter(IStoredModelSource storedModels, Func<IScrubReader> readers, Clock clock)
 {
     /// <summary>
     /// Re-verifies a piece on disk. If corrupt, its model slice is no longer advertised and is repaired.
     /// </summary>
-    internal async Task ReportAsync(IReadOnlyReplica replica, int piece, CancellationToken cancellation)
+    public async Task ReportAsync(IReadOnlyReplica replica, int piece, CancellationToken cancellation)
     {
         var model = replica.GetSnapshot(replica.Entry.GetSliceIndex(piece));
         var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
