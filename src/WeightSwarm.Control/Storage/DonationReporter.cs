@@ -1,7 +1,6 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Store;
@@ -67,8 +66,8 @@ public sealed class DonationReporter(
             Draining = drain is not null,
             SinceMs = (ulong)(drain?.SinceMs ?? 0),
             DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(drain?.DeadlineMs) ?? 0),
-            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld + d.SlicesCached),
-            BytesLeft = (ulong)donations.Donations.Sum(d => (long)(d.BytesHeld + d.CachedBytes)),
+            SlicesLeft = (uint)donations.Donations.Sum(d => d.SlicesHeld),
+            BytesLeft = (ulong)donations.Donations.Sum(d => (long)d.BytesHeld),
             SlicesInPlace = (uint)table.CountInPlace(),
             Donations = { donations.Donations },
             Releases = { donations.Releases },
@@ -93,15 +92,9 @@ public sealed class DonationReporter(
                 ReleaseReplyMapper.MapTrash([.. group], table.GetContent(group.Key.Key.Model)?.Entry, trashMs));
     }
 
-    private IEnumerable<long> ListCachedSizes(CachedSliceLruOrder marks, Guid donation) =>
-        table.Find(marks.Model) is not { } replica ? [] : replica.Held.Slices
-            .Where(slice => marks.LastReads.ContainsKey(slice) && replica.GetFolder(slice).Donation == donation)
-            .Select(replica.Entry.GetSliceBytes);
-
     private DonationInfo Map(DonationStatus status)
     {
         var (held, heldBytes, trash, trashBytes) = table.CountSlices(status.Donation.Id);
-        var cached = store.Cache.List().SelectMany(marks => ListCachedSizes(marks, status.Donation.Id)).ToList();
         return new DonationInfo
         {
             Path = status.Donation.Path,
@@ -113,11 +106,8 @@ public sealed class DonationReporter(
             Reason = status.Reason,
             Fault = status.Fault?.Description ?? "",
             DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) ?? 0),
-            SlicesCached = (uint)cached.Count,
-            CachedBytes = (ulong)cached.Sum(),
-            // A slice may have arrived between the two counts.
-            SlicesHeld = (uint)Math.Max(0, held - cached.Count),
-            BytesHeld = (ulong)Math.Max(0, heldBytes - cached.Sum()),
+            SlicesHeld = (uint)held,
+            BytesHeld = (ulong)heldBytes,
             SlicesTrash = (uint)trash,
             TrashBytes = (ulong)trashBytes,
         };

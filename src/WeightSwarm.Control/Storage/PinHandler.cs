@@ -104,17 +104,12 @@ public sealed class PinHandler(
         var entries = named.DistinctBy(entry => entry.ModelId).ToList();
         foreach (var entry in entries) CheckAllowed(core, ModelLookup.RequireView(core.Snapshot, entry));
         var missing = entries.Sum(entry => GetMissingBytes(core, entry));
-        // The cached slices of these models stay, so they cannot make room for each other.
-        var first = entries[0];
-        var spare = core.GetCacheSpace(new SliceReadRequest(first.ModelId, 0, first.Slices - 1)).SpareBytes;
-        freeBytes += Math.Max(0, spare - entries.Skip(1).Sum(
-            entry => core.Cached.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices.Sum(entry.GetSliceBytes)));
         // A pin on a model that has left the catalogue fetches nothing.
         var promised = ListPinned(core.View).ExceptBy(entries.Select(entry => entry.ModelId), other => other.ModelId)
             .Where(other => core.View?.Find(other.ModelId) is not null)
             .Sum(other => GetMissingBytes(core, other));
         var available = Math.Max(0, freeBytes - promised);
-        var subject = entries.Count == 1 ? $"{first.Model}: it needs" : $"these {entries.Count} models: they need";
+        var subject = entries.Count == 1 ? $"{entries[0].Model}: it needs" : $"these {entries.Count} models: they need";
         return missing <= available ? entries : throw new CommandException(
             ErrorCode.NoRoom,
             $"cannot pin {subject} {ByteSize.Format(missing)} more, and donated folders have " +
@@ -125,7 +120,6 @@ public sealed class PinHandler(
     // A running fetch has its space reserved already.
     private static long GetMissingBytes(SwarmCore core, CatalogueEntry entry) => Enumerable.Range(0, entry.Slices)
         .Except(core.Held.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
-        .Except(core.Cached.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices)
         .Except(core.Fetching.GetValueOrDefault(entry.ModelId, SliceSet.Empty).Slices).Sum(entry.GetSliceBytes);
 
     private string FormatDonateCommand(long moreBytes)

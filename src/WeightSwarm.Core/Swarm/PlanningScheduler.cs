@@ -179,18 +179,9 @@ internal sealed class PlanningScheduler(SwarmComponents parts)
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
         (_plannedView, _hasNewSource, _couldFetch) = (view, false, parts.FetchGate.IsOpen(now));
         (_hasNewDemand, _newModelDueMs, _plannedUnixMs) = (false, null, now.UnixMs);
-        ReviewCache(view, now);
         parts.Replication.RunPlanner(view, quiet: !_couldFetch, now);
         _earliestPassMs = now.MonotonicMs + PlannerCpuThrottle.GetMinGapMs(view, parts.Replication.Plan);
         parts.Progress.SetClaimsToCheck(parts.Replication.Plan.ClaimChecks, now);
-    }
-
-    private void ReviewCache(SwarmView view, Instant now)
-    {
-        var spareBytes = parts.Replication.SpareCacheBytes;
-        // A degraded node promotes too: it may hear so few peers because the other holders are gone.
-        parts.Cache.Review(view, knowsNetwork: _couldFetch, now);
-        if (parts.Replication.SpareCacheBytes != spareBytes) parts.AdvertiseFreeSpace();
     }
 
     private void UpdateBreaker(SwarmView view, Instant now)

@@ -55,7 +55,6 @@ internal sealed class SwarmComponents
         Releases = new ReleaseManager(
             Outbox, Replication, dependencies.Secret, random.Split(), Publisher,
             new SurplusTimers(Outbox, dependencies.SurplusTimers), new ReleasePacer());
-        Cache = new CacheEvictionManager(Outbox, Replication, dependencies.Secret);
         Audits = new AuditRunner(Self, Outbox, dependencies.Secret, Records);
         Progress = new DownloadProofChallenger(Outbox, Views, dependencies.Secret);
 
@@ -74,10 +73,6 @@ internal sealed class SwarmComponents
         Audits.Republish();
         Locations.Republish();
     }
-
-    /// <summary>Updates the free space in the node record, counting evictable cached slices as free.</summary>
-    public void AdvertiseFreeSpace() => Node.OnFreeSpaceChanged(Replication.Space is { IsPaused: false } space
-        ? space with { FreeBytes = space.FreeBytes + Replication.SpareCacheBytes } : Replication.Space);
 
     public NodeId Self { get; }
     public StateMachineClock Time { get; }
@@ -114,7 +109,6 @@ internal sealed class SwarmComponents
     /// <summary>The model slices that this node stores, and its running fetches.</summary>
     public ReplicationState Replication { get; }
     public ReleaseManager Releases { get; }
-    public CacheEvictionManager Cache { get; }
     public AuditRunner Audits { get; }
     public DownloadProofChallenger Progress { get; }
 }

@@ -110,25 +110,23 @@ public sealed class SwarmCore
                 break;
             case CoreInput.CapacityChanged capacity:
                 replication.OnFreeSpaceChanged(capacity);
-                _parts.AdvertiseFreeSpace();
+                _parts.Node.OnFreeSpaceChanged(capacity);
                 break;
 
             case CoreInput.HeldSlicesReported held:
                 replication.AddHeldSlices(held.Model, held.Slices, held.InPlace);
                 break;
             case CoreInput.UnavailableSlicesChanged away:
-                replication.SetUnavailableSlices(away.Model, away.Slices, timings, now);
+                replication.Holdings.SetAway(away.Model, away.Slices, timings, now);
                 break;
-            case CoreInput.FetchRequested request: replication.OnFetchRequested(request.Entry, request.Slice); break;
             case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice, timings, now); break;
-            case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
-            case CoreInput.ModelNoLongerServed dropped:
-                replication.Cache.OnModelDropped(dropped);
-                replication.Holdings.DropModel(dropped.Model, timings, now);
+            case CoreInput.SliceLost lost:
+                replication.Holdings.RemoveLostSlice(lost.Model, lost.Slice, timings, now);
                 break;
+            case CoreInput.ModelNoLongerServed gone: replication.Holdings.DropModel(gone.Model, timings, now); break;
             case CoreInput.SliceFetchProgressed progress: replication.OnProgress(progress, timings, now); break;
             case CoreInput.FetchFailed failed:
-                _parts.Cache.OnFetchFailed(failed.Model, failed.Slice, View, timings, now);
+                replication.OnFetchFailed(failed.Model, failed.Slice, timings, now);
                 break;
             case CoreInput.TrashedSlicesChanged trash: replication.Holdings.SetTrash(trash.Model, trash.Slices); break;
             case CoreInput.HeldCommitsChanged commits:
@@ -136,21 +134,8 @@ public sealed class SwarmCore
                     commits.Model, commits.Report, !_parts.Health.HasRecovered, timings, now);
                 break;
 
-            case CoreInput.CacheRestored saved: replication.Cache.Restore(saved.Saved); break;
-            case CoreInput.SliceReadStarted started: replication.Cache.OnReadStarted(started.Read); break;
-            case CoreInput.SliceReadEnded ended: replication.Cache.OnReadEnded(ended.Read); break;
-            case CoreInput.ModelAdded added: replication.Promote(added.Model); break;
-            case CoreInput.EvictionRequested request: _parts.Cache.OnEvictionRequested(request, View, now); break;
-            case CoreInput.EvictionEnded ended:
-                _parts.Cache.OnEvictionEnded(ended.Model, ended.Slice, View, now);
-                break;
-
-            case CoreInput.FreeUpSpaceRequestsChanged demanded:
-                _parts.Cache.SetDemands(demanded.Demands, View, now);
-                _parts.Releases.SetDemands(demanded.Demands);
-                break;
+            case CoreInput.FreeUpSpaceRequestsChanged demanded: _parts.Releases.SetDemands(demanded.Demands); break;
             case CoreInput.PossessionChallengeEnded proof:
-                _parts.Cache.OnProofReceived(proof, View, now);
                 _parts.Releases.OnProofReceived(proof, View, _plan.GetReleaseConditions(now), now);
                 break;
             case CoreInput.FullProofEnded ended: _parts.Releases.OnFullProofEnded(ended.Copy); break;
@@ -294,14 +279,6 @@ public sealed class SwarmCore
 
     /// <summary>The model slices that this node stores, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
-    /// <summary>The slices cached for HTTP endpoint clients, by model id. Not included in <see cref="Held"/>.</summary>
-    public ImmutableSortedDictionary<Hash256, SliceSet> Cached => _parts.Replication.Cache.Stored;
-    /// <summary>
-    /// Returns how many of the bytes cached for HTTP clients can be evicted, are in use, or must be kept. Slices that
-    /// <paramref name="read"/> needs are not counted.
-    /// </summary>
-    public CacheSpaceBreakdown GetCacheSpace(SliceReadRequest read) =>
-        View is { } view ? _parts.Cache.GetSpaceBreakdown(view, read, Now) : default;
     /// <summary>The model slices that this node is fetching, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
     /// <summary>The model slices in this node's trash that are not yet deleted, by model id.</summary>

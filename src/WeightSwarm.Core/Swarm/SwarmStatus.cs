@@ -48,9 +48,6 @@ public class SwarmStatus(SwarmCore core)
     /// <inheritdoc cref="SwarmCore.Held"/>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held { get; } = core.Held;
 
-    /// <inheritdoc cref="SwarmCore.Cached"/>
-    public ImmutableSortedDictionary<Hash256, SliceSet> Cached { get; } = core.Cached;
-
     /// <inheritdoc cref="SwarmCore.Pinned"/>
     public ImmutableSortedSet<Hash256> Pinned { get; } = core.Pinned;
 

@@ -166,9 +166,6 @@ public sealed class DownloadScheduler(
         if (isReserved) return true;
         attempt.Release();
         _intake.Requests[job.Number] = wanted;
-        foreach (var status in donations)
-            if (status.Donation.Id is var id && ledger.Cache.GetBytes(id) is > 0 and var cached)
-                ledger.Cache.Request(id, Math.Min(wanted[id], status.AvailableBytes + cached));
         return false;
     }
 
@@ -203,7 +200,7 @@ public sealed class DownloadScheduler(
                 "see `weightswarm donate`", false);
         if (obstacle is not null) return ($". {obstacle}", true);
         if (isBusy) return ("; other downloads must finish first", false);
-        return ("; cached or handed-over data will be deleted once their copies elsewhere are verified", false);
+        return ("; handed-over data will be deleted once its copies elsewhere are verified", false);
     }
 
     private void StopWaiting(DownloadJob job)

@@ -104,14 +104,14 @@ public sealed class DownloadSpace(
     }
 
     /// <summary>
-    /// Lists the bytes that a job can have in each donated folder: now, after deleting the cache and the trash, and
-    /// after a handover if it may cause one.
+    /// Lists the bytes that a job can have in each donated folder: now, after deleting the trash, and after a handover
+    /// if it may cause one.
     /// </summary>
     internal IEnumerable<Dictionary<Guid, long>> ListRoom(StoredDownloadJob job)
     {
         var present = ledger.GetStatus().RemoveAll(d => d.State != DonationState.Present);
         yield return Measure(d => d.AvailableBytes);
-        yield return Measure(GetUsableBytes);
+        yield return Measure(table.GetUsableBytes);
         if (job.IsFollowed || IsFollowing) yield return Measure(d => GetBytesAfterHandover(d, job.Number));
 
         Dictionary<Guid, long> Measure(Func<DonationStatus, long> getBytes) => present.ToDictionary(
@@ -208,10 +208,6 @@ public sealed class DownloadSpace(
         $"{job.Stored.Model} was being downloaded to a folder that is no longer donated: add the model again " +
         "to download it elsewhere");
 
-    /// <summary>Returns a donated folder's free bytes, plus those of its cache and trash.</summary>
-    private long GetUsableBytes(DonationStatus status) =>
-        table.GetUsableBytes(status) + ledger.Cache.GetBytes(status.Donation.Id);
-
     private long GetBytesAfterHandover(DonationStatus status, int except)
     {
         var (id, pinned) = (status.Donation.Id, store.Pins.List());
@@ -221,7 +217,7 @@ public sealed class DownloadSpace(
             .Where(each => ledger.Intake.IsFollowed(each.Entry.ModelId) && !pinned.Contains(each.Entry.ModelId))
             .Sum(each => each.Held.Slices.Where(slice => each.GetFolder(slice).Donation == id)
                 .Sum(each.Entry.GetSliceBytes));
-        return Math.Min(status.Donation.QuotaBytes, GetUsableBytes(status) + incoming + held);
+        return Math.Min(status.Donation.QuotaBytes, table.GetUsableBytes(status) + incoming + held);
     }
 
     /// <summary>Lays a new download out in one folder. Files that other models have there need no space.</summary>

@@ -37,8 +37,5 @@ internal static class DonationSummary
                 donation.Reason.Length == 0 ? state : $"{state}: {donation.Reason}");
         }
         text.Table(table);
-        if (donations.Sum(donation => (long)donation.CachedBytes) is > 0 and var cached)
-            text.Field("Cached",
-                $"{ByteSize.Format(cached)} fetched on demand for programs that load models; not counted as copies");
     }
 }

@@ -192,7 +192,7 @@ internal sealed class BenchNode(string state, TimeSpan timeout) : IAsyncDisposab
     private StatusReply GetStatus() => Daemon.Control.Status(new StatusRequest());
 
     private long CountStoredSlices() => Daemon.Control.Donations(new DonationsRequest()).Donations
-        .Sum(donation => donation.SlicesHeld + donation.SlicesCached);
+        .Sum(donation => donation.SlicesHeld);
 
     /// <summary>Returns the bytes that <c>status</c> reports as held, or null if the command fails.</summary>
     private long? ReadHeldBytes() =>

@@ -111,11 +111,6 @@ internal sealed class Swarm : IAsyncDisposable
     public static async Task<int> CountSlicesAsync(DaemonProcess node) =>
         (await node.AskAsync("status")).GetProperty("slices_held").GetInt32();
 
-    /// <summary>Returns the number of slices that a node stores only for readers.</summary>
-    public static async Task<int> CountCachedSlicesAsync(DaemonProcess node) =>
-        (await node.AskAsync("donations")).GetProperty("donations").EnumerateArray()
-            .Sum(donation => donation.GetProperty("slices_cached").GetInt32());
-
     /// <summary>Returns the names of the problems that a node reports.</summary>
     public async Task<IReadOnlyList<string>> GetProblemsAsync(int node) =>
     [

@@ -130,6 +130,14 @@ internal static class ReleasedState
         Execute(connection, "VACUUM");
     }
 
+    /// <summary>Changes the size of every donation.</summary>
+    internal static void SetQuota(string state, long bytes)
+    {
+        using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
+        connection.Open();
+        Execute(connection, "UPDATE donation SET quota_bytes = $bytes", ("$bytes", bytes));
+    }
+
     private static void Execute(SqliteConnection connection, string sql, params (string Name, object Value)[] values)
     {
         using var command = connection.CreateCommand();

@@ -131,42 +131,6 @@ public abstract record CoreInput
     /// </summary>
     public sealed record OriginChecked(Hash256 Model, OriginCheckResult Finding) : CoreInput;
 
-    /// <summary>
-    /// An HTTP client needs a slice that is not stored here. The node fetches it into the reader cache without
-    /// notifying other nodes. It fetches nothing for a model that the user has declined to host.
-    /// </summary>
-    public sealed record FetchRequested(CatalogueEntry Entry, int Slice) : CoreInput;
-
-    /// <summary>An HTTP client has started to read model slices. They are not evicted until the read ends.</summary>
-    public sealed record SliceReadStarted(SliceReadRequest Read) : CoreInput;
-
-    /// <summary>An HTTP client has finished reading model slices, or has disconnected.</summary>
-    public sealed record SliceReadEnded(SliceReadRequest Read) : CoreInput;
-
-    /// <summary>
-    /// Supplies the list of model slices that were cached for HTTP clients before the daemon restarted. Must be sent
-    /// before the events that report pinned models and stored slices.
-    /// </summary>
-    public sealed record CacheRestored(IReadOnlyList<CachedSliceLruOrder> Saved) : CoreInput;
-
-    /// <summary>
-    /// The node's owner has added a model. Any of its slices that were only cached for HTTP clients now become replicas
-    /// and are advertised to other nodes.
-    /// </summary>
-    public sealed record ModelAdded(Hash256 Model) : CoreInput;
-
-    /// <summary>
-    /// Asks to evict cached model slices, because a download needs <paramref name="Bytes"/> more space in a donated
-    /// folder. <paramref name="From"/> lists the slices in that folder. Each event starts at most one round of
-    /// evictions, so the daemon repeats it until the download fits.
-    /// </summary>
-    public sealed record EvictionRequested(long Bytes, ImmutableSortedDictionary<Hash256, SliceSet> From) : CoreInput;
-
-    /// <summary>
-    /// A <see cref="CoreOutput.EvictSliceRequest"/> ended. Sent after any resulting <see cref="CapacityChanged"/>.
-    /// </summary>
-    public sealed record EvictionEnded(Hash256 Model, int Slice) : CoreInput;
-
     /// <summary>Every torrent piece of a model slice is verified and flushed to disk.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 
@@ -198,14 +162,7 @@ public abstract record CoreInput
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
 
     /// <summary>This node no longer serves any slice of a model, either from storage or from its trash.</summary>
-    public sealed record ModelNoLongerServed(Hash256 Model) : CoreInput
-    {
-        /// <summary>
-        /// Whether the model was dropped because of an error. Slices that were only cached for HTTP clients then keep
-        /// that mark, so that they are not advertised as replicas when the model is loaded again.
-        /// </summary>
-        public bool IsFault { get; init; }
-    }
+    public sealed record ModelNoLongerServed(Hash256 Model) : CoreInput;
 
     /// <summary>A fetch's progress: a percentage, and the parts of the model slice verified on disk.</summary>
     public sealed record SliceFetchProgressed(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts)

@@ -98,9 +98,6 @@ public abstract record CoreOutput
     public sealed record TrashSliceRequest(
         Hash256 Model, int Slice, ReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>Save the list of a model's slices that are cached for HTTP clients, in order of last use.</summary>
-    public sealed record SaveCacheLruOrderRequest(CachedSliceLruOrder Marks) : CoreOutput;
-
     /// <summary>Replace the saved <see cref="SavedPeerState.Housemates"/>.</summary>
     public sealed record SaveHousematesRequest(ImmutableArray<Housemate> Housemates) : CoreOutput;
 
@@ -110,12 +107,6 @@ public abstract record CoreOutput
     /// <summary>Replace the saved Unix times since which this node's slices of a model have been surplus.</summary>
     public sealed record SaveSurplusTimersRequest(Hash256 Model, ImmutableSortedDictionary<int, long> SinceMs)
         : CoreOutput;
-
-    /// <summary>
-    /// Delete a cached slice that another node has just proved it stores. Always reply with
-    /// <see cref="CoreInput.EvictionEnded"/>. If the deletion fails, report the slice as still stored before that.
-    /// </summary>
-    public sealed record EvictSliceRequest(Hash256 Model, int Slice) : CoreOutput;
 
     /// <summary>
     /// Handle a received frame that the protocol state machine does not process itself, such as a request for model

@@ -39,8 +39,6 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
 
     public bool HasStaleClaims => _staleClaims.Count > 0;
 
-    public bool Contains(Hash256 model, int slice) => _fetching.ContainsKey((model, slice));
-
     public void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
     {
         if (Contains(step.Model, step.Slice)) return;
@@ -170,6 +168,8 @@ internal sealed class ActiveFetchTracker(CoreOutbox outbox, OwnRecordPublisher p
                 _fetching[key] = PublishClaim(fetch, cancelled: false, timings, now);
         }
     }
+
+    private bool Contains(Hash256 model, int slice) => _fetching.ContainsKey((model, slice));
 
     private void AdvanceMeter(TimingProfile timings, Instant now) =>
         _throughput.Advance(_fetching.Count > 0, timings, now);

@@ -47,7 +47,7 @@ public sealed record ValuedCopy(Hash256 Model, int Slice, long Bytes, CopyValue 
     /// <summary>The copies on other nodes minus the target; negative if they are too few.</summary>
     public int Surplus { get; init; } = int.MinValue;
 
-    /// <summary>Whether it is already being handed over, or is only cached.</summary>
+    /// <summary>Whether it is already being handed over, or is not advertised.</summary>
     public bool IsLeaving { get; init; }
 
     /// <summary>Whether the preview of the owner's deadline did not name its model.</summary>

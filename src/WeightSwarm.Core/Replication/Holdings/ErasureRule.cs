@@ -14,9 +14,6 @@ public enum ErasureReason
     LocalDuplicate,
     /// <summary>The owner ordered it with a command, a deadline or a setting.</summary>
     OwnersOrder,
-    /// <summary>The data was only cached for a reader, and another node keeps a copy.</summary>
-    Evicted,
-
     /// <summary>The data is not a copy, such as the leftovers of a cancelled fetch.</summary>
     Unverified,
 }
@@ -36,10 +33,10 @@ public readonly record struct ErasureFacts
     /// <summary>Whether the model is withdrawn, which may be undone, and its trash has not expired yet.</summary>
     public bool MayBeListedAgain { get; init; }
 
-    /// <summary>Whether a node that intends to keep its copy has just proved a sample of it.</summary>
-    public bool IsSampledElsewhere { get; init; }
-
-    /// <summary>Whether two such nodes have, or one that has also proved every piece.</summary>
+    /// <summary>
+    /// Whether two nodes that intend to keep their copies have just proved a sample, or one that has also proved every
+    /// piece.
+    /// </summary>
     public bool IsProvedElsewhere { get; init; }
 
     /// <inheritdoc cref="CommitHolderLookup.GuardsCommit"/>
@@ -63,7 +60,6 @@ public static class ErasureRule
         ErasureReason.CopiesElsewhere => facts.IsProvedElsewhere && !facts.GuardsCommit,
         ErasureReason.LocalDuplicate => facts.HasLocalDuplicate,
         ErasureReason.OwnersOrder => facts.IsOrdered,
-        ErasureReason.Evicted => facts.IsSampledElsewhere && facts.WasReleasedWithProofs,
         ErasureReason.Unverified => facts.IsLeftover,
         _ => false,
     };

@@ -40,9 +40,6 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
     /// </summary>
     public long IdleUntilMs { get; private set; } = long.MinValue;
 
-    /// <summary>Whether this node has a holding for the model, even an empty one.</summary>
-    public bool Contains(Hash256 model) => _held.ContainsKey(model);
-
     public SliceSet GetSlices(Hash256 model) => Slices.GetValueOrDefault(model, SliceSet.Empty);
 
     /// <summary>Returns the deletable slices: not the user's own files, nor those on unavailable volumes.</summary>
@@ -286,6 +283,9 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
         held.NeedsNewLease = false;
         held.NextChangeMs = now.MonotonicMs + (unchanged is null ? timings.HoldingGapMs : 0);
     }
+
+    /// <summary>Whether this node has a holding for the model, even an empty one.</summary>
+    private bool Contains(Hash256 model) => _held.ContainsKey(model);
 
     private void SetSlices(Hash256 model, LocalHolding held, SliceSet slices)
     {

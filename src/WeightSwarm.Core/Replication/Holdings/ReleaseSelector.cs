@@ -107,9 +107,9 @@ internal sealed class ReleaseSelector(
             {
                 IsLeaving = before.GetValueOrDefault((copy.Model, copy.Slice))?.Reason == demand.Reason,
             }).ToList();
-        var bytes = demand.Bytes - GetCachedBytes(demand, finder);
         var chosen = demand.DeadlineUnixMs is not null || demand.AcceptsOneCopy
-            ? CopySelector.SelectForErasure(copies, bytes) : CopySelector.SelectForHandover(copies, bytes);
+            ? CopySelector.SelectForErasure(copies, demand.Bytes)
+            : CopySelector.SelectForHandover(copies, demand.Bytes);
         return chosen.Select(copy => (copy.Model, copy.Slice));
     }
 
@@ -124,19 +124,6 @@ internal sealed class ReleaseSelector(
             yield return rated.ElementAtOrDefault(slice)
                 ?? ValuedCopy.RateUntracked(model, slice, bytes, isPinned, isWithdrawn: false);
         }
-    }
-
-    /// <summary>Returns the bytes that cache evictions can contribute to a request to free space.</summary>
-    private long GetCachedBytes(FreeUpSpaceRequest demand, PeerReplicaFinder finder)
-    {
-        var (cache, bytes) = (replication.Cache, 0L);
-        bool IsCached(Hash256 model, int slice) =>
-            cache.GetStored(model).Contains(slice) || cache.Erasing.ContainsKey((model, slice));
-        foreach (var (model, slices) in demand.From)
-            if (finder.FindModel(model)?.Entry is { } entry)
-                bytes += slices.Slices.Where(slice => slice < entry.Slices && IsCached(model, slice))
-                    .Sum(entry.GetSliceBytes);
-        return bytes;
     }
 
     private void ChooseTrims(

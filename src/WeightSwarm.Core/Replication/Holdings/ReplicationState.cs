@@ -10,13 +10,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Runs the planner, and moves this node's slices between their states: <i>fetching</i>
-/// (<see cref="ActiveFetchTracker"/>), <i>cached</i> (<see cref="Cache"/>) and <i>held</i> (<see cref="Holdings"/>).
-/// Only a held slice is advertised as a replica. Never blocks: the daemon does the I/O and reports the results.
-/// <para>Example: <see cref="RunPlanner"/> takes slice 0 of a model, which is then fetching, and held after
-/// <see cref="OnSliceVerified"/>. A local program reads slice 1, and <see cref="OnFetchRequested"/> marks it, so that
-/// once verified it is only cached. When a later plan takes slice 1, <see cref="Promote"/> makes it held without
-/// another download. <see cref="HoldingState"/> says when peers learn of each change.</para>
+/// Runs the planner, and moves this node's slices from <i>fetching</i> (<see cref="ActiveFetchTracker"/>) to
+/// <i>held</i> (<see cref="Holdings"/>). <see cref="HoldingState"/> says when peers learn of each change. Never blocks:
+/// the daemon does the I/O and reports the results.
 /// </summary>
 internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher publisher)
 {
@@ -54,19 +50,13 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
     public (Hash256 Model, SliceSet Slices)? SpaceFreedFor { get; set; }
 
-    /// <summary>The slices cached for clients of the HTTP endpoint. Not included in <see cref="HeldSlices"/>.</summary>
-    public ReadThroughCache Cache { get; } = new(outbox);
-
-    /// <summary>Bytes of model slices that are only cached, and can be evicted to make space for replicas.</summary>
-    public long SpareCacheBytes { get; set; }
-
     public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
 
     /// <summary>
-    /// Bytes available for another slice: the free space of the emptiest volume, plus <see cref="SpareCacheBytes"/>,
-    /// minus what running fetches have yet to reserve.
+    /// Bytes available for another slice: the free space of the emptiest volume, minus what running fetches have yet to
+    /// reserve.
     /// </summary>
-    public long FreeBytes => Math.Max(0, Space.AvailableBytes + SpareCacheBytes - _fetches.GetUnreservedBytes(Space));
+    public long FreeBytes => Math.Max(0, Space.AvailableBytes - _fetches.GetUnreservedBytes(Space));
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
@@ -79,8 +69,6 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetches.Slices;
 
-    public bool IsFetching(Hash256 model, int slice) => _fetches.Contains(model, slice);
-
     public void OnFreeSpaceChanged(CoreInput.CapacityChanged space)
     {
         var hasResumed = Space.IsPaused && !space.IsPaused;
@@ -92,68 +80,24 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         HasNewCapacity |= !models.IsSubsetOf(Pinned);
         Pinned = models;
-        foreach (var model in models) Promote(model);
     }
 
-    /// <summary>
-    /// Turns cached slices into advertised replicas, including those still downloading. Without
-    /// <paramref name="slices"/>, applies to the whole model.
-    /// </summary>
-    public void Promote(Hash256 model, IEnumerable<int>? slices = null)
-    {
-        var stored = slices is null ? Cache.Unmark(model) : Cache.Unmark(model, slices);
-        if (!stored.IsEmpty) AddHeldSlices(model, stored, inPlace: false);
-    }
-
-    /// <summary>
-    /// Records verified slices. They are held, except those that are marked for the cache. <paramref name="inPlace"/>
-    /// is whether they are the owner's own files, which are always held.
-    /// </summary>
+    /// <summary>Records verified slices, which are the owner's own files if <paramref name="inPlace"/>.</summary>
     public void AddHeldSlices(Hash256 model, SliceSet slices, bool inPlace)
     {
-        if (inPlace) Cache.Unmark(model);
-        var held = Cache.OnStored(model, slices);
-        // Even an empty holding would tell other nodes what is being read here.
-        var isOnlyCached = held.IsEmpty && Cache.HasMarks(model) && !Holdings.Contains(model);
-        if (isOnlyCached) return;
-        Holdings.AddSlices(model, held, inPlace);
+        Holdings.AddSlices(model, slices, inPlace);
         // End the fetch whatever the source: the owner may have added a slice that was being fetched.
-        foreach (var slice in held.Slices) _fetches.Remove(model, slice);
-    }
-
-    /// <summary>Sets the model slices whose volume is unavailable, whether they are cached or held.</summary>
-    public void SetUnavailableSlices(Hash256 model, SliceSet slices, TimingProfile timings, Instant now)
-    {
-        Cache.OnUnavailable(model, slices);
-        Holdings.SetAway(model, slices, timings, now);
-    }
-
-    /// <summary>Starts fetching a model slice for a local program, unless the owner's rules block the model.</summary>
-    public void OnFetchRequested(CatalogueEntry entry, int slice)
-    {
-        if (Declines.FindMatchingRule(entry) is not null) return;
-        var model = entry.ModelId;
-        var isReplica = Pinned.Contains(model) || IsFetching(model, slice) || Holdings.GetSlices(model).Contains(slice);
-        if (!isReplica) Cache.Mark(model, slice);
-        outbox.Add(new CoreOutput.StartFetchRequest(model, slice));
+        foreach (var slice in slices.Slices) _fetches.Remove(model, slice);
     }
 
     public void OnSliceVerified(Hash256 model, int slice, TimingProfile timings, Instant now)
     {
         var allowsPass = _fetches.OnVerified(model, slice, timings, now);
-        // The next pass promotes the slice if the network needs it.
-        HasNewCapacity |= allowsPass || Cache.IsMarked(model, slice);
+        HasNewCapacity |= allowsPass;
         AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
         // The next tick would publish a complete copy too. Only small models arrive fast enough to be worth batching.
         var wasPlanned = allowsPass || Plan.Prefetches.ContainsKey(model);
         if (wasPlanned && IsCompleteWithSeveralSlices(model)) Holdings.Publish(model, timings, now);
-    }
-
-    /// <summary>Forgets a damaged or missing slice, whether it was cached or held.</summary>
-    public void OnSliceLost(Hash256 model, int slice, TimingProfile timings, Instant now)
-    {
-        Cache.OnUnavailable(model, SliceSet.Create([slice]));
-        Holdings.RemoveLostSlice(model, slice, timings, now);
     }
 
     public void OnProgress(CoreInput.SliceFetchProgressed progress, TimingProfile timings, Instant now)
@@ -192,7 +136,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         HasNewCapacity = false;
         foreach (var step in Plan.Steps)
         {
-            if (step.Action == ReplicationPlanAction.Take) Start(step, timings, now);
+            if (step.Action == ReplicationPlanAction.Take) _fetches.Start(step, timings, now);
             else if (step.Action == ReplicationPlanAction.Cancel) _fetches.Cancel(step, timings, now);
         }
         // After the fetches, so that a prefetched slice that is now claimed continues without a break.
@@ -244,12 +188,5 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             Origins = Origins,
             Throughput = _fetches.MeasureThroughput(view.Policy.Timings, now),
         };
-    }
-
-    private void Start(ReplicationPlanStep step, TimingProfile timings, Instant now)
-    {
-        var isCached = Cache.GetStored(step.Model).Contains(step.Slice);
-        Promote(step.Model, [step.Slice]);
-        if (!isCached) _fetches.Start(step, timings, now);
     }
 }

@@ -33,7 +33,6 @@ internal sealed class CoreOutputExecutor(
             case CoreOutput.AuditChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.DownloadProofChallengeRequest request: audits.Enqueue(request); break;
             case CoreOutput.TrashSliceRequest release: replicas.MoveToTrash(release); break;
-            case CoreOutput.EvictSliceRequest evict: replicas.Evict(evict.Model, evict.Slice); break;
         }
     }
 }

@@ -192,8 +192,6 @@ internal sealed class SwarmEventLoop(
     /// </summary>
     private void Persist(List<CoreOutput> outputs)
     {
-        // Before the holdings, so that a crash cannot leave an advertised slice marked as cached.
-        store.Cache.Save([.. outputs.OfType<CoreOutput.SaveCacheLruOrderRequest>().Select(save => save.Marks)]);
         store.SurplusTimers.Save(
             [.. outputs.OfType<CoreOutput.SaveSurplusTimersRequest>().Select(save => (save.Model, save.SinceMs))]);
         if (outputs.OfType<CoreOutput.SaveHousematesRequest>().LastOrDefault() is { } home)

@@ -145,8 +145,6 @@ internal sealed class RecoveryMetadataUpdateLoop(
             }
             ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
             ledger.TrimHistory(status.Donation.Id, here.Select(each => each.folder.SaveFolder));
-            if (missingBytes > status.MetadataAvailableBytes && ledger.Cache.GetBytes(status.Donation.Id) > 0)
-                ledger.Cache.Request(status.Donation.Id, missingBytes - status.MetadataAvailableBytes);
         }
     }
 

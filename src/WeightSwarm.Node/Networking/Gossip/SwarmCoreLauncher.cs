@@ -76,7 +76,6 @@ public sealed class SwarmCoreLauncher(
         [
             new CoreInput.NodeDescriptionChanged(description.Build()),
             new CoreInput.ReplicaSearchStateChanged(IsPending: true),
-            new CoreInput.CacheRestored(store.Cache.List()),
             new CoreInput.PinsChanged(store.Pins.List()),
             new CoreInput.BlocksChanged(store.Values.Blocked.Get() ?? []),
             new CoreInput.SavedPeersLoaded(peers),

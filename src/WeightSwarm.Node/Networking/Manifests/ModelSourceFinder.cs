@@ -101,9 +101,8 @@ public static class ModelSourceFinder
     {
         if (snapshot?.View is not { } view || view.Find(model) is not { } seen) return SliceSet.Empty;
         var own = seen.Holders.FirstOrDefault(h => h.Node == view.Self);
-        var cached = snapshot.Cached.GetValueOrDefault(model, SliceSet.Empty);
         return SliceSet.Create(view.GetSlicesWithFewerHolders(seen, 1, Fetchable).Slices
-            .Where(s => !cached.Contains(s) && (own is null || view.GetAvailability(model, own, s) < Fetchable)));
+            .Where(s => own is null || view.GetAvailability(model, own, s) < Fetchable));
     }
 
     /// <summary>

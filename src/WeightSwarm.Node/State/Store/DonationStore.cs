@@ -3,9 +3,6 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Stores the folders whose disk space this node donates to the network. Thread-safe.</summary>
 public sealed class DonationStore(Database database, LocalModelFolderStore models, TimeProvider time)
 {
-    /// <summary>Records which slices in donated folders are only cached for HTTP clients, and not replicas.</summary>
-    public required CachedSliceStore Cache { get; init; }
-
     /// <inheritdoc cref="StoreWritability.IsWritable"/>
     internal bool IsSaved => database.Fault is null;
 

@@ -90,7 +90,6 @@ internal sealed class MetaKey
     public static readonly MetaKey DroppedCommitsSearched = Key("dropped_commits_searched_ms", Kept.No);
 
     // Observations of this machine, its disks and the network.
-    public static readonly MetaKey Cached = Prefix("cached:", Kept.No);
     public static readonly MetaKey Reread = Prefix("reread:", Kept.No);
     public static readonly MetaKey MinGeneration = Prefix("min-generation:", Kept.No);
     public static readonly MetaKey UnfreedBytes = Prefix("unfreed_bytes:", Kept.No);

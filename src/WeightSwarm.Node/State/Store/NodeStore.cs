@@ -23,9 +23,8 @@ public sealed class NodeStore : IDisposable
         Records = new GossipRecordStore(database);
         Models = new LocalModelFolderStore(database, time);
         Entries = new LocalCatalogueEntryStore(database);
-        Cache = new CachedSliceStore(database, Models, Entries);
         SurplusTimers = new SliceValueStore(database, MetaKey.Surplus);
-        Donations = new DonationStore(database, Models, time) { Cache = Cache };
+        Donations = new DonationStore(database, Models, time);
         Offers = new OfferStore(database);
         ImportHashes = new ImportHashCache(database, time);
         Peers = new KnownPeerStore(database);
@@ -170,8 +169,6 @@ public sealed class NodeStore : IDisposable
     /// <summary>The models that the owner has pinned.</summary>
     public PinnedModelStore Pins { get; }
 
-    /// <summary>The slices fetched only for clients of the endpoint.</summary>
-    public CachedSliceStore Cache { get; }
     internal SliceValueStore SurplusTimers { get; }
     internal RecentModelsFile RecentModels { get; }
     /// <summary>A number that increases with each change to <see cref="Offers"/>.</summary>

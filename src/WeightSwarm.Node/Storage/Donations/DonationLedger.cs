@@ -38,13 +38,9 @@ public sealed class DonationLedger
         _space = new DonatedSpaceTracker(_probe, volumes, Unfreed, time, key => FindRecorded(key));
         _donations = [.. store.List()];
         foreach (var donation in _donations) _space.Open(donation.Id);
-        Cache = new CacheEvictionRequests(store.Cache);
         Intake = new IntakeSpace(stateFolder);
         Rollbacks = new BackupRollbackDetector(store, this);
     }
-
-    /// <summary>The space that cached slices use, and requests to free it.</summary>
-    public CacheEvictionRequests Cache { get; }
 
     /// <summary>The space that downloads need, and the followed models that may make way.</summary>
     public IntakeSpace Intake { get; }

@@ -76,7 +76,7 @@ internal sealed class FollowedModelHandover(
             Demands.Add(new(status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, chosen));
         // A vanished model's target is raised, so the advice to lower it would not apply.
         var hosted = blocked.Where(model => !view.Find(model.Entry.ModelId)!.Origin.HasChanged).ToList();
-        return room + ledger.Cache.GetBytes(id) >= requested || hosted.Count == 0 ? null : new(view, now, hosted);
+        return room >= requested || hosted.Count == 0 ? null : new(view, now, hosted);
     }
 
     /// <summary>Whether a trashed slice still has its target of copies on other nodes that are online.</summary>

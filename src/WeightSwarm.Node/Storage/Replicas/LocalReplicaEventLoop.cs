@@ -118,7 +118,6 @@ internal sealed class LocalReplicaEventLoop(
         PlannerRequest { Output: CoreOutput.StartFetchRequest start } => start.Model,
         PlannerRequest { Output: CoreOutput.PrefetchRequest prefetch } => prefetch.Model,
         PlannerRequest { Output: CoreOutput.TrashSliceRequest trash } => trash.Model,
-        PlannerRequest { Output: CoreOutput.EvictSliceRequest evict } => evict.Model,
         CheckUserFilesRequest request => request.Key.Model,
         AuditFailed audit => audit.Replica.Entry.ModelId,
         _ => null,

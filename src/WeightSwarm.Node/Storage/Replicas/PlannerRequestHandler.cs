@@ -5,10 +5,10 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>Carries out the planner's requests to fetch, trash and evict slices, unless they are stale.</summary>
+/// <summary>Carries out the planner's requests to fetch and trash slices, unless they are stale.</summary>
 internal sealed class PlannerRequestHandler(
-    ReplicaReconciler reconciler, ReplicaReporter reporter, CapacityReporter capacity, SliceFetcher fetcher,
-    SlicePrefetcher prefetcher, SliceTrashBin trash, DonatedSpaceReclaimer reclaimer)
+    ReplicaReconciler reconciler, ReplicaReporter reporter, SliceFetcher fetcher, SlicePrefetcher prefetcher,
+    SliceTrashBin trash, DonatedSpaceReclaimer reclaimer)
 {
     public async Task HandleAsync(ReplicaWorkQueue.PlannerRequest request, CancellationToken stopping)
     {
@@ -27,22 +27,7 @@ internal sealed class PlannerRequestHandler(
                 break;
             case CoreOutput.TrashSliceRequest release:
                 if (!await IsStaleAsync(release.Model)) trash.Put(release);
-                reporter.OnReleaseHandled(release.Model, release.Slice, toTrash: true);
-                break;
-            case CoreOutput.EvictSliceRequest(var model, var slice):
-                try
-                {
-                    if (!await IsStaleAsync(model)) await trash.EvictAsync(model, slice, stopping);
-                    reporter.OnReleaseHandled(model, slice, toTrash: false);
-                    // With the old figures, the planner would free the same space again.
-                    await reclaimer.PublishDemandsAsync(isNewDeadline: false, stopping);
-                    reporter.ReportHolding(model);
-                    capacity.Report();
-                }
-                finally
-                {
-                    reporter.ReportEvictionEnded(model, slice);
-                }
+                reporter.OnReleaseHandled(release.Model, release.Slice);
                 break;
         }
 

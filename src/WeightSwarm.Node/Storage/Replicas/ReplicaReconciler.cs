@@ -68,7 +68,7 @@ internal sealed partial class ReplicaReconciler(
     public async Task ReloadLaterAsync(Hash256 model, long backoffMs, CancellationToken stopping)
     {
         var wasApplied = _applied.Remove(model, out var last);
-        await donated.UnloadAsync(model, stopping, isFault: true);
+        await donated.UnloadAsync(model, stopping);
         if (wasApplied)
             _applied[model] = last with { WasAccountedFor = false, RetryAtMs = clock.Now.MonotonicMs + backoffMs };
     }
@@ -121,7 +121,7 @@ internal sealed partial class ReplicaReconciler(
             foreach (var replica in table.Models.Values.Where(replica => replica.Entry.MetainfoHash == hash))
             {
                 LogTorrentLost(replica.Entry.Model);
-                await donated.UnloadAsync(replica.Entry.ModelId, stopping, isFault: true);
+                await donated.UnloadAsync(replica.Entry.ModelId, stopping);
             }
     }
 

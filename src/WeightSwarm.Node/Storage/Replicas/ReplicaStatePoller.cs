@@ -38,7 +38,6 @@ internal sealed class ReplicaStatePoller(
 
     public async Task RunAsync(CancellationToken stopping)
     {
-        foreach (var request in ledger.Cache.TakeRequests(ledger.GetStatus)) swarm.Post(request);
         if (_throttle.ShouldSkip(table.Models.Count, clock.IsIdle, ledger.GetStatus)) return;
         if (!clock.IsIdle && checks.Count > ManyModels
             && _throttle.ShouldShorten(Math.Max(table.Count, checks.Count), ledger.GetStatus))

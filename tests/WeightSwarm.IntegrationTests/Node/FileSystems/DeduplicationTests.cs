@@ -83,26 +83,26 @@ public sealed class DeduplicationTests
     public async Task SharedFile_ShrinksToTheSliceStillHeld()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, slice: "2MiB");
-        foreach (var model in (int[])[1, 2]) await swarm.AddAsync(0, CreateModel(swarm, model), $"org/m{model}");
+        var source = Path.Combine(CreateModel(swarm, 2), "weights2.bin");
+        // Damage.Flip cannot restore nanoseconds, and a file with another time would lose all of its slices.
+        File.SetLastWriteTimeUtc(source, DateTime.UnixEpoch.AddDays(1));
+        await swarm.AddAsync(0, CreateModel(swarm, 1), "org/m1");
+        await swarm.AddAsync(0, swarm.At("m2"), "org/m2");
         foreach (var model in (int[])[1, 2]) await swarm.WaitForCopiesAsync(swarm[Donor], $"org/m{model}", 1);
         await swarm.DonateAsync(Donor, "100MB");
-        using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{swarm[Donor].HttpPort}") };
-        await client.GetByteArrayAsync("/org/m1/resolve/main/weights1.bin");
-        await swarm[Donor].AskAsync("pin", "org/m1");
-        await swarm.WaitForCopiesAsync(swarm[Donor], "org/m1", 2);
-        await swarm[Donor].AskAsync("unpin", "org/m1");
-        client.DefaultRequestHeaders.Range = new(0, 1000);
-        await client.GetByteArrayAsync("/org/m2/resolve/main/weights2.bin");
+        foreach (var model in (string[])["org/m1", "org/m2"])
+        {
+            await swarm[Donor].AskAsync("pin", model);
+            await swarm.WaitForCopiesAsync(swarm[Donor], model, 2);
+            await swarm[Donor].AskAsync("unpin", model);
+        }
         Assert.Equal([2, 2], GetWeightFiles(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
-        await swarm.UntilAsync(
-            async () => await Swarm.CountCachedSlicesAsync(swarm[Donor]) == 1, "the slice to be cached", "org/m2");
-        // Without the whole copy, the network needs the cached slice.
-        await swarm[0].AskAsync("unshare", "org/m2");
-        await swarm.UntilAsync(
-            async () => (await HeldSlices.GetAsync(swarm[Donor], "org/m2", swarm[Donor])).Count == 1,
-            "the slice to be held", "org/m2");
+        // The donor cannot hand over the slice that the other node loses.
+        Damage.Flip(source, 3 * MiB);
+        await swarm[0].RunAsync("verify", "org/m2");
 
         await swarm[Donor].AskAsync("unshare", "org/m1");
+        await swarm[Donor].AskAsync("donate", "3MB", swarm.GetDonation(Donor));
         await swarm.UntilAsync(
             async () => await GetUsedBytesAsync(swarm, Donor) < 3 * MiB, "the trash to be emptied",
             timeout: TimeSpan.FromMinutes(3));

@@ -28,9 +28,9 @@ internal sealed partial class DonatedReplicaLoader(
     }
 
     /// <summary>Stops advertising a model, cancels its fetches and deletions, and removes its torrents.</summary>
-    public async Task UnloadAsync(Hash256 model, CancellationToken stopping, bool isFault = false)
+    public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
     {
-        reporter.Drop(model, isFault);
+        reporter.Drop(model);
         opener.ForgetUnavailable(model);
         await reporter.DiscardRequestsAsync(model, stopping);
         await torrents.UnloadAsync(model, stopping);
@@ -98,7 +98,7 @@ internal sealed partial class DonatedReplicaLoader(
         catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
         {
             LogNotLoaded(content!.Entry.Model, e.Message);
-            reporter.Drop(model, isFault: true);
+            reporter.Drop(model);
         }
     }
 

@@ -60,9 +60,6 @@ internal sealed class CopyProofs(ICopyChallenger challenger, SwarmHandle swarm, 
         foreach (var old in _proofs.Where(proof => !IsFresh(proof.Value.AtMs))) _proofs.TryRemove(old);
     }
 
-    /// <summary>Whether a node that keeps a slice has just proved a sample of it.</summary>
-    public bool IsSampled(SwarmView view, CatalogueEntry entry, int slice) => ListFresh(view, entry, slice).Count > 0;
-
     /// <summary>
     /// Returns those of the slices of which two other nodes have proved a sample, or one every piece. Waits up to 3 s
     /// for new proofs; slower ones count in a later call.

@@ -31,10 +31,8 @@ internal sealed class ErasureEvidence(
         LocalReplica replica, ReplicaFolder folder, SliceSet slices, ErasureReason reason, CancellationToken stopping)
     {
         var view = await swarm.GetViewAsync(stopping);
-        bool IsSampled(int slice) => view is not null && proofs.IsSampled(view, replica.Entry, slice);
-        var evictsUnsampled = reason == ErasureReason.Evicted && !slices.Slices.All(IsSampled);
-        var asksPeers = reason == ErasureReason.CopiesElsewhere || evictsUnsampled;
-        var proved = asksPeers ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
+        var proved = reason == ErasureReason.CopiesElsewhere
+            ? await proofs.ProveAsync(replica.Entry, slices, stopping) : SliceSet.Empty;
         var listing = await FindListingAsync(folder.Key.Model, stopping);
         if (GetStatus(folder) is not { } status) return [];
         var trash = store.Trash.List(folder.Key).ToDictionary(item => item.Slice);
@@ -54,7 +52,6 @@ internal sealed class ErasureEvidence(
                 WasReleasedWithProofs = item is { Unproven: false },
                 IsUncatalogued = listing is { State: not ListingState.Catalogued },
                 MayBeListedAgain = listing is { IsWithdrawn: true } && item?.TrashedMs > expiredMs,
-                IsSampledElsewhere = IsSampled(slice),
                 IsProvedElsewhere = proved.Contains(slice),
                 GuardsCommit = view?.Find(folder.Key.Model) is { } model && view.GuardsCommit(model, slice),
                 HasLocalDuplicate = isSeparate

@@ -271,7 +271,7 @@ internal sealed partial class ErasureGate(
     {
         var text = reason switch
         {
-            ErasureReason.CopiesElsewhere or ErasureReason.Evicted => "copies elsewhere were proved",
+            ErasureReason.CopiesElsewhere => "copies elsewhere were proved",
             ErasureReason.LocalDuplicate => "a verified duplicate stays here",
             ErasureReason.OwnersOrder => "the owner ordered it",
             _ => null,

@@ -12,9 +12,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// network has enough other replicas.
 /// </summary>
 internal sealed class DownloadedModelImporter(
-    DonationLedger ledger, ReplicaTable table, ReplicaReporter reporter, ModelTorrentManager torrents,
-    DonatedModelFolders folders, DonatedReplicaLoader loader, ReplicaWorkQueue queue, ErasureGate gate,
-    OwnerDeadlines deadlines)
+    DonationLedger ledger, ReplicaTable table, ModelTorrentManager torrents, DonatedModelFolders folders,
+    DonatedReplicaLoader loader, ReplicaWorkQueue queue, ErasureGate gate, OwnerDeadlines deadlines)
 {
     /// <summary>
     /// Stores a complete and hashed download, or drops it if an intact copy is already stored. Not for the replica
@@ -26,7 +25,6 @@ internal sealed class DownloadedModelImporter(
         var model = content.Entry.ModelId;
         var stored = await queue.InvokeAsync(_ =>
         {
-            reporter.ReportAdded(model);
             deadlines.Exempt(model);
             return Task.FromResult(table.Models.GetValueOrDefault(model));
         });

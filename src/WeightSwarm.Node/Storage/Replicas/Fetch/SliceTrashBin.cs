@@ -51,22 +51,6 @@ internal sealed partial class SliceTrashBin(
     }
 
     /// <summary>
-    /// Deletes a cached slice without leaving it in the trash, because a peer has just proved that it has a replica and
-    /// may not have one later. Does nothing if the slice is being moved or its folder is not writable.
-    /// </summary>
-    public async Task EvictAsync(Hash256 model, int slice, CancellationToken stopping)
-    {
-        if (!table.GetSliceState(model, slice).Held || table.Models[model] is not { InPlace: false } replica
-            || replica.Moving.Contains(slice)) return;
-        var folder = replica.GetFolder(slice);
-        if (!cleaner.CanErase(folder)
-            || !store.Trash.Put(folder.Key, slice, ReleaseReason.Trim, copiesLeft: 1, unproven: false)) return;
-        replica.SetState(slice, SliceState.Trash);
-        LogEvicted(replica.Entry.Model, slice);
-        await cleaner.EraseAsync(replica, folder, SliceSet.Create([slice]), ErasureReason.Evicted, stopping);
-    }
-
-    /// <summary>
     /// Restores a model slice from the trash. Returns false if it is not there. Also returns false if its donated
     /// folder is being emptied and no other donated folder has space for it.
     /// </summary>
@@ -294,9 +278,6 @@ internal sealed partial class SliceTrashBin(
         "{Model}: moved slice {Slice} to the trash because the deadline for freeing space passed: " +
         "{Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
-
-    [LoggerMessage(2190, LogLevel.Information, "{Model}: evicted cached slice {Slice}; a peer proved it has a copy")]
-    private partial void LogEvicted(string model, int slice);
 
     [LoggerMessage(2533, LogLevel.Warning, "{Model}: keeping trashed slice {Slice}, which may be the last copy")]
     private partial void LogLastCopy(string model, int slice);

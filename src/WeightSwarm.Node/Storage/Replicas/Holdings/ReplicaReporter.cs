@@ -83,22 +83,13 @@ internal sealed class ReplicaReporter(
         known.Unavailable = known.Unavailable.Except(slices);
     }
 
-    /// <summary>
-    /// Stops advertising all of a model now. Its cached slices become replicas, unless <paramref name="isFault"/>.
-    /// </summary>
-    public void Drop(Hash256 model, bool isFault = false)
+    /// <summary>Stops advertising all of a model now.</summary>
+    public void Drop(Hash256 model)
     {
         if (_holdings.Remove(model, out var known)) GetHolding(model).Advertisements = known.Advertisements;
         table.Dirty.Add(model);
-        swarm.Post(new CoreInput.ModelNoLongerServed(model) { IsFault = isFault });
+        swarm.Post(new CoreInput.ModelNoLongerServed(model));
     }
-
-    /// <summary>
-    /// Reports that the user added a model. Any slices of it that were only cached now count as replicas.
-    /// </summary>
-    public void ReportAdded(Hash256 model) => swarm.Post(new CoreInput.ModelAdded(model));
-
-    public void ReportEvictionEnded(Hash256 model, int slice) => swarm.Post(new CoreInput.EvictionEnded(model, slice));
 
     /// <summary>Sets the slices that stay advertised but cannot be served now, as on an unplugged disk.</summary>
     public async Task SetUnavailableAsync(
@@ -129,10 +120,10 @@ internal sealed class ReplicaReporter(
     public List<int> ListRequestedFetches(Hash256 model) => [.. _fetches.GetValueOrDefault(model, [])];
 
     /// <summary>
-    /// Call after handling a request to trash or evict a slice, which the planner has already stopped advertising. If
-    /// the slice is still stored, the next report advertises it again.
+    /// Call after handling a request to trash a slice, which the planner has already stopped advertising. If the slice
+    /// is still stored, the next report advertises it again.
     /// </summary>
-    public void OnReleaseHandled(Hash256 model, int slice, bool toTrash)
+    public void OnReleaseHandled(Hash256 model, int slice)
     {
         var known = GetHolding(model);
         var isKept = table.GetSliceState(model, slice).Held || known.Unavailable.Contains(slice);
@@ -140,7 +131,7 @@ internal sealed class ReplicaReporter(
         if (!isKept && known.Advertisements > 1 && known.Held.Contains(slice)) return;
         if (isKept) known.Advertisements++;
         known.Forget(SliceSet.Create([slice]));
-        if (toTrash) known.Trash = known.Trash.With(slice);
+        known.Trash = known.Trash.With(slice);
     }
 
     /// <summary>Discards the fetches and deletions that have not started yet for a model (null: all models).</summary>

@@ -75,9 +75,6 @@ public sealed class ReplicaWorkQueue
     /// <summary>Queues moving a slice to the trash, after this node has decided to give up its replica.</summary>
     internal void MoveToTrash(CoreOutput.TrashSliceRequest release) => Post(release);
 
-    /// <summary>Queues the deletion of a cached slice, after another node has proved that it has a copy.</summary>
-    internal void Evict(Hash256 model, int slice) => Post(new CoreOutput.EvictSliceRequest(model, slice));
-
     /// <summary>
     /// Serves the user's own files in place. Completes once they are in the torrent engine and the database.
     /// <paramref name="folder"/> is the user's folder, or a single file's parent. <paramref name="files"/> date from

@@ -32,7 +32,6 @@ internal sealed partial class InPlaceModelSeeder(
     {
         var entry = adopt.Content.Entry;
         var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
-        reporter.ReportAdded(entry.ModelId);
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.Folders[0].Key != key && known.Held.Count == entry.Slices

@@ -15,8 +15,7 @@ internal sealed class AnnouncedModelLister(SwarmHandle swarm, ReplicaTable table
         var snapshot = await swarm.GetSnapshotAsync(cancellation);
         var names = findable.ListNames(snapshot).SelectMany(named => named, (named, name) => new DhtKey(
             Convert.ToHexStringLower(FinderProtocol.GetDhtKey(name)), DhtKeyKind.Name, named.Key, name));
-        var onlyCached = snapshot?.Cached.RemoveRange(snapshot.Held.Keys);
-        var torrents = table.Models.Where(model => IsPublic(model.Value) && onlyCached?.ContainsKey(model.Key) != true)
+        var torrents = table.Models.Where(model => IsPublic(model.Value))
             .SelectMany(model => DhtKey.ListForTorrents(
                 model.Value.Entry, model.Value.V1Key, snapshot?.View?.Find(model.Key)?.Origin.HasChanged == true));
         var announcers = ListAnnouncers(snapshot);

@@ -10,7 +10,6 @@ public sealed class ErasureRuleTests
     {
         IsLeftover = true,
         WasReleasedWithProofs = true,
-        IsSampledElsewhere = true,
         IsProvedElsewhere = true,
         HasLocalDuplicate = true,
         IsOrdered = true,
@@ -32,8 +31,6 @@ public sealed class ErasureRuleTests
             (ErasureReason.CopiesElsewhere, _favourable with { GuardsCommit = true }),
             (ErasureReason.LocalDuplicate, _favourable with { HasLocalDuplicate = false }),
             (ErasureReason.OwnersOrder, _favourable with { IsOrdered = false }),
-            (ErasureReason.Evicted, _favourable with { IsSampledElsewhere = false }),
-            (ErasureReason.Evicted, _favourable with { WasReleasedWithProofs = false }),
             (ErasureReason.Unverified, _favourable with { IsLeftover = false }),
         ];
 

@@ -23,7 +23,7 @@ public sealed class PendingReleaseTests
         rig.Plan(Timings.ReleaseWaitMs);
 
         if (change == "pin") rig.Replication.SetPinned([Model]);
-        if (change == "volume") rig.Replication.SetUnavailableSlices(Model, SliceSet.All(1), Timings, rig.Now);
+        if (change == "volume") rig.Replication.Holdings.SetAway(Model, SliceSet.All(1), Timings, rig.Now);
         if (change == "monitors") rig.Conditions = rig.Conditions with { MonitorsUnreachable = true };
         rig.Prove(ticketMs: change == "earlier ticket" ? 1 : 0);
 

@@ -61,6 +61,22 @@ public sealed partial class DatabaseTests : IDisposable
     }
 
     [Fact]
+    public void Open_Version18_DropsOnlyTheMarksOfCachedSlices()
+    {
+        var (model, slice) = (new string('a', 64), "x'020000000400000000000000'");
+        StoreFiles.RunSql(DatabasePath,
+        [
+            .. ReadMigrationsUpTo(18), "PRAGMA user_version = 18", "PRAGMA application_id = 0x5753776D",
+            $"INSERT INTO meta VALUES ('cached:{model}', {slice}), ('surplus:{model}', {slice})",
+        ]);
+
+        StoreFiles.Open(_folder).Dispose();
+
+        Assert.Equal(
+            [$"surplus:{model}"], StoreFiles.RunSql(DatabasePath, $"SELECT key FROM meta WHERE key GLOB '*{model}'"));
+    }
+
+    [Fact]
     public void Migrations_Numbers_RunFromOneWithoutGap()
     {
         var numbers = typeof(NodeStore).Assembly.GetManifestResourceNames()

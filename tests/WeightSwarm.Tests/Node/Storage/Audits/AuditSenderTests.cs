@@ -6,6 +6,7 @@ using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Audits;
 using WeightSwarm.Node.Storage.Replicas.Erasure;
 using WeightSwarm.Platform.Runtime;
+using WeightSwarm.Tests.Node.Networking.Manifests;
 
 namespace WeightSwarm.Tests.Node.Storage.Audits;
 
@@ -14,7 +15,7 @@ public sealed class AuditSenderTests : IAsyncLifetime
 {
     private readonly ChallengedHolder _holder = new();
 
-    public async ValueTask InitializeAsync() => await _holder.StartAsync();
+    public async ValueTask InitializeAsync() => await _holder.StartAsync(PeerCopy.Good);
 
     public ValueTask DisposeAsync() => _holder.DisposeAsync();
 
@@ -55,9 +56,14 @@ public sealed class AuditSenderTests : IAsyncLifetime
 
         // Only what the sender has recorded may count.
         node.PeersAnswer = false;
-        var proved = await node.Queue.InvokeAsync(
-            stopping => proofs.ProveAsync(node.Content.Entry, SliceSet.Create([copy.Slice]), stopping));
+        var isProved = await IsProvedAsync();
+        // A sample counts only together with that of a second holder.
         var view = await node.Get<SwarmHandle>().GetViewAsync(CancellationToken.None);
-        return (proofs.IsSampled(view!, node.Content.Entry, copy.Slice), !proved.IsEmpty);
+        var second = view!.Find(copy.Model)!.Holders.Single(holder => holder.Node != copy.Holder);
+        proofs.Record(copy with { Holder = second.Node }, isFull: false);
+        return (await IsProvedAsync(), isProved);
+
+        Task<bool> IsProvedAsync() => node.Queue.InvokeAsync(async stopping =>
+            !(await proofs.ProveAsync(node.Content.Entry, SliceSet.Create([copy.Slice]), stopping)).IsEmpty);
     }
 }

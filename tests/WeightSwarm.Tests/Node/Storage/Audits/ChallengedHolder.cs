@@ -53,14 +53,15 @@ internal sealed class ChallengedHolder : IPeerConnector, IAsyncDisposable
 
     private GossipStreamTable Streams => Node.Get<GossipStreamTable>();
 
-    public async Task StartAsync()
+    /// <param name="others">The copies of further nodes, which have no stream.</param>
+    public async Task StartAsync(params PeerCopy[] others)
     {
         await Node.HoldAsync(0, 1);
-        var (network, entry) = (PeerHoldingsRig.CreateRig(Node.Content.Entry), Node.Content.Entry);
+        var (network, entry) = (PeerHoldingsRig.CreateRig(Node.Content.Entry, others), Node.Content.Entry);
         var holding = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.All(entry.Slices).ToBitmap()) };
-        network.Frame(network.OpenLink(2), CoreRig.Push(
+        network.Frame(network.OpenLink(2 + others.Length), CoreRig.Push(
             Sign(RecordKind.Node, [], new V1.Node()), Sign(RecordKind.Holding, entry.ModelId.ToArray(), holding)));
-        Assert.Single(network.Core.View!.Find(entry.ModelId)!.Holders);
+        Assert.Equal(1 + others.Length, network.Core.View!.Find(entry.ModelId)!.Holders.Length);
         Node.Core = network.Core;
 
         var peer = new PeerEnd(Answer);

@@ -62,21 +62,6 @@ public sealed class ReplicaSynchroniserTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Eviction_ClosesTheFiles_OnlyAfterTheCoreHasHandledTheWithdrawal()
-    {
-        await _rig.HoldAsync(0, 1);
-        _rig.AddPeer();
-        bool? wasWithdrawn = null;
-        _rig.OnEngineCall = _ => wasWithdrawn ??= _rig.Steps.Contains("core: lost 1");
-
-        _rig.Queue.Evict(Model, 1);
-        await SettleAsync();
-
-        Assert.True(wasWithdrawn);
-        Assert.False(File.Exists(_rig.GetFilePath("b")));
-    }
-
-    [Fact]
     public async Task Fetch_ThatAReloadEnds_FailsOnce_AndFreesItsSpace()
     {
         await _rig.HoldAsync(0);

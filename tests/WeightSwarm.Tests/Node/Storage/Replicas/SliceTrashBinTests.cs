@@ -30,6 +30,23 @@ public sealed class SliceTrashBinTests : IAsyncLifetime
         Assert.Equal(["from this node: copies elsewhere were proved"], _rig.ListErasures());
     }
 
+    [Fact]
+    public async Task Erasure_ClosesTheFiles_OnlyAfterTheCoreHasHandledTheWithdrawal()
+    {
+        _rig.AddPeer();
+        _rig.Release(1);
+        bool? wasWithdrawn = null;
+        _rig.OnEngineCall = call =>
+        {
+            if (call == "Remove") wasWithdrawn ??= _rig.Steps.Contains("core: trash []");
+        };
+
+        await UpdateAsync(_settled with { TrashMs = 0 });
+
+        Assert.True(wasWithdrawn);
+        Assert.False(File.Exists(_rig.GetFilePath("b")));
+    }
+
     [Theory]
     [InlineData(PeerCopy.FailedAudit)]
     [InlineData(PeerCopy.Unplugged)]

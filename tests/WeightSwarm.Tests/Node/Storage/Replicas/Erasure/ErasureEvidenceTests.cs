@@ -43,8 +43,7 @@ public sealed class ErasureEvidenceTests
         Assert.True((await CollectAsync(rig)).IsProvedElsewhere);
         await rig.TickAsync(rig.Get<SwarmHandle>().Timings.ProofValidityMs + 1);
 
-        var facts = await CollectAsync(rig);
-        Assert.Equal((false, false), (facts.IsProvedElsewhere, facts.IsSampledElsewhere));
+        Assert.False((await CollectAsync(rig)).IsProvedElsewhere);
     }
 
     private static async Task<ErasureFacts> CollectAsync(ReplicaRig rig) =>
