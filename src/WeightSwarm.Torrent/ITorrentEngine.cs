@@ -37,9 +37,6 @@ public interface ITorrentEngine : IAsyncDisposable
     /// a value is above 7.</exception>
     Task SetPiecePrioritiesAsync(string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation);
 
-    /// <summary>Requests a piece ahead of the others, to arrive within <paramref name="deadline"/>.</summary>
-    Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation);
-
     /// <summary>Starts connecting to a peer for one torrent. Idempotent; a failed connection is not reported.</summary>
     Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation);
 

@@ -141,17 +141,6 @@ public sealed class LibtorrentEngine : ITorrentEngine
         QueryTorrentAsync(key, static torrent => torrent.GetPriorities(), cancellation);
 
     /// <inheritdoc />
-    public Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation) =>
-        RunAsync(() =>
-        {
-            var torrent = _torrents.GetRequired(key);
-            if (piece < 0 || piece >= torrent.Pieces)
-                throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
-                    $"Torrent {key} has pieces 0 to {torrent.Pieces - 1}; {piece} was requested."));
-            torrent.SetDeadline(piece, (int)Math.Clamp(deadline.TotalMilliseconds, 0, int.MaxValue));
-        }, cancellation);
-
-    /// <inheritdoc />
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
         RunAsync(() =>
         {

@@ -159,11 +159,6 @@ internal sealed class RegisteredTorrent
 
     public byte[] GetPriorities() => Use(torrent => torrent.Native.GetPriorities(Pieces), () => _priorities.ToBytes());
 
-    public void SetDeadline(int piece, int milliseconds)
-    {
-        lock (_lock) EnsureLoaded(requester: null)?.Native.SetDeadline(piece, milliseconds);
-    }
-
     /// <summary>
     /// Connects the torrent to a peer. If the torrent is being unloaded from libtorrent, connects once it is loaded
     /// again. Does nothing if it is already unloaded.

@@ -169,10 +169,6 @@ internal static unsafe partial class NativeMethods
         LibtorrentSessionHandle session, ulong tag, NativeSpan priorities, out NativeError error);
 
     [LibraryImport(Library)]
-    public static partial int ws_torrent_deadline(
-        LibtorrentSessionHandle session, ulong tag, int piece, int milliseconds, out NativeError error);
-
-    [LibraryImport(Library)]
     public static partial int ws_torrent_announce(LibtorrentSessionHandle session, ulong tag, out NativeError error);
 
     [LibraryImport(Library)]

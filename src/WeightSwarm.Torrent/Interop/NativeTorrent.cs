@@ -83,12 +83,6 @@ internal sealed unsafe class NativeTorrent(LibtorrentSessionHandle session, ulon
         return priorities;
     }
 
-    public void SetDeadline(int piece, int milliseconds)
-    {
-        var result = ws_torrent_deadline(session, tag, piece, milliseconds, out var error);
-        Check(result, error, $"set the deadline of piece {piece}");
-    }
-
     public void Connect(IPEndPoint peer)
     {
         var endpoint = NativeEndpoint.FromEndPoint(peer);

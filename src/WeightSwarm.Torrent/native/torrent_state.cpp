@@ -99,14 +99,6 @@ int32_t ws_torrent_set_priorities(ws_session* session, uint64_t tag, ws_span pri
     });
 }
 
-int32_t ws_torrent_deadline(ws_session* session, uint64_t tag, int32_t piece, int32_t ms, ws_error* error) noexcept
-{
-    return ws::guarded(error, [&] {
-        ws::find(session, tag).set_piece_deadline(lt::piece_index_t(piece), ms);
-        return 0;
-    });
-}
-
 int32_t ws_torrent_peers(ws_session* session, uint64_t tag, ws_buffer* out, ws_error* error) noexcept
 {
     return ws::guarded(error, [&] {

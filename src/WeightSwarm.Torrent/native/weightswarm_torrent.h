@@ -271,8 +271,6 @@ WS_API int32_t ws_torrent_priorities(ws_session* session, uint64_t tag, uint8_t*
     ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_set_priorities(ws_session* session, uint64_t tag, ws_span priorities,
     ws_error* error) WS_NOEXCEPT;
-WS_API int32_t ws_torrent_deadline(ws_session* session, uint64_t tag, int32_t piece, int32_t ms,
-    ws_error* error) WS_NOEXCEPT;
 WS_API int32_t ws_torrent_connect(ws_session* session, uint64_t tag, const ws_endpoint* peer,
     ws_error* error) WS_NOEXCEPT;
 /* Announces the torrent in the DHT, and connects to the peers found there. */

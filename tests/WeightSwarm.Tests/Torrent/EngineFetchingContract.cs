@@ -59,7 +59,6 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
         await leecher.WaitForPiecesAsync(key, 1);
 
         await leecher.Engine.SetPiecePrioritiesAsync(key, Priorities(0, 1, 9), default);
-        await leecher.Engine.SetPieceDeadlineAsync(key, 9, TimeSpan.FromSeconds(1), default);
         // Peers with nothing to exchange may have disconnected.
         await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
         await leecher.WaitForPiecesAsync(key, 3);

@@ -195,7 +195,6 @@ public abstract class EngineStorageContract<TMaker> : EngineContract<TMaker>
         Func<Task>[] calls =
         [
             () => engine.SetPiecePrioritiesAsync(key, Priorities(), default),
-            () => engine.SetPieceDeadlineAsync(key, 0, TimeSpan.Zero, default),
             () => engine.ConnectPeerAsync(key, new(System.Net.IPAddress.Loopback, 1), default),
             () => engine.FlushAsync(key, default),
         ];
@@ -221,8 +220,6 @@ public abstract class EngineStorageContract<TMaker> : EngineContract<TMaker>
             () => engine.Engine.SetPiecePrioritiesAsync(key, new byte[1], default));
         await Assert.ThrowsAsync<TorrentEngineException>(
             () => engine.Engine.SetPiecePrioritiesAsync(key, tooHigh, default));
-        await Assert.ThrowsAsync<TorrentEngineException>(
-            () => engine.Engine.SetPieceDeadlineAsync(key, Torrent.Pieces, TimeSpan.Zero, default));
         await Assert.ThrowsAsync<ArgumentException>(
             () => engine.Engine.DhtAnnounceAsync(new byte[19], 1, default));
     }

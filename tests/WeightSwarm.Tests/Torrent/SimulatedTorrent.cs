@@ -33,7 +33,6 @@ internal sealed class SimulatedTorrent
     public long Downloaded { get; private set; }
     public long Uploaded { get; private set; }
     public HashSet<(int Peer, int Piece)> Rejected { get; } = [];
-    public List<int> Urgent { get; } = [];
 
     public void Start()
     {
@@ -52,7 +51,7 @@ internal sealed class SimulatedTorrent
     public IEnumerable<int> GetMissingPieces() => ReadOnly || Error.Length > 0
         ? []
         : Enumerable.Range(0, Metainfo.Pieces).Where(piece => !Have[piece] && Priorities[piece] > 0)
-            .OrderByDescending(Urgent.Contains).ThenByDescending(piece => Priorities[piece]);
+            .OrderByDescending(piece => Priorities[piece]);
 
     /// <summary>Reads a piece. If a file cannot be read, stops the torrent and returns null.</summary>
     public byte[]? Serve(int piece)

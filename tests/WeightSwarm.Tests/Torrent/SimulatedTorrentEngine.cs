@@ -65,15 +65,6 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
             return true;
         });
 
-    public Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation) =>
-        Run(() =>
-        {
-            if (piece < 0 || piece >= Find(key).Metainfo.Pieces)
-                throw new TorrentEngineException($"Torrent {key} has no piece {piece}.");
-            Find(key).Urgent.Add(piece);
-            return true;
-        });
-
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
         Run(() => Find(key) is not null && _known.Add((key, peer.Port)));
 

@@ -90,9 +90,6 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
         else await engine.SetPiecePrioritiesAsync(key, priorities, cancellation);
     }
 
-    public Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation) =>
-        engine.SetPieceDeadlineAsync(key, piece, deadline, cancellation);
-
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation) =>
         engine.ConnectPeerAsync(key, peer, cancellation);
 
