@@ -62,7 +62,7 @@ public sealed class RestorePieceFetcher(
         }
 
         var slices = SliceSet.Create(missing.Select(content.Entry.GetSliceIndex).Distinct());
-        await using var fetch = await members.StartAsync(content, [], () => slices, () => true, cancellation);
+        await using var fetch = await members.StartAsync(content, [], () => slices, usesOrigin: true, cancellation);
         var download = new RestoreDownloader(fetch, selection.ToTorrent(), staging, clock, report);
         var isDone = await download.DownloadAsync(
             TimeSpan.FromMilliseconds(swarm.Timings.RestoreTimeoutMs), cancellation);

@@ -81,7 +81,7 @@ internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRe
             {
                 Content = content,
                 ListWebSeeds = () => rules!.WebSeeds.Find(content),
-                UsesOrigin = () => true,
+                UsesOrigin = true,
             };
         if (rules is not null || ThirdPartyTorrent.Parse(torrent.Metainfo, out _) is not { } parsed) return sources;
         // A stranger chose these servers, so they get the same rule for addresses as an origin, and no proxy.

@@ -119,7 +119,7 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
         try
         {
             await using var fetch =
-                await members.StartAsync(content, _engineSettings, GetNeededSlices, () => usesOrigin, cancellation);
+                await members.StartAsync(content, _engineSettings, GetNeededSlices, usesOrigin, cancellation);
             await new Download(this, fetch, clock).DownloadAsync(cancellation);
         }
         catch (Exception e)

@@ -32,8 +32,8 @@ public sealed record FetchSources(EngineAudience Audience)
     /// <summary>Lists the servers that sites or the torrent name for its files.</summary>
     public Func<IEnumerable<ListedWebSeed>> ListWebSeeds { get; init; } = () => [];
 
-    /// <summary>Returns whether the origin in the model's catalogue entry may be asked.</summary>
-    public Func<bool> UsesOrigin { get; init; } = () => false;
+    /// <summary>Whether the origin in the model's catalogue entry may be asked.</summary>
+    public bool UsesOrigin { get; init; }
 
     /// <summary>The daemon's record of servers' failures; null to keep one for this download alone.</summary>
     public OriginRegistry? Origins { get; init; }

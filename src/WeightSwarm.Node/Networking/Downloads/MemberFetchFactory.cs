@@ -27,11 +27,11 @@ public sealed class MemberFetchFactory(
     /// <param name="content">The model, which may be only proposed.</param>
     /// <param name="settings">Overrides of libtorrent's settings for queues and buffers.</param>
     /// <param name="getWanted">Returns the slices that are wanted now. The download calls it every second.</param>
-    /// <param name="usesOrigin">Returns whether the model's origin may be asked now.</param>
+    /// <param name="usesOrigin">Whether the model's origin may be asked.</param>
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="TorrentEngineException">The engine cannot listen.</exception>
     public async Task<TorrentFetch> StartAsync(
-        ModelContent content, IReadOnlyList<string> settings, Func<SliceSet> getWanted, Func<bool> usesOrigin,
+        ModelContent content, IReadOnlyList<string> settings, Func<SliceSet> getWanted, bool usesOrigin,
         CancellationToken cancellation)
     {
         var model = content.Entry.ModelId;
@@ -42,7 +42,7 @@ public sealed class MemberFetchFactory(
             Tuning = new EngineTuning { Settings = settings },
             Content = content,
             Origins = origins,
-            UsesOrigin = () => isCatalogued && usesOrigin(),
+            UsesOrigin = isCatalogued && usesOrigin,
             IsPrivate = swarm.IsPrivate || !isCatalogued,
             ConnectMembers = (engine, key, token) => ConnectAsync(model, getWanted(), engine, key, token),
         };

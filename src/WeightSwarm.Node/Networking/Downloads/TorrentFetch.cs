@@ -91,7 +91,7 @@ public sealed class TorrentFetch : IAsyncDisposable
         {
             var needsOrigin = _originRule.ShouldAsk(members, done, _clock.Now.MonotonicMs, _origins.Timings);
             if (_sources.Content is { } content)
-                await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin(), cancellation);
+                await _origin.UpdateAsync(key, content, needsOrigin && _sources.UsesOrigin, cancellation);
             if (_webSeeds is not null) await _webSeeds.UpdateAsync(key, needsOrigin, cancellation);
         }
         await SearchAsync(key, idleMs, cancellation);
