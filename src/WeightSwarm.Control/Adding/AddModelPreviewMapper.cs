@@ -4,7 +4,8 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Formats;
 using WeightSwarm.Import.Add.Scanning;
 using WeightSwarm.Import.Anywhere.Jobs;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
+using WeightSwarm.Import.Downloads.Torrent;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 

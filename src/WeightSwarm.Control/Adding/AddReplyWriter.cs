@@ -8,6 +8,7 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Monitoring.Diagnostics;

@@ -1,5 +1,5 @@
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Manifests;

@@ -3,7 +3,7 @@ using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Server;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Import.Adopt;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Store;
 using WeightSwarm.Node.State.Swarm;

@@ -1,6 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Control.Server;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Node.Storage.Donations;

@@ -1,7 +1,7 @@
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Restore;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Torrent;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Linux;

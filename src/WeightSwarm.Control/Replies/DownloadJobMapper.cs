@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Control.Replies;

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Export.Restore;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Adopt;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.Storage.Donations;

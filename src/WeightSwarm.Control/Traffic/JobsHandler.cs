@@ -5,6 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Networking.Tunnels;
 using WeightSwarm.Node.State.Swarm;

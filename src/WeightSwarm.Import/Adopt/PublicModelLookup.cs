@@ -1,7 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;

@@ -1,3 +1,5 @@
+using WeightSwarm.Import.Downloads.Hub;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Lifecycle.Networks;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;

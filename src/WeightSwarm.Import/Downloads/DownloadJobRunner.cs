@@ -1,4 +1,6 @@
 using WeightSwarm.Import.Add;
+using WeightSwarm.Import.Downloads.Hub;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Platform.Runtime;

@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Import.Follow;

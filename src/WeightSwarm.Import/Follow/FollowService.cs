@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.State.Swarm;

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
+using WeightSwarm.Import.Downloads.Torrent;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Manifests;
@@ -104,7 +105,7 @@ public sealed class FollowSiteReader(
                 .. own.Where(one => one.Model == entry.Model).Select(one => $"{one.ModelId}")],
         };
         var seeders = await ResolveAsync(follower, cancellation);
-        return download.CreatePlan(content.Metainfo.ToEngineBytes(), seeders.Select(seeder => $"{seeder}"), [])
+        return TorrentAddPlan.Create(download, content.Metainfo.ToEngineBytes(), seeders.Select(one => $"{one}"), [])
             .ToDownload(follower.GetOptions(repository));
     }
 

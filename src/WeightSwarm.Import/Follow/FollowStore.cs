@@ -41,7 +41,7 @@ public sealed class FollowStore
     /// <summary>The rules, ordered by source.</summary>
     internal IReadOnlyList<Follower> All { get; private set; } = [];
 
-    /// <inheritdoc cref="Downloads.HubAddRequest.ReportedOwners"/>
+    /// <inheritdoc cref="Downloads.Jobs.HubAddRequest.ReportedOwners"/>
     public IReadOnlyCollection<string> ListNewOwners() =>
     [
         .. All.SelectMany(rule => rule.State.Repositories.Values).Where(one => one.NewOwner is not null)

@@ -1,5 +1,5 @@
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Platform.Threading;
 

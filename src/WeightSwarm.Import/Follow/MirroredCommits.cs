@@ -1,7 +1,7 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Sites;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Catalogue.Provenance;

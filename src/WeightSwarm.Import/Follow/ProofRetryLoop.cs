@@ -3,6 +3,8 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.Core.Replication.OriginChecks;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Pausing;
 using WeightSwarm.Node.State.Swarm;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
 

@@ -1,6 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -4,7 +4,7 @@ using System.Text.Json;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Export.Endpoint;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.Sites;

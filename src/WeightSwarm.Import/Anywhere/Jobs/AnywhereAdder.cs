@@ -2,6 +2,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Catalogue.Curation;
 using WeightSwarm.Node.Networking.Gossip;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Platform.Runtime;

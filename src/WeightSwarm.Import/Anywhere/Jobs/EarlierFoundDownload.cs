@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Anywhere.Transfer;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Linux;

@@ -4,7 +4,7 @@ using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere.Collecting;
 using WeightSwarm.Import.Anywhere.Searching;
 using WeightSwarm.Import.Anywhere.Transfer;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Node.Storage.Donations;

@@ -1,6 +1,6 @@
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Storage.Donations;
 using WeightSwarm.Platform.Disks;

@@ -1,5 +1,5 @@
 using WeightSwarm.Control.Replies;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.V1;
 using WeightSwarm.Web.Dashboard.Listing;

@@ -1,5 +1,5 @@
 using WeightSwarm.Control.Adding;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.State.Settings;
 using WeightSwarm.Platform.Linux;

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Replication.Holdings;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Core.Replication.Planning;

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Import.Add;
 using WeightSwarm.Import.Anywhere.Jobs;
 using WeightSwarm.Import.Anywhere.Searching;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 
 namespace WeightSwarm.Tests.Import.Anywhere;
 

@@ -1,7 +1,8 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Import.Add.Hashing;
 using WeightSwarm.Import.Add.Scanning;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.State.Store;

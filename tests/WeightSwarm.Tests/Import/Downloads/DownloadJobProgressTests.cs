@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 
 namespace WeightSwarm.Tests.Import.Downloads;
 

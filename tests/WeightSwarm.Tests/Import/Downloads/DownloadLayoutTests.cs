@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 
 namespace WeightSwarm.Tests.Import.Downloads;
 

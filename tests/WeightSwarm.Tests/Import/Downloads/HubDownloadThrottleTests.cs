@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
 using WeightSwarm.Node.Networking.Torrents;
 
 namespace WeightSwarm.Tests.Import.Downloads;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Import.Downloads;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
+using WeightSwarm.Import.Downloads.Torrent;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Torrent;
 

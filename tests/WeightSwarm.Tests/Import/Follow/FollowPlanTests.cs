@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Import.OriginChecks;

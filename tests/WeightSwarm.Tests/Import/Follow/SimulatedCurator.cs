@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Formats.Metadata;
 using WeightSwarm.Import.Add;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Follow;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Node.Monitoring.Notifications;

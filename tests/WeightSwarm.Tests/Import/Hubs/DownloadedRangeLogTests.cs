@@ -1,4 +1,4 @@
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Import.Hubs;

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Hub;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Node.Catalogue.Provenance;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Platform.Runtime;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 

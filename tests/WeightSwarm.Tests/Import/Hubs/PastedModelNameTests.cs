@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Import.Downloads;
+using WeightSwarm.Import.Downloads.Jobs;
 using WeightSwarm.Import.Hubs;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Tests.Node.State.Store;
