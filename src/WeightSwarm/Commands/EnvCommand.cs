@@ -67,11 +67,6 @@ internal static class EnvCommand
         session.Print(
             new EnvOutput { Url = url, Fallback = hub, Lines = { lines } },
             _ => session.Terminal.Out.Write(string.Concat(lines.Select(line => $"{line}\n"))));
-        // A node that is alone has nothing to fetch for the models that it shares.
-        if (reply is { Donations.Count: 0 } and not { NodesKnown: 0, ModelsHeld: > 0 })
-            session.PrintHint(
-                "Warning: a model from another node needs donated space to load, and this node has none. " +
-                "Run `weightswarm donate SIZE` with at least the model's size.");
         // Under eval, the other hints would appear in every new shell.
         if (session.Terminal.OutIsTerminal || user.InContainer) RemoteAccessReport.PrintEndpointHint(session, access);
         if (!session.Terminal.OutIsTerminal) return ExitCode.Ok;

@@ -25,16 +25,11 @@ public class EnvTests
         Assert.Equal("", run.Error);
     }
 
-    [Theory]
-    [InlineData(1, 0, true)]
-    [InlineData(1, 1, true)]
-    [InlineData(0, 1, false)]
-    public async Task Env_WithoutADonation_WarnsUnderEval_UnlessAllModelsAreItsOwn(uint nodes, uint held, bool warns)
+    [Fact]
+    public async Task Env_WithoutADonation_DoesNotAskForOne()
     {
-        var status = new StatusReply { Ports = _status.Ports, NodesKnown = nodes, ModelsHeld = held };
-        var run = await RunAsync(status, "env");
-        Assert.Equal((await RunAsync(_status, "env")).Out, run.Out);
-        Assert.Equal(warns, run.Error.Contains("donate SIZE`", StringComparison.Ordinal));
+        var run = await RunAsync(new StatusReply { Ports = _status.Ports, NodesKnown = 1 }, "env");
+        Assert.Equal("", run.Error);
     }
 
     [Fact]
