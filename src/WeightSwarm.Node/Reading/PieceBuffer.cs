@@ -28,12 +28,15 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
     // Not at every poll, because the search for sources runs on the protocol state machine's thread.
     private const long SurveyIntervalMs = 1_000;
 
-    // Uploads are disabled, because pieces are dropped without the engine's knowledge. Peers stay connected while no
-    // piece is wanted. The last two settings make the engine follow the priorities from the first piece on.
-    private static readonly ImmutableArray<string> _engineSettings =
+    /// <summary>
+    /// Uploads are disabled, because pieces are dropped without the engine's knowledge. Peers stay connected while no
+    /// piece is wanted. The second line makes the engine follow the priorities, instead of starting at random and then
+    /// requesting up to 8 MiB of neighbouring pieces at a time.
+    /// </summary>
+    internal static readonly ImmutableArray<string> EngineSettings =
     [
         "unchoke_slots_limit=0", "allowed_fast_set_size=0", "close_redundant_connections=0",
-        "initial_picker_threshold=0", "auto_sequential=0",
+        "initial_picker_threshold=0", "auto_sequential=0", "whole_pieces_threshold=0",
     ];
 
     private readonly Lock _lock = new();
@@ -119,7 +122,7 @@ internal sealed class PieceBuffer(ModelContent content, PieceBufferFolder folder
         try
         {
             await using var fetch =
-                await members.StartAsync(content, _engineSettings, GetNeededSlices, usesOrigin, cancellation);
+                await members.StartAsync(content, EngineSettings, GetNeededSlices, usesOrigin, cancellation);
             await new Download(this, fetch, clock).DownloadAsync(cancellation);
         }
         catch (Exception e)
