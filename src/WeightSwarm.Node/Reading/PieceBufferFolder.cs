@@ -45,7 +45,12 @@ internal sealed class PieceBufferFolder(
                 $"download {content.Entry.Model}, but has {ByteSize.Format(free)}; free some space there and try " +
                 "again");
         Directory.CreateDirectory(Path);
-        borrowed.Set(this, volume.Device, _canPunchHoles.Value ? bytes : ReserveWholeFiles(needed, volume.FreeBytes));
+        _usedFiles.UnionWith(needed.Select(content.Metainfo.GetFileIndex));
+        var fileBytes = _usedFiles.Sum(index => content.Metainfo.Files[index].Bytes);
+        // Without hole punching, dropped pieces stay on disk, and the gaps between them may be allocated too.
+        var needsWholeFiles = fileBytes > bytes && !_canPunchHoles.Value;
+        if (needsWholeFiles) RequireSpaceFor(fileBytes, volume.FreeBytes);
+        borrowed.Set(this, volume.Device, needsWholeFiles ? fileBytes : bytes);
         return (int)(bytes / length);
     }
 
@@ -78,14 +83,11 @@ internal sealed class PieceBufferFolder(
         borrowed.Remove(this);
     }
 
-    // Without hole punching, dropped pieces stay on disk, and the gaps between them may be allocated too.
-    private long ReserveWholeFiles(IEnumerable<int> needed, long free)
+    private void RequireSpaceFor(long bytes, long free)
     {
-        _usedFiles.UnionWith(needed.Select(content.Metainfo.GetFileIndex));
-        var bytes = _usedFiles.Sum(index => content.Metainfo.Files[index].Bytes);
         var written = Directory.EnumerateFiles(Path, "*", SearchOption.AllDirectories)
             .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
-        if (bytes <= (free + written) / FreeSpaceDivisor) return bytes;
+        if (bytes <= (free + written) / FreeSpaceDivisor) return;
         throw new CommandException(
             ErrorCode.NoSpace,
             $"the file system of {state.FolderPath} cannot punch holes in files, so the daemon needs " +

@@ -64,6 +64,8 @@ internal sealed class DonatedSpaceTracker(
         var kept = Math.Max(
             account.MetadataBacklogBytes,
             DonationStatus.GetMetadataRoom(Math.Min(donation.QuotaBytes, usedBytes + freeBytes)));
+        var borrowedBytes = Borrowed.GetBytes(volume.Device);
+        var (spareInQuota, spareOnVolume) = (inQuota - historyBytes - kept, aboveReserve - volumeHistoryBytes - kept);
         var isPresent = state == DonationState.Present;
         if (isPresent)
             fault ??= account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero ? DonationFault.BackingOff
@@ -78,10 +80,11 @@ internal sealed class DonatedSpaceTracker(
             MetadataAvailableBytes = Math.Max(0, Math.Min(inQuota, aboveReserve + volume.ReserveBytes / 2)),
             HistoryBytes = historyBytes,
             VolumeHistoryBytes = volumeHistoryBytes,
-            SpareBytes = Math.Min(inQuota - historyBytes, aboveReserve - volumeHistoryBytes) - kept,
+            SpareBytes = Math.Min(spareInQuota, spareOnVolume),
+            ExcessHistoryBytes = -Math.Min(spareInQuota, spareOnVolume + borrowedBytes),
             IsSuspended = isPresent && fault is not null,
             UnfreedBytes = onVolume.Sum(a => unfreed.GetBytes(a.Donation)),
-            BorrowedBytes = Borrowed.GetBytes(volume.Device),
+            BorrowedBytes = borrowedBytes,
             Volume = volume.Device,
             IsWritable = isWritable,
             IsPool = account.IsPool,
@@ -95,8 +98,8 @@ internal sealed class DonatedSpaceTracker(
     {
         var account = _accounts[donation.Id];
         if (account.History.Bytes == 0) return;
-        if (ComputeStatus(donation) is not { HistoryBytes: > 0, SpareBytes: < 0 } status) return;
-        foreach (var file in account.History.Evict(-status.SpareBytes))
+        if (ComputeStatus(donation) is not { HistoryBytes: > 0, ExcessHistoryBytes: > 0 } status) return;
+        foreach (var file in account.History.Evict(status.ExcessHistoryBytes))
         {
             account.Adjust(-file.Bytes, reserved: 0);
             account.Counter.Forget(file.Path);

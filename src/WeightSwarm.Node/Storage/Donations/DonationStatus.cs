@@ -53,8 +53,11 @@ public sealed record DonationStatus(
     /// <summary>The <see cref="HistoryBytes"/> of all donated folders on the volume.</summary>
     public long VolumeHistoryBytes { get; init; }
 
-    /// <summary>The bytes that further history may use; negative if some must go.</summary>
+    /// <summary>The bytes that further history may use; may be negative.</summary>
     internal long SpareBytes { get; init; }
+
+    /// <summary>The bytes of history that must go; zero or negative if none. A read's buffer displaces none.</summary>
+    internal long ExcessHistoryBytes { get; init; }
 
     /// <summary>As <see cref="AvailableBytes"/>, plus the room kept for metadata, which a repair may use.</summary>
     internal long RepairAvailableBytes { get; init; }

@@ -32,6 +32,7 @@ internal sealed class IdlePollThrottle
                 MetadataAvailableBytes = 0,
                 RepairAvailableBytes = 0,
                 SpareBytes = 0,
+                ExcessHistoryBytes = 0,
             }),
     ];
 

@@ -102,6 +102,19 @@ public sealed class HistorySpaceTests : IDisposable
     }
 
     [Fact]
+    public void BufferOfARead_CostsNoHistory()
+    {
+        _rig.Write();
+        var before = ListOnDisk();
+
+        _rig.Ledger.Borrowed.Set(this, _rig.Status.Volume, 2 * Megabyte);
+        _rig.Volumes.Change(1, volume => volume with { FreeBytes = volume.ReserveBytes - Megabyte });
+        _rig.Ledger.TrimHistory(_rig.Donation.Id, [_rig.Folder]);
+
+        Assert.Equal(before, ListOnDisk());
+    }
+
+    [Fact]
     public void WithdrawnHistory_GivesWayFirst()
     {
         _rig.Write();
