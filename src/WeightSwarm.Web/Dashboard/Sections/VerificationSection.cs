@@ -35,7 +35,7 @@ internal static class VerificationSection
         if (isTestRunning) return "Running now.";
         var last = models.Models.Where(model => model.LastDrill is not null).MaxBy(model => model.LastDrill.AtMs);
         if (last is null)
-            return "None yet. A test restore reads a whole model from the network and verifies it. It keeps nothing.";
+            return "None yet. A test restore fetches a model from the network and verifies it, but keeps nothing.";
         var when = DashboardTimeFormatter.FormatAge(last.LastDrill.AtMs, now);
         var took = DurationFormatter.Format(TimeSpan.FromMilliseconds(Math.Max(1000, last.LastDrill.Milliseconds)));
         return last.LastDrill.Ok ? $"{last.Name} was restored successfully {when}, in {took}."
