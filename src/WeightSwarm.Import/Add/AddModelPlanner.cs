@@ -27,8 +27,6 @@ public sealed class AddModelPlanner(
         request = NameDataset(request);
         var network = swarm.Network;
         var policy = Validate(request).Policy;
-        // The replica manager also sets this, but only in its next round.
-        origins.Timings = swarm.Timings;
         request = request with { Origin = ParseOrigin(request) };
         progress.Start(AddPhase.Scanning);
         return new PendingModelAdd(request, await PlanAsync(request, cancellation), policy, network);

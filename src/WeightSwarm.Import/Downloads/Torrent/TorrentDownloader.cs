@@ -5,6 +5,7 @@ using WeightSwarm.Node.Networking.Downloads;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.Networking.Origins;
 using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Disks;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.Torrent;
@@ -20,8 +21,8 @@ internal sealed record CataloguedTorrentRules(
     bool IsPrivate, ModelContent? Content, Action<long> CheckIdle, IFollowedWebSeeds WebSeeds);
 
 /// <summary>Downloads torrents, each with its own engine so that seeding is not affected.</summary>
-internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRegistry origins, Clock clock)
-    : IDownloader
+internal sealed class TorrentDownloader(
+    TemporaryEngineFactory engines, OriginRegistry origins, SwarmHandle swarm, Clock clock) : IDownloader
 {
     /// <summary>The wait reason of a job that no seeder is connected to.</summary>
     private const string NoPeer = "no peer has responded";
@@ -30,8 +31,13 @@ internal sealed class TorrentDownloader(TemporaryEngineFactory engines, OriginRe
 
     public bool CanDownload(StoredDownloadJob job) => job is ThirdPartyTorrentJob;
 
-    public Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation) =>
-        DownloadAsync(attempt, rules: null, cancellation);
+    public async Task<AddModelRequest> DownloadAsync(DownloadAttempt attempt, CancellationToken cancellation)
+    {
+        // The addresses at which web seeds are allowed depend on the network's rules.
+        while (await swarm.GetSnapshotAsync(cancellation) is { Charter: null })
+            await Task.Delay(attempt.Space.RetryInterval, clock.Time, cancellation);
+        return await DownloadAsync(attempt, rules: null, cancellation);
+    }
 
     /// <summary>Downloads the job's files. Reuses existing data, and keeps it if cancelled.</summary>
     public async Task<AddModelRequest> DownloadAsync(

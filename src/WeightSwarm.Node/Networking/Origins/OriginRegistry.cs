@@ -4,6 +4,7 @@ using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Node.Networking.Manifests;
 using WeightSwarm.Node.State.Diagnostics;
+using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
@@ -24,24 +25,24 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     private readonly RestrictedHttpClient _client;
     private readonly DaemonOptions _options;
     private readonly Clock _clock;
-    private volatile TimingProfile _timings = TimingProfile.Real;
+    private readonly SwarmHandle? _swarm;
 
     /// <summary>Creates a registry whose HTTP client obeys the daemon's network options.</summary>
-    public OriginRegistry(DaemonOptions options, Clock clock, ILogger<OriginRegistry> log)
+    public OriginRegistry(DaemonOptions options, Clock clock, ILogger<OriginRegistry> log, SwarmHandle? swarm = null)
     {
-        (_options, _clock) = (options, clock);
+        (_options, _clock, _swarm) = (options, clock, swarm);
         _client = CreateClient();
-        Relay = new WebSeedRangeProxy(() => _timings, clock, log);
+        Relay = new WebSeedRangeProxy(() => Timings, clock, log);
     }
 
     internal WebSeedRangeProxy Relay { get; }
 
     /// <summary>The rule that decides which IP addresses the daemon may currently download from.</summary>
     private OutboundAddressPolicy Rule =>
-        OutboundAddressPolicy.Create(_options.Listen, _timings.IsDrill, _options.LocalOrigins);
+        OutboundAddressPolicy.Create(_options.Listen, Timings.IsDrill, _options.LocalOrigins);
 
-    /// <summary>The network's timing profile; defaults to the normal, real-time profile.</summary>
-    public TimingProfile Timings { get => _timings; set => _timings = value; }
+    /// <summary>The network's timing profile. Without a daemon, it defaults to the real-time profile.</summary>
+    public TimingProfile Timings { get => _swarm?.Timings ?? field; set; } = TimingProfile.Real;
 
     /// <summary>The model URLs that are currently failing.</summary>
     internal IEnumerable<Diagnostic> Warnings =>
@@ -87,7 +88,7 @@ public sealed class OriginRegistry : IDiagnosticSource, IDisposable
     internal bool IsUsable(OriginThrottle? server, ModelOriginState? model)
     {
         var now = _clock.Now.MonotonicMs;
-        return (server is null || server.Health.GetRemainingBackoffMs(now) <= _timings.OriginWaitMs)
+        return (server is null || server.Health.GetRemainingBackoffMs(now) <= Timings.OriginWaitMs)
             && (model is null || model.Health.GetRemainingBackoffMs(now) == 0);
     }
 

@@ -28,7 +28,6 @@ internal sealed class OriginFallbackManager(
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
         var models = (await swarm.GetViewAsync(stopping))?.Models ?? [];
-        origins.Timings = swarm.Timings;
         // Without a backoff, only a change in the catalogue can change the result.
         var hasBackoff = origins.HasBackoff;
         var isSame = !hasBackoff && HaveSameEntries(models, _models);
