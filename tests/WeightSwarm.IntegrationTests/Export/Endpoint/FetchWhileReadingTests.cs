@@ -105,6 +105,7 @@ public sealed class FetchWhileReadingTests
     {
         var node = await DaemonProcess.StartAsync(state);
         await node.AskAsync("network", "join", await swarm.InviteAsync());
+        await swarm.UntilAsync(async () => (await node.RunAsync("show", Model)).ExitCode == 0, "the entry");
         await swarm.WaitForCopiesAsync(node, Model, 1);
         return node;
     }
