@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Reading;
 
-/// <summary>What a buffer must do next.</summary>
+/// <summary>The next piece priorities and evictions for a buffer.</summary>
 /// <param name="Priorities">Each piece's download priority: 0 (not wanted) to 7 (first).</param>
 /// <param name="Dropped">The pieces to remove from the buffer.</param>
 internal sealed record BufferPlan(byte[] Priorities, IReadOnlyList<int> Dropped);

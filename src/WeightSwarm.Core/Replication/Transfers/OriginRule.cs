@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Transfers;
 
-/// <summary>What a node's view says about the slices that a download from members still wants.</summary>
+/// <summary>The availability, on other members, of the slices that a download still needs.</summary>
 /// <param name="IsWanted">Whether any slice of a catalogued model is wanted.</param>
 /// <param name="LacksHolder">Whether no other node can supply one of them now.</param>
 /// <param name="IsScarce">Whether one of them has fewer than two independent replicas elsewhere.</param>
