@@ -11,6 +11,7 @@ public class HelpTests
     [InlineData("compare")]
     [InlineData("overlay", "--only")]
     [InlineData("churn", "--setting")]
+    [InlineData("packing", "--nodes")]
     [InlineData("durability", "--jobs")]
     [InlineData("trims", "--trials")]
     [InlineData("proofs", "--trials")]

@@ -3,6 +3,7 @@ using WeightSwarm.Simulation.Churn;
 using WeightSwarm.Simulation.Durability;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Simulation.Overlay;
+using WeightSwarm.Simulation.Packing;
 using WeightSwarm.Simulation.Proofs;
 using WeightSwarm.Simulation.Scenarios;
 using WeightSwarm.Simulation.Trims;
@@ -36,6 +37,8 @@ internal static class CommandLine
                 return OverlayRun.Run(options, output, errors);
             case ["churn", .. var options]:
                 return ChurnRun.Run(options, output, errors);
+            case ["packing", .. var options]:
+                return PackingRun.Run(options, output, errors);
             case ["durability", .. var options]:
                 return DurabilityRun.Run(options, output, errors);
             case ["trims", .. var options]:

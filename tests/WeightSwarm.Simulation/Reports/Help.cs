@@ -40,6 +40,11 @@ internal static class Help
             {Jobs}
             {Json}
             """),
+        ("packing", "fills networks that are short of space, and compares their whole copies with the best", $"""
+            {Seeds}
+              --nodes N         at least 3 (drawn from 3 to 12)
+            {Jobs}
+            """),
         ("durability", "compares the loss probability that `health` reports with simulated losses", $"""
             {Seeds}
             {Jobs}
