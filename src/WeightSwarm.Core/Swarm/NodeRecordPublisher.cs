@@ -38,8 +38,11 @@ internal sealed class NodeRecordPublisher(
     public void SetHousemates(ImmutableArray<Housemate> housemates, bool isUrgent) =>
         (_housemates, _hasUrgentHousemate, _body) = (housemates, _hasUrgentHousemate || isUrgent, null);
 
-    public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
-        (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
+    public void SetSpace(long freeBytes, long donatedBytes)
+    {
+        if ((freeBytes, donatedBytes) != (_freeBytes, _donatedBytes))
+            (_freeBytes, _donatedBytes, _body) = (freeBytes, donatedBytes, null);
+    }
 
     /// <summary>Corrects this node's recorded start time if a wall clock change has left it in the future.</summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);

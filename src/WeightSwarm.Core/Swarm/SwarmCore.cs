@@ -110,7 +110,7 @@ public sealed class SwarmCore
                 break;
             case CoreInput.CapacityChanged capacity:
                 replication.OnFreeSpaceChanged(capacity);
-                _parts.Node.OnFreeSpaceChanged(capacity);
+                _parts.Node.SetSpace(replication.OfferedBytes, capacity.DonatedBytes);
                 break;
 
             case CoreInput.HeldSlicesReported held:
@@ -154,6 +154,8 @@ public sealed class SwarmCore
         if (_parts.Clones.Update(now)) _parts.Republish();
         MonitorPeers(now);
         if (Charter is null) return;
+        // Peers assume that the record's free space leaves out every earlier claim.
+        _parts.Node.SetSpace(_parts.Replication.OfferedBytes, _parts.Replication.Space.DonatedBytes);
         _parts.Node.Update(now);
         _stopNotice.Update();
         _parts.Locations.Update(now);

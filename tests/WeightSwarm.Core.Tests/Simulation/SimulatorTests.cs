@@ -53,7 +53,7 @@ public sealed class SimulatorTests
     [InlineData("small-disks")]
     [InlineData("small-disks-slow")]
     [Trait("takes", "medium")]
-    public void SmallDisks_CopiesAreSpreadEvenly(string name) => AssertPasses(name, firstSeed: 1, lastSeed: 5);
+    public void SmallDisks_GetTheWholeCopiesThatFit(string name) => AssertPasses(name, firstSeed: 1, lastSeed: 5);
 
     [Theory]
     [InlineData("five-drill", 2, 2)]

@@ -115,7 +115,8 @@ public sealed class SmallNetworkTests : IDisposable
         Start(nodes: 3, copies: 2, donors: [2]);
         if (fault == "capped, and no space") Donate(2, 3 * GiB / 2);
         _world.Nodes[1].UpBytesPerSecond = 2_500_000;
-        for (var model = 0; model < models; model++) _world.AddModel(1, model, slices: 40 / models, sliceMiB * MiB);
+        var slices = fault == "capped, and no space" ? 1 : 40 / models;
+        for (var model = 0; model < models; model++) _world.AddModel(1, model, slices, sliceMiB * MiB);
         _world.RunUntil("data arrives", Hour, 1000, () => _world.Metrics.TransferredBytes > 0);
         if (fault == "slow") _world.Nodes[1].UpBytesPerSecond = 20_000;
         else if (fault == "asleep") _world.Nodes[1].Sleep(Day, countsSleep: true);

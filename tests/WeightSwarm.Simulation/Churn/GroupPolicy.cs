@@ -266,7 +266,7 @@ internal sealed class GroupPolicy : RepairPolicy
             Model = model.Entry,
             Slice = number - model.FirstSlice,
             Tally = deficit.Tally,
-            Priority = new(deficit.Tally.Urgency, (deficit.Tally.Copies, deficit.Tally.Copies), IsAddition: false),
+            Priority = new(deficit.Tally.Urgency, (deficit.Tally.Copies, deficit.Tally.Copies)),
             Bytes = ChurnSettings.SliceBytes,
             Score = GetScore(node, number),
             Order = (GetScore(node, number), 0),
@@ -289,8 +289,7 @@ internal sealed class GroupPolicy : RepairPolicy
                 memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
         // Other nodes are never short of space here: each donates several times what it holds.
         var nodes = new PlannerNodeTable(CreateEmptyView(node), World.Now);
-        return new SliceFetchScheduler(
-            nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocator: null);
+        return new SliceFetchScheduler(nodes, own, CreateBudget(node), memory, othersUsableBytes: Int128.MaxValue / 2);
     }
 
     /// <summary>

@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>The replica target exceeds the capacity. Replicas must be spread evenly, then fetching must stop.</summary>
+/// <summary>The replica target exceeds the capacity. The whole copies that fit must be made, and no more.</summary>
 internal sealed class SmallDisks(string name, int latencyMs, long openMs) : Scenario
 {
     private const int Slices = 16;
@@ -23,17 +23,15 @@ internal sealed class SmallDisks(string name, int latencyMs, long openMs) : Scen
         StartAll(world);
         world.RunFor(5 * Second);
         world.AddModel(0, 1, Slices, SliceBytes);
-        // All space that fits a slice is used, and no slice is two replicas ahead of another.
         var fits = (world.Nodes.Length - 1) * (Quota / SliceBytes);
-        var total = (int)Math.Min(Slices * 3, Slices + fits);
-        figures["ms to fill"] = world.RunUntil($"{total} copies in total", 5 * Minute, world.TickMs,
-            () => world.CountCopies() >= total, world.DescribeCopies);
-        if (world.GetMinCopies() < total / Slices)
-            throw new ScenarioFailedException($"spread unevenly: {world.DescribeCopies()}, {total} copies in total");
+        var copies = (int)Math.Min(3, 1 + fits / Slices);
+        figures["ms to fill"] = world.RunUntil($"{copies} copies", 5 * Minute, world.TickMs,
+            () => world.GetMinCopies() >= copies, world.DescribeCopies);
         // With seconds of latency, some records are always in transit.
         if (latencyMs < 1_000) WaitForEqualViews(world, 30 * Second);
         world.RunFor(5 * Second);
         AssertNoFetchActivity(world, 3 * Minute);
         figures["fewest copies"] = world.GetMinCopies();
+        figures["slices in fragments"] = world.CountCopies() - copies * Slices;
     }
 }

@@ -6,6 +6,7 @@ using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 
 namespace WeightSwarm.Simulation.Trims;
 
@@ -34,7 +35,7 @@ internal sealed class TrimTrial
     {
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
-        var count = (setting.Rescues ? SpaceRebalancePlan.RescueFloor
+        var count = (setting.Rescues ? SpareCopyFinder.RescueFloor
             : setting.Copies + ReleaseProcedure.TrimMargin) + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = CreateHolder(n);
@@ -201,7 +202,7 @@ internal sealed class TrimTrial
         var facts = new ReleaseInput
         {
             Target = _setting.Copies,
-            CopiesToLeave = _setting.Rescues ? SpaceRebalancePlan.RescueFloor : null,
+            CopiesToLeave = _setting.Rescues ? SpareCopyFinder.RescueFloor : null,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),
             Intents = ImmutableCollectionsMarshal.AsImmutableArray(intents.ToArray()),
             MonitorsUnreachable = 2 * reached < _holders.Length - 1,

@@ -34,7 +34,10 @@ internal sealed class FetchClaimTracker(NodeId self)
         FetchRateMeter.Record(model, record.Author, gained, timings, now);
         model.Attempts[key] = attempt;
         model.Claims[key] = WithAcceptedProgress(
-            new FetchClaim(record.Author, key.Item1, body.Score, percent, attempt.BestAtMs),
+            new FetchClaim(record.Author, key.Item1, body.Score, percent, attempt.BestAtMs)
+            {
+                ClaimedMs = (long)body.ClaimedMs,
+            },
             attempt);
         return Reputation.TryForgive(record.Author, timings, now.MonotonicMs);
     }

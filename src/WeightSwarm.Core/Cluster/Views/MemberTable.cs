@@ -246,7 +246,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
 
     private static NodeView CreateOnlineView(Record record) =>
-        CreateOnlineView(record.Author, RecordBodyCodec.ReadNode(record));
+        CreateOnlineView(record.Author, RecordBodyCodec.ReadNode(record)) with { DescribedMs = record.IssuedMs };
 
     private static NodeView CreateOnlineView(NodeId id, V1.Node node) => new()
     {

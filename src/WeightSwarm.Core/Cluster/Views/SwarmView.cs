@@ -97,6 +97,11 @@ public sealed record NodeView
     public required long DonatedBytes { get; init; }
     /// <summary>Space available for more model slices, in bytes.</summary>
     public required long FreeBytes { get; init; }
+    /// <summary>
+    /// When the node published <see cref="FreeBytes"/>, in Unix milliseconds by its own clock. Its claims from then on
+    /// are not deducted yet.
+    /// </summary>
+    public long DescribedMs { get; init; } = long.MaxValue;
     /// <summary>The label that says who operates the node, as the node declares it; empty for none.</summary>
     public string Operator { get; init; } = "";
     /// <summary>The label of the node's physical site; empty for none.</summary>
@@ -221,6 +226,8 @@ public sealed record ModelView(
 /// <param name="InPlace">Whether the slices are the user's own files rather than in a donated folder.</param>
 public sealed record ModelSlicesOnNode(NodeId Node, SliceSet Verified, SliceSet Releasing, bool InPlace)
 {
+    /// <summary>Whether the owner has pinned the model, so that the node gives none of it up to make room.</summary>
+    public bool IsPinned { get; init; }
     /// <summary>Model slices in the node's trash. They do not count as replicas, but can still be fetched.</summary>
     public SliceSet Trash { get; init; } = SliceSet.Empty;
     /// <summary>Verified model slices on an unavailable volume. Each counts like an offline node's replica.</summary>
@@ -240,6 +247,9 @@ public sealed record FetchClaim(NodeId Node, int Slice, ulong Score, int Progres
 {
     /// <summary>When this fetch attempt was first seen, on the local monotonic clock.</summary>
     public long StartedMs { get; init; } = ProgressAtMs;
+
+    /// <summary>When the fetch started, in Unix milliseconds by the fetching node's clock; 0 if unknown.</summary>
+    public long ClaimedMs { get; init; }
 
     /// <summary>Whether the fetching node must back its reported progress with Merkle proofs, or time out.</summary>
     public bool IsSuspect { get; init; }

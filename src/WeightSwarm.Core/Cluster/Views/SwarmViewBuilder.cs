@@ -418,6 +418,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         node, SliceSet.FromBitmap(holding.Verified.Span, entry.Slices),
         SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
     {
+        IsPinned = holding.Pinned,
         Trash = SliceSet.FromBitmap(holding.Trash.Span, entry.Slices),
         Unavailable = SliceSet.FromBitmap(holding.Away.Span, entry.Slices),
         UnavailableSinceMs = (long)holding.AwaySinceMs,

@@ -95,6 +95,8 @@ public sealed record TimingProfile(bool IsDrill)
     public long ReleaseJitterMs { get; init; } = IsDrill ? 2 * Second : Hour;
     /// <summary>How long a model slice must have more replicas than its target before one is deleted.</summary>
     public long SurplusMs { get; init; } = IsDrill ? 5 * Second : 7 * Day;
+    /// <summary>How long a copy keeps its space while the nodes that should make room for it release nothing.</summary>
+    public long AwaitRoomMs { get; init; } = IsDrill ? Minute : 72 * Hour;
     /// <summary>Time after a catalogue entry changes during which its surplus replicas are not deleted.</summary>
     public long EntrySettleMs { get; init; } = IsDrill ? 10 * Second : 30 * Day;
     /// <summary>

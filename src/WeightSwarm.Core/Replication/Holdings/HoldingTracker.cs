@@ -19,6 +19,7 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed class HoldingTracker(OwnRecordPublisher publisher)
 {
     private readonly SortedDictionary<Hash256, LocalHolding> _held = [];
+    private ImmutableSortedSet<Hash256> _pinned = [];
     private long? _oldestPublishedMs;
     // Whether every holding is marked as dirty, so that thousands of requests to republish cost one pass.
     private bool _areAllDirty;
@@ -81,6 +82,13 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
         held.IsDirty = true;
         held.IsAwaitingRecovery |= known is null;
         if (held.GetState(isRecovering) != HoldingState.Recovering) Publish(model, timings, now);
+    }
+
+    /// <summary>Sets the pinned models, so that peers do not expect this node to give them up to make room.</summary>
+    public void SetPinned(ImmutableSortedSet<Hash256> models)
+    {
+        foreach (var model in _pinned.SymmetricExcept(models)) RepublishIfHeld(model);
+        _pinned = models;
     }
 
     /// <summary>Sets the slices whose space the owner is reclaiming, so that peers make replacement replicas.</summary>
@@ -274,6 +282,7 @@ internal sealed class HoldingTracker(OwnRecordPublisher publisher)
         _oldestPublishedMs = null;
 
         var body = held.ToRecordBody();
+        body.Pinned = !held.Slices.IsEmpty && _pinned.Contains(model);
         // An equal record, perhaps from the previous run, is kept with its lease.
         var unchanged = held.NeedsNewLease ? null : publisher.FindUnchanged(RecordKind.Holding, model.ToArray(), body);
         var (record, ageMs) =

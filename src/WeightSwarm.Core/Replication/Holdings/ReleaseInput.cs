@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
@@ -51,7 +52,7 @@ internal sealed record ReleaseInput
     public int ProbationBasis => CopiesToLeave switch
     {
         1 => int.MaxValue,
-        SpaceRebalancePlan.RescueFloor => SpaceRebalancePlan.RescueFloor,
+        SpareCopyFinder.RescueFloor => SpareCopyFinder.RescueFloor,
         _ => Target,
     };
 

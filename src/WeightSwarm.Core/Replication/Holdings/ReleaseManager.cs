@@ -168,7 +168,7 @@ internal sealed class ReleaseManager(
     {
         var key = (proof.Model, proof.Slice);
         if (view is null) return;
-        _selector.Rebalancer.OnProofReceived(proof, view.Policy.Timings, now);
+        _selector.Rebalancer.OnProofReceived(proof);
         pacer.OnAnswered(proof.Holder, proof.Nonce, now.MonotonicMs);
         var finder = _selector.CreateFinder(view, now);
         if (_releases.TryGetValue(key, out var attempt) && attempt.Phase == ReleasePhase.Collecting
@@ -313,7 +313,7 @@ internal sealed class ReleaseManager(
     {
         AdjustPendingCounts(attempt, -1);
         _releases.Remove((attempt.Model, attempt.Slice));
-        if (attempt.Reason == ReleaseReason.MakeRoom) _selector.Rebalancer.OnReleased();
+        if (attempt.Reason == ReleaseReason.MakeRoom) _selector.Rebalancer.OnReleased(attempt.Model, now);
         replication.Holdings.ReleaseSlice(attempt.Model, attempt.Slice, timings, now);
         outbox.Add(
             new CoreOutput.TrashSliceRequest(attempt.Model, attempt.Slice, attempt.Reason, copiesLeft, unproven));
@@ -323,8 +323,9 @@ internal sealed class ReleaseManager(
     {
         body.TicketMs = (ulong)attempt.Ticket.IssuedMs;
         body.Reason = ReleaseSelector.FormatReason(attempt.Reason);
-        if (attempt.Reason == ReleaseReason.MakeRoom && _selector.Rebalancer.Beneficiary is { } beneficiary)
-            body.Beneficiary = Google.Protobuf.ByteString.CopyFrom(beneficiary.ToArray());
+        if (attempt.Reason == ReleaseReason.MakeRoom
+            && _selector.Rebalancer.FindBeneficiary(attempt.Model) is { } model)
+            body.Beneficiary = Google.Protobuf.ByteString.CopyFrom(model.ToArray());
         publisher.Publish(
             RecordKind.ReleaseIntent, RecordBodyCodec.CreateSliceSubject(attempt.Model, attempt.Slice), body,
             timings.IntentTtlMs);

@@ -44,7 +44,7 @@ internal sealed class ReleaseSelector(
     public IReadOnlyDictionary<(Hash256 Model, int Slice), ReleaseCandidate> All => _candidates;
 
     public PeerReplicaFinder CreateFinder(SwarmView view, Instant now) =>
-        new(view, view.Self, now) { NeedsSpace = !replication.Plan.Shortages.IsEmpty };
+        new(view, view.Self, now) { NeedsSpace = replication.Plan.LacksSpace };
 
     public ReleaseCandidate? Find(Hash256 model, int slice) => _candidates.GetValueOrDefault((model, slice));
 
@@ -84,12 +84,12 @@ internal sealed class ReleaseSelector(
                     CopiesToLeave = demand.AcceptsOneCopy ? 1 : null,
                 };
         rebalancer.Update(view, isAllowed: demands.IsEmpty && conditions.BlockedReason is null, now);
-        foreach (var (slice, copiesToLeave) in rebalancer.GetReleases(view))
+        foreach (var slice in rebalancer.Releases)
             _candidates.TryAdd(
                 (slice.Model, slice.Slice),
                 new ReleaseCandidate(ReleaseReason.MakeRoom, 0, DeadlineUnixMs: null, BlockedReason: null)
                 {
-                    CopiesToLeave = copiesToLeave,
+                    CopiesToLeave = slice.CopiesToLeave,
                 });
         ChooseTrims(view, before, finder, conditions, now);
     }

@@ -47,8 +47,8 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; private set; } = [];
 
-    /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
-    public (Hash256 Model, SliceSet Slices)? SpaceFreedFor { get; set; }
+    /// <summary>How many times the free space has grown.</summary>
+    public long SpaceGains { get; private set; }
 
     public CoreInput.CapacityChanged Space { get; private set; } = new(0, 0, 0);
 
@@ -57,6 +57,9 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     /// reserve.
     /// </summary>
     public long FreeBytes => Math.Max(0, Space.AvailableBytes - _fetches.GetUnreservedBytes(Space));
+
+    /// <summary>The free bytes of all volumes that this node offers to the network, less its running fetches.</summary>
+    public long OfferedBytes => Math.Max(0, Space.FreeBytes - _fetches.GetUnreservedBytes(Space));
 
     /// <summary>Models that can currently be downloaded from their origin URL.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
@@ -73,6 +76,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         var hasResumed = Space.IsPaused && !space.IsPaused;
         HasNewCapacity |= space.DonatedBytes > Space.DonatedBytes || hasResumed;
+        if (space.FreeBytes + space.IntakeBytes > Space.FreeBytes + Space.IntakeBytes) SpaceGains++;
         Space = space;
     }
 
@@ -80,6 +84,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
     {
         HasNewCapacity |= !models.IsSubsetOf(Pinned);
         Pinned = models;
+        Holdings.SetPinned(models);
     }
 
     /// <summary>Records verified slices, which are the owner's own files if <paramref name="inPlace"/>.</summary>
@@ -170,6 +175,7 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
         return new LocalPlannerInput
         {
             FreeBytes = FreeBytes,
+            OtherVolumesBytes = Math.Max(0, Space.FreeBytes - Space.AvailableBytes + Space.IntakeBytes),
             IntakeBytes = Space.IntakeBytes,
             FreeBytesByModel = unreserved == 0 ? Space.AvailableByModel : Space.AvailableByModel
                 .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
@@ -184,7 +190,6 @@ internal sealed class ReplicationState(CoreOutbox outbox, OwnRecordPublisher pub
             IsPaused = Space.IsPaused,
             Declines = Declines,
             Pinned = Pinned,
-            SpaceFreedFor = SpaceFreedFor,
             Origins = Origins,
             Throughput = _fetches.MeasureThroughput(view.Policy.Timings, now),
         };

@@ -1,182 +1,121 @@
 using WeightSwarm.Core.Cluster.Views;
-using WeightSwarm.Core.Common.Collections;
-using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
-using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Protocol.Proofs;
-using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// Frees space for an under-replicated model when all nodes are full, in one round (<see cref="SpaceRebalancePlan"/>)
-/// at a time. First, other nodes prove that they can supply the needed slices. Then this node safely deletes
-/// slices that are at less risk, and fetches the needed ones into the freed space. See docs/internals/deletion.md.
+/// Carries out the plan's <see cref="RoomToMake"/>. It waits to see whether the shortage lasts, has other nodes prove
+/// that they can supply the model that needs the space, and then selects the replicas to release. The planner fetches
+/// that model once it fits. See docs/internals/deletion.md.
 /// </summary>
 internal sealed class SpaceRebalancer(
     CoreOutbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random)
 {
-    // Models whose last round failed, and when they may have another, in monotonic milliseconds.
-    private readonly SortedDictionary<Hash256, long> _retryMs = [];
-    private long? _startMs;
-    private RebalanceRound? _round;
+    /// <summary>The most replicas that are selected at a time, and the most slices that a source must prove.</summary>
+    public const int MaxSlices = ReleaseManager.MaxPending - ReleaseManager.MaxTrims;
 
-    private sealed class RebalanceRound(
-        SpaceRebalancePlan plan, int copies, ReplicationPolicy policy, Instant started)
-    {
-        public SpaceRebalancePlan Exchange { get; } = plan;
-        public Hash256 Model => Exchange.Fetches[0].Model;
-        public ReplicationPolicy Policy { get; } = policy;
-        public Instant Started { get; } = started;
-        /// <summary>Replica count of the needed slices, including replicas that other nodes are about to add.</summary>
-        public int Copies { get; set; } = copies;
-        /// <summary>
-        /// The nonces of the pending challenges that ask peers to prove they store the slices that this node wants to
-        /// fetch. Nothing is deleted until this list is empty.
-        /// </summary>
-        public List<Nonce> Unproven { get; } = [];
-        public bool HasReleased { get; set; }
-    }
+    private long? _startMs;
+    private Round? _round;
+    private ReplicationPolicy? _policy;
+    private ImmutableArray<DeletableReplica> _selected = [];
+
+    // The rest of the copies of which a slice has been released. It completes no copy, so it goes too.
+    private readonly List<DeletableReplica> _unfinished = [];
+
+    // The time of the last release (monotonic), and the number of gains of free space before it.
+    private (long AtMs, long Gains)? _released;
+
+    /// <summary>Room is made for one beneficiary. Nothing is deleted while a challenge is <c>Unproven</c>.</summary>
+    private sealed record Round(Hash256 Beneficiary, long StartedMs, List<Nonce> Unproven);
 
     /// <summary>Whether this node is freeing space for another model, or is about to.</summary>
-    public bool IsActive => _round is not null || _startMs is not null;
+    public bool IsActive => _startMs is not null || _unfinished.Count > 0;
 
-    /// <summary>The model for which this node is deleting other replicas to free space; null if none.</summary>
-    public Hash256? Beneficiary => _round?.Model;
-
-    /// <summary>
-    /// Returns the local slices to delete now to make room for an under-replicated model. Each comes with the number of
-    /// replicas that must remain on other nodes. A change of the rules, or at a model's origin, applies at once.
-    /// </summary>
-    public IEnumerable<(DeletableReplica Slice, int CopiesToLeave)> GetReleases(SwarmView view) =>
-        _round is { Unproven.Count: 0 } round && round.Policy == view.Policy
-            ? round.Exchange.Releases.Where(slice => view.Find(slice.Model) is { Origin.HasChanged: false })
-                .Select(slice => (slice, slice.InFavourOf(round.Model, view).GetCopiesToLeave(round.Copies)))
-            : [];
+    /// <summary>The local replicas to release now, as of the last <see cref="Update"/>.</summary>
+    public IEnumerable<DeletableReplica> Releases => _selected.Take(MaxSlices);
 
     /// <summary>
-    /// Starts, re-evaluates or ends a round of freeing space. Call it after every planner pass.
-    /// <paramref name="isAllowed"/> is false while deletions are blocked or the owner is reclaiming space.
+    /// Follows the latest plan; call it after every planner pass. <paramref name="isAllowed"/> is false while deletions
+    /// are blocked or the owner is reclaiming space.
     /// </summary>
     public void Update(SwarmView view, bool isAllowed, Instant now)
     {
-        var shortages = isAllowed && view.Policy.RebalancesWhenFull ? replication.Plan.Shortages : [];
+        var timings = view.Policy.Timings;
+        if (_policy != view.Policy || now.MonotonicMs - _released?.AtMs > timings.AwaitRoomMs)
+        {
+            _unfinished.Clear();
+            (_policy, _released) = (view.Policy, null);
+        }
+        // A release may free nothing, as when an export shares the file's blocks. More copies must not follow it.
+        var hasGainedSpace = _released is not { } released || replication.SpaceGains > released.Gains;
+        var room = isAllowed ? replication.Plan.Room : null;
+        UpdateRound(room, view, now);
+        _unfinished.RemoveAll(replica => !IsStillSpare(replica, view));
+        var planned = _round is { Unproven: [] } && hasGainedSpace ? room!.Releases : [];
+        _selected = isAllowed ? [.. _unfinished.UnionBy(planned, replica => (replica.Model, replica.Slice))] : [];
+    }
+
+    /// <summary>Returns the model for which a local model's replicas are released; null if they are not.</summary>
+    public Hash256? FindBeneficiary(Hash256 model) =>
+        _selected.FirstOrDefault(replica => replica.Model == model)?.Beneficiary;
+
+    /// <summary>Records the answer to a challenge for the beneficiary. Other answers are ignored.</summary>
+    public void OnProofReceived(CoreInput.PossessionChallengeEnded proof)
+    {
+        if (proof.Outcome == StorageChallengeOutcome.Proven) _round?.Unproven.Remove(proof.Nonce);
+    }
+
+    /// <summary>
+    /// Records that a slice was released to make room, which commits this node to the rest of that copy.
+    /// </summary>
+    public void OnReleased(Hash256 model, Instant now)
+    {
+        if (!_unfinished.Exists(replica => replica.Model == model))
+            _unfinished.AddRange(_selected.Where(replica => replica.Model == model));
+        _released = (now.MonotonicMs, replication.SpaceGains);
+    }
+
+    // If the network has space to complete the copy again, the rest is worth keeping.
+    private bool IsStillSpare(DeletableReplica replica, SwarmView view) =>
+        replication.Holdings.GetReleasable(replica.Model).Contains(replica.Slice)
+        && view.Find(replica.Model) is { Origin.HasChanged: false } && !replication.Pinned.Contains(replica.Model)
+        && !replication.Plan.Growing.Contains(replica.Model);
+
+    private void UpdateRound(RoomToMake? room, SwarmView view, Instant now)
+    {
         var timings = view.Policy.Timings;
         // A node that is about to donate, or to finish a fetch, must get the chance to make this unnecessary.
-        _startMs = shortages.IsEmpty ? null
+        _startMs = room is null ? null
             : _startMs ?? now.MonotonicMs + timings.ReleaseWaitMs + random.NextBelow(timings.ReleaseStepMs);
-        if (_round is { HasReleased: true } fetching) ReviewFetches(fetching, timings, now);
-        else if (_round is { } releasing) ReviewReleases(releasing, view, shortages, now);
-        else if (now.MonotonicMs >= _startMs) Start(view, shortages, now);
+        // The source may be asleep by the time that the holders of the released slices are awake.
+        var lifetimeMs = Math.Max(timings.IntentTtlMs, _round is { Unproven: [] } ? timings.RecentMs : 0);
+        if (_round?.Beneficiary != room?.Beneficiary || now.MonotonicMs - _round?.StartedMs > lifetimeMs) _round = null;
+        if (room is not null && now.MonotonicMs >= _startMs) _round ??= StartRound(room, view, now);
     }
 
-    /// <summary>
-    /// Records whether a peer proved that it stores a slice that this node is making room for. If it did not, the
-    /// attempt to make room ends. Results of other challenges are ignored.
-    /// </summary>
-    public void OnProofReceived(CoreInput.PossessionChallengeEnded proof, TimingProfile timings, Instant now)
+    /// <summary>Challenges a holder of each of some slices of the beneficiary; null if one has none online.</summary>
+    private Round? StartRound(RoomToMake room, SwarmView view, Instant now)
     {
-        if (_round is not { } round || !round.Unproven.Contains(proof.Nonce)) return;
-        if (proof.Outcome == StorageChallengeOutcome.Proven) round.Unproven.Remove(proof.Nonce);
-        else End(round, retryInMs: timings.IntentTtlMs, now);
-    }
-
-    /// <summary>
-    /// Records that a replica was deleted to make room, and reserves the freed space for the under-replicated slices
-    /// that will replace it.
-    /// </summary>
-    public void OnReleased()
-    {
-        if (_round is not { } round) return;
-        round.HasReleased = true;
-        replication.SpaceFreedFor = (round.Model, SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice)));
-    }
-
-    private void Start(SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
-    {
-        _retryMs.RemoveWhere((_, retryMs) => retryMs <= now.MonotonicMs);
         var finder = new PeerReplicaFinder(view, view.Self, now);
-        var spare = SpaceRebalancePlan.ListSpare(view, replication, finder);
-        var mostCopies = spare.Count == 0 ? 0 : spare.Max(slice => slice.Others);
-        var hasHosted = spare.Exists(slice => slice.Others >= slice.Floor && view.Find(slice.Model)!.Origin.IsHosted);
-        foreach (var group in shortages.Where(s => !_retryMs.ContainsKey(s.Model)).GroupBy(s => (s.Copies, s.Model))
-            .OrderBy(group => (view.Find(group.Key.Model)?.GetSpacePriority(group.Key.Copies, view.Policy), group.Key)))
+        ImmutableArray<PeerReplica> ListHolders(int slice) =>
+            finder.Read(room.Beneficiary, slice)!.Holders.RemoveAll(holder => !holder.Counts);
+        var sources = room.Slices.Where(slice => !replication.Holdings.GetSlices(room.Beneficiary).Contains(slice))
+            .OrderBy(_ => random.Next()).Take(MaxSlices)
+            .Select(slice => (Slice: slice, Holders: ListHolders(slice))).ToList();
+        if (sources.Exists(source => source.Holders.IsEmpty)) return null;
+        var round = new Round(room.Beneficiary, now.MonotonicMs, []);
+        foreach (var (slice, holders) in sources)
         {
-            var mayDisplaceHosted = hasHosted && view.Find(group.Key.Model) is { Origin.HasVanished: true };
-            if (group.Key.Copies >= mostCopies && !mayDisplaceHosted) continue;
-            var offered = mayDisplaceHosted ? spare.Select(slice => slice.InFavourOf(group.Key.Model, view)) : spare;
-            var sources = group.OrderBy(s => s.Slice).Take(SpaceRebalancePlan.MaxSlices)
-                .Select(s => (Slice: s, Holders: finder.Read(s.Model, s.Slice)!.Holders.RemoveAll(h => !h.Counts)))
-                .Where(source => !source.Holders.IsEmpty).ToList();
-            if (sources.Count == 0 || CountCopies(view, group.Key.Model, group.Key.Copies, now.UnixMs) is not { } copies
-                || SpaceRebalancePlan.Create([.. sources.Select(s => s.Slice)], copies, offered, replication.FreeBytes)
-                    is not { } plan) continue;
-            _round = new RebalanceRound(plan, copies, view.Policy, now);
-            foreach (var (slice, holders) in sources.Take(plan.Fetches.Length))
-                Challenge(_round, slice, holders[(int)random.NextBelow(holders.Length)].Node, view.Policy.Timings);
-            return;
+            var holder = holders[(int)random.NextBelow(holders.Length)].Node;
+            var nonce = Nonce.Derive(secret.Span, now.UnixMs, room.Beneficiary, slice, holder);
+            round.Unproven.Add(nonce);
+            outbox.Add(new CoreOutput.PossessionChallengeRequest(
+                holder, room.Beneficiary, slice, nonce, view.Policy.Timings.ProofValidityMs));
         }
-        // Nothing can be exchanged, which may last for years, so do not search on every pass.
-        _startMs = now.MonotonicMs + view.Policy.Timings.ReleaseStepMs;
-    }
-
-    private void Challenge(RebalanceRound round, SliceAwaitingSpace slice, NodeId holder, TimingProfile timings)
-    {
-        var nonce = Nonce.Derive(secret.Span, round.Started.UnixMs, slice.Model, slice.Slice, holder);
-        round.Unproven.Add(nonce);
-        outbox.Add(new CoreOutput.PossessionChallengeRequest(
-            holder, slice.Model, slice.Slice, nonce, timings.ProofValidityMs));
-    }
-
-    private void ReviewReleases(
-        RebalanceRound round, SwarmView view, ImmutableArray<SliceAwaitingSpace> shortages, Instant now)
-    {
-        var slices = SliceSet.Create(round.Exchange.Fetches.Select(slice => slice.Slice));
-        var left = shortages.Where(s => s.Model == round.Model && slices.Contains(s.Slice)).ToList();
-        if (HasExpired(round, view.Policy.Timings, now) || left.Count < slices.Count || round.Policy != view.Policy
-            || CountCopies(view, round.Model, left.Max(s => s.Copies), round.Started.UnixMs) is not { } copies)
-            End(round, retryInMs: 0, now);
-        else round.Copies = copies;
-    }
-
-    private void ReviewFetches(RebalanceRound round, TimingProfile timings, Instant now)
-    {
-        var slices = round.Exchange.Fetches.Select(slice => slice.Slice).ToList();
-        var held = slices.Count(replication.Holdings.GetReleasable(round.Model).Contains);
-        bool MayStillArrive() => !HasExpired(round, timings, now)
-            || slices.Exists(replication.FetchingSlices.GetValueOrDefault(round.Model, SliceSet.Empty).Contains);
-        if (held < slices.Count && MayStillArrive()) return;
-        // If releasing gained nothing, the cause may be local, such as files that share their blocks.
-        if (held == 0) _startMs = now.MonotonicMs + timings.SurplusMs;
-        End(round, retryInMs: held == 0 ? timings.SurplusMs : 0, now);
-    }
-
-    private static bool HasExpired(RebalanceRound round, TimingProfile timings, Instant now) =>
-        now.MonotonicMs - round.Started.MonotonicMs > timings.IntentTtlMs;
-
-    private void End(RebalanceRound round, long retryInMs, Instant now)
-    {
-        if (retryInMs > 0) _retryMs[round.Model] = now.MonotonicMs + retryInMs;
-        (_round, replication.SpaceFreedFor) = (null, null);
-    }
-
-    /// <summary>
-    /// Returns <paramref name="copies"/> plus one for each node that started freeing space for the model before this
-    /// node did; null if that meets the target. This keeps all nodes from freeing space at once, which could leave
-    /// other models with fewer replicas than this one.
-    /// </summary>
-    private static int? CountCopies(SwarmView view, Hash256 model, int copies, long roundStartedMs)
-    {
-        var tickets = view.Models.SelectMany(other => other.Intents).Where(intent => intent.Beneficiary == model)
-            .Select(intent => intent.Ticket).ToList();
-        var own = tickets.Where(ticket => ticket.Node == view.Self && ticket.IssuedMs >= roundStartedMs)
-            .DefaultIfEmpty(new ReleaseTicket(long.MaxValue, view.Self)).Min();
-        var earlier = tickets.Where(ticket => ticket.Node != view.Self && ticket.CompareTo(own) < 0)
-            .Select(ticket => ticket.Node).Distinct().Select(view.Nodes.GetValueOrDefault).OfType<NodeView>();
-        copies += FailureDomains.PickIndependent(view, earlier).Count();
-        return copies < view.Find(model)?.GetTarget(view.Policy) ? copies : null;
+        return round;
     }
 }

@@ -3,6 +3,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
@@ -20,13 +21,15 @@ internal sealed class PlannerPass
     private readonly ReplicaPlacementRanker _ranker;
     private readonly ConcurrentFetchLimiter _limiter;
     private readonly DownloadProofSelector _proofSelector;
-    private readonly ScarceSpaceAllocator _allocator;
     private readonly PartialCopyCompleter _completer;
     private readonly PriorityFetchScheduler _priorityFetches;
     private readonly FetchStallMemory _stalls;
     private readonly ImmutableArray<Hash256> _ownDisk;
     // The running fetches that receive nothing, by index in _fetches.
     private readonly List<(int Index, FetchPace Pace, ConcurrentFetchLimiter.Fetch Fetch)> _silent = [];
+    // The running fetches that are worthless unless their copy is completed, by index in _fetches.
+    private readonly List<(int Index, RepairPriority Priority)> _cancellable = [];
+    private readonly List<ModelView> _shortModels = [];
     private readonly List<PartialCopy> _partialCopies = [];
     private readonly List<ReplicationPlanStep> _fetches = [], _keeps = [];
     private readonly List<ReplicaDeficit> _deficits = [];
@@ -54,20 +57,25 @@ internal sealed class PlannerPass
         _limiter = new ConcurrentFetchLimiter(view.Policy, own);
         _priorityFetches = new PriorityFetchScheduler(own, _limiter, view.Policy.Timings);
         _proofSelector = new DownloadProofSelector(_nodes, _ranker);
-        _allocator = new ScarceSpaceAllocator(_nodes, _ranker);
     }
 
     /// <summary>
     /// Runs the planner pass, and replaces <paramref name="memory"/> with the under-replicated model slices that this
     /// node is still waiting to fetch.
     /// </summary>
-    public ReplicationPlan Run(ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory)
+    public ReplicationPlan Run(
+        ref SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, AwaitedRoomMemory rooms)
     {
         foreach (var model in _view.Models) ScanModel(model);
         CancelUnknown();
         _fetches.AddRange(_priorityFetches.Decide(likelyToStall: false));
         var rest = _own with { FreeBytes = Math.Max(0, _own.FreeBytes - _priorityFetches.ReservedBytes) };
-        var scheduler = new SliceFetchScheduler(_nodes, rest, _limiter, memory, _ranker.OthersUsableBytes, _allocator);
+        var shares = new OwnSpaceShare(_nodes, _shortModels, rest, _stalls, rooms);
+        for (var i = 0; i < _deficits.Count; i++)
+            if (_deficits[i] is { Obstacle: null } deficit)
+                _deficits[i] = deficit with { Share = shares.Find(deficit.Model.ModelId, deficit.Slice) };
+        CancelFragments(shares);
+        var scheduler = new SliceFetchScheduler(_nodes, rest, _limiter, memory, _ranker.OthersUsableBytes);
         var decided = scheduler.Decide(_deficits);
         memory = scheduler.StillWaiting;
         _fetches.AddRange(_priorityFetches.Decide(likelyToStall: true));
@@ -83,10 +91,10 @@ internal sealed class PlannerPass
             Prefetches = scheduler.SelectPrefetches(new SortedSet<Hash256>(running.Select(step => step.Model))),
             ClaimChecks = [.. _proofSelector.Found],
             ConsolidationDueMs = _completer.DueMs,
-            // Space that was freed now would go to the committed slices.
-            Shortages = _priorityFetches.ReservedBytes > 0 ? []
-                : [.. _deficits.Select(deficit => SliceAwaitingSpace.FromDeficit(deficit, _own))
-                    .OfType<SliceAwaitingSpace>()],
+            LacksSpace = _deficits.Exists(deficit => deficit.Share?.Shortage is not null),
+            // Space that was freed now would go to the pinned slices.
+            Room = _priorityFetches.ReservedBytes > 0 ? null : shares.Room,
+            Growing = shares.Growing,
         };
     }
 
@@ -98,7 +106,7 @@ internal sealed class PlannerPass
         _declined = _own.Declines.FindMatchingRule(model.Entry) is { } rule
             ? $"declined by this node's owner: {rule.DescribeWithReason()}" : null;
         _sources = null;
-        var committed = _own.GetCommitted(model.Entry);
+        var isPinned = _own.Pinned.Contains(model.Entry.ModelId);
         var (needsRepair, nextMissing) = (false, -1);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
@@ -109,13 +117,25 @@ internal sealed class PlannerPass
                 nextMissing = slice;
             if (!model.Claims.IsEmpty && _own.TrustsView)
                 SelectClaimsToCheck(counted, fetching.Contains(slice) || held.Contains(slice));
-            if (fetching.Contains(slice))
-                ReviewFetch(counted, held.Contains(slice), committed.Contains(slice));
-            else if (committed.Contains(slice) && !held.Contains(slice)) AddCommitted(model, slice, tally);
+            if (fetching.Contains(slice)) ReviewFetch(counted, held.Contains(slice), isPinned);
+            else if (isPinned && !held.Contains(slice)) AddPinned(model, slice, tally);
             else if (tally.Need > 0) AddDeficit(counted, held.Contains(slice));
             else if (held.Contains(slice)) _keeps.Add(CreateKeepStep(model.Entry, slice, tally));
         }
-        if (!needsRepair && nextMissing >= 0 && committed.IsEmpty) AddPartialCopy(model, held, nextMissing);
+        if (needsRepair) _shortModels.Add(model);
+        else if (nextMissing >= 0 && !isPinned) AddPartialCopy(model, held, nextMissing);
+    }
+
+    /// <summary>Cancels the fetches of copies that have lost their space, as when two began at the same time.</summary>
+    private void CancelFragments(OwnSpaceShare shares)
+    {
+        foreach (var (index, priority) in _cancellable)
+            if (shares.IsFragment(_fetches[index].Model, priority))
+                _fetches[index] = _fetches[index] with
+                {
+                    Action = ReplicationPlanAction.Cancel,
+                    Reason = "the network has no space to complete this copy",
+                };
     }
 
     /// <summary>
@@ -146,7 +166,7 @@ internal sealed class PlannerPass
                 };
     }
 
-    private void AddCommitted(ModelView model, int slice, SliceReplicaTally tally)
+    private void AddPinned(ModelView model, int slice, SliceReplicaTally tally)
     {
         _ranker.SelectGroup(model.Entry, slice);
         _priorityFetches.Add(
@@ -178,19 +198,26 @@ internal sealed class PlannerPass
             _own.FreeBytesByModel.GetValueOrDefault(model.ModelId, _own.FreeBytes) >= model.GetSliceBytes(slice));
     }
 
-    private void ReviewFetch(CountedSlice counted, bool held, bool isCommitted)
+    private void ReviewFetch(CountedSlice counted, bool held, bool isPinned)
     {
         var (model, slice, tally) = (counted.Model.Entry, counted.Slice, counted.Tally);
         _ranker.SelectGroup(model, slice);
         var bytes = model.GetSliceBytes(slice);
         var fetch = _limiter.Add(bytes, tally.UrgencyBeforeClaims, GetSource(counted.Model, slice));
         var claim = FetchCancellationRule.GetOwnClaim(_nodes, counted, _ranker.OwnScore);
+        var completesOwnCopy = isPinned || _completer.IsFetching(model.ModelId, slice);
         // Never cancel the repair of a slice that is already held.
-        var why = held ? null : _declined ?? FetchCancellationRule.FindCancelReason(
-            _nodes, counted, claim, _own, isCommitted || _completer.IsFetching(model.ModelId, slice));
-        if (why is null && !held && !isCommitted && _own.TrustsView && FetchCancellationRule.MayCancel(claim)
-            && _ranker.HasLostRace(counted, bytes))
+        var why = held ? null
+            : _declined ?? FetchCancellationRule.FindCancelReason(_nodes, counted, claim, _own, completesOwnCopy);
+        var mayYield = why is null && !held && !isPinned && _own.TrustsView && FetchCancellationRule.MayCancel(claim);
+        if (mayYield && _ranker.HasLostRace(counted, bytes))
             why = "other nodes started copying this model at the same time";
+        else if (mayYield && !completesOwnCopy && !tally.IsLeaving)
+        {
+            // Only the better claims on the slice count, so that two nodes do not both cancel.
+            var worse = counted.ValidClaims.Count(other => !other.Claim.IsBetterThan(claim));
+            _cancellable.Add((_fetches.Count, RepairPriority.Compute(_nodes, counted.Model, tally, added: -worse)));
+        }
         var action = why is null ? ReplicationPlanAction.Fetch : ReplicationPlanAction.Cancel;
         var pace = _own.TrustsView ? _own.Paces.GetValueOrDefault(model.ModelId) : FetchPace.Unknown;
         if (pace >= FetchPace.Silent && why is null && !held) _silent.Add((_fetches.Count, pace, fetch));
@@ -198,7 +225,6 @@ internal sealed class PlannerPass
         _fetches.Add(
             new ReplicationPlanStep(action, model.ModelId, slice, tally.UrgencyBeforeClaims, bytes, claim.Score, 0,
             why ?? $"fetching, {claim.ProgressPercent} % done{note}"));
-        _allocator.Add(counted.Counter.Count(slice, withOwnClaim: true));
     }
 
     private void AddDeficit(CountedSlice counted, bool held)
@@ -222,9 +248,8 @@ internal sealed class PlannerPass
             Source = obstacle is null ? GetSource(counted.Model, slice) : FetchSource.Unknown,
             JitterMs = _ranker.GetJitterMs(slice, _nodes.Timings.GetFetchDelays(tally.Urgency).StepMs / 5),
             Obstacle = obstacle,
-            Priority = RepairPriority.Compute(_nodes, counted.Model, tally, tally.Urgency),
+            Priority = RepairPriority.Compute(_nodes, counted.Model, tally),
         });
-        _allocator.Add(counted);
     }
 
     private string? FindObstacle(CountedSlice counted)

@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
@@ -22,8 +23,14 @@ public sealed record ReplicationPlan(long ViewVersion, ImmutableArray<Replicatio
     /// </summary>
     public long? ConsolidationDueMs { get; init; }
 
-    /// <summary>Under-replicated slices that this node could fetch, and for which no node has free space.</summary>
-    internal ImmutableArray<SliceAwaitingSpace> Shortages { get; init; } = [];
+    /// <summary>Whether this node could fetch part of a copy for which the network has too little space.</summary>
+    internal bool LacksSpace { get; init; }
+
+    /// <summary>This node's share of making room for such a copy; null if it has none.</summary>
+    internal RoomToMake? Room { get; init; }
+
+    /// <summary>The models for which the network has space for another copy.</summary>
+    internal ImmutableSortedSet<Hash256> Growing { get; init; } = [];
 
     /// <summary>A plan with no steps.</summary>
     public static ReplicationPlan Empty { get; } = new(0, []);

@@ -22,7 +22,7 @@ internal static class ReplicationPlanExpiry
         foreach (var step in plan.Steps)
         {
             if (step.Action == ReplicationPlanAction.Keep) continue;
-            if (step.Action != ReplicationPlanAction.Blocked || !plan.Shortages.IsEmpty) return now.MonotonicMs;
+            if (step.Action != ReplicationPlanAction.Blocked || plan.Room is not null) return now.MonotonicMs;
             // A small network has blocked steps for ever. Only their reasons age, as in "last seen 2 h ago".
             if (view.Find(step.Model)?.IsStoredOn(view.Self, step.Slice) != true)
                 until = Math.Min(until, now.MonotonicMs + view.Policy.Timings.OnlineMs);

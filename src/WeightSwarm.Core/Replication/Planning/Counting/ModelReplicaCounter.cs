@@ -45,8 +45,14 @@ internal readonly record struct SliceReplicaTally(
     /// <summary>Whether no copy is left to restore from, not even one that does not count.</summary>
     public bool IsLost { get; init; }
 
-    /// <summary>Number of replicas that exist or are being fetched, by which slices compete for space.</summary>
+    /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Counts.Durable + Unlocated + Counts.Claims;
+
+    /// <summary>The <see cref="Copies"/> that no owner is giving up, by which slices compete for space.</summary>
+    public int StayingCopies => Copies - Counts.Durable + Counts.StayingDurable;
+
+    /// <summary>Whether an owner wants the space of one of the replicas back.</summary>
+    public bool IsLeaving => Counts.StayingDurable < Counts.Durable;
 }
 
 /// <summary>

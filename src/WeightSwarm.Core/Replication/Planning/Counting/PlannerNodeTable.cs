@@ -35,6 +35,7 @@ internal sealed class PlannerNodeTable
     // The first name is that of the domain that every replica occupies.
     private readonly List<string> _domainNames = [FailureDomains.Unlocated];
     private readonly SliceMarks.Storage _marks;
+    private bool? _isNewcomer;
 
     public PlannerNodeTable(SwarmView view, Instant now)
     {
@@ -101,8 +102,19 @@ internal sealed class PlannerNodeTable
     /// </summary>
     public bool PlacesOnUnlocated { get; init; }
 
+    /// <summary>
+    /// Whether older members probably have this node on probation. They do not say so, but the catalogue shows that the
+    /// network was there before.
+    /// </summary>
+    public bool IsNewcomer => _isNewcomer ??= Now.MonotonicMs - View.JoinedMs is { } memberMs
+        && memberMs < Timings.ProbationMs
+        && View.Models.Any(model => Now.UnixMs - model.AddedMs > memberMs + Timings.SettleMs);
+
     /// <summary>Whether a model was catalogued recently. It then follows older ones with as many replicas.</summary>
     public bool IsAddition(ModelView model) => Now.UnixMs - model.AddedMs < Timings.CuratorSettleMs;
+
+    /// <summary>Whether a node has a place in line to fetch slices: it is online, trusted and accepts them.</summary>
+    public bool IsInLine(int node) => FreeBytes[node] >= 0 && !OnProbation[node] && !Nodes[node].BreaksClaims;
 
     /// <summary>Returns a node's index, or -1.</summary>
     public int Find(NodeId id) => Math.Max(-1, Array.BinarySearch(Ids, id));

@@ -1,14 +1,32 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>Computes how much more donated space a network needs for every model to reach its target.</summary>
+/// <summary>A copy that the network lacks the space to complete.</summary>
+/// <param name="Model">The model.</param>
+/// <param name="Copies">The number of copies that it has, or is getting, without this one.</param>
+/// <param name="MissingBytes">The space needed at a location that has none of the missing slices.</param>
+public sealed record CopyShortfall(CatalogueEntry Model, int Copies, long MissingBytes);
+
+/// <summary>Computes how much more donated space a network needs.</summary>
 public static class SpaceShortfallCalculator
 {
     /// <summary>
-    /// Returns the minimum additional space, in bytes, that the network needs for its missing replicas; 0 if they fit.
+    /// Among the models with the fewest copies that lack space for another, returns the one that lacks the least; null
+    /// if no copy lacks space. Space that nodes can free by making room is taken into account.
+    /// </summary>
+    public static CopyShortfall? FindNextCopy(SwarmView view, Instant now) => SpaceAllocation.FromView(view, now).Models
+        .Where(model => model is { MissingBytes: > 0, IsIncomplete: false }
+            && model.Unplaced!.Copies < model.View.GetTarget(view.Policy))
+        .Select(model => new CopyShortfall(model.View.Entry, model.Unplaced!.Copies, model.MissingBytes))
+        .MinBy(copy => (copy.Copies, copy.MissingBytes));
+
+    /// <summary>
+    /// Returns the minimum additional space, in bytes, that the network needs for all missing replicas; 0 if they fit.
     /// Model slices that no node stores cannot be copied, so they are not counted.
     /// </summary>
     /// <param name="view">The network. Only the models that this node tracks are counted.</param>

@@ -62,7 +62,7 @@ internal sealed class DownloadProofSelector(PlannerNodeTable nodes, ReplicaPlace
         var bytes = counted.Model.Entry.GetSliceBytes(slice);
         var workers = ranker.FindWorkersAhead(counted, bytes);
         // With a need that nobody covers, this node is about to fetch the slice whatever the claim is worth.
-        if (tally.Need > 0 && workers.GetTimeoutFactor(tally) == 0) return false;
+        if (tally.Need > 0 && workers.GetTimeoutFactor(tally, tally.Need) == 0) return false;
         // Workers do not take up the places, or a few dishonest ones could be each other's only challengers.
         return ranker.Peek(counted.Marks, bytes).Rank - workers.Count < Challengers;
     }

@@ -23,7 +23,7 @@ internal static class FetchCancellationRule
         PlannerNodeTable nodes, CountedSlice counted, FetchClaim claim, LocalPlannerInput own, bool completesCopy)
     {
         var tally = counted.Tally;
-        // Without a source it would occupy a fetch slot, and any room made for it, for as long as the holders are away.
+        // Without a source it would occupy a fetch slot for as long as the holders are away.
         if (own.TrustsView && tally.Sources == 0 && !own.Origins.Contains(counted.Model.Entry.ModelId))
             return "no copy is online";
         if (!MayCancel(claim)) return null;

@@ -61,6 +61,6 @@ internal sealed class FetchSpaceReservations
     private static bool IsOpen(ReplicaDeficit deficit)
     {
         var hasStalled = deficit.IsStarted && deficit.Stall != default;
-        return deficit.Obstacle is null && deficit.Workers.GetTimeoutFactor(deficit.Tally) == 0 && !hasStalled;
+        return deficit.Obstacle is null && deficit.TimeoutFactor == 0 && !hasStalled;
     }
 }

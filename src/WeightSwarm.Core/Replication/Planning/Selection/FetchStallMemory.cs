@@ -26,6 +26,9 @@ internal sealed class FetchStallMemory
 {
     private readonly SortedDictionary<Hash256, long> _models = [], _senders = [];
 
+    /// <summary>The models whose fetches have recently received nothing.</summary>
+    public IEnumerable<Hash256> Models => _models.Keys;
+
     /// <summary>Forgets old stalls and records the current ones. Call at the start of a planner pass.</summary>
     public void Update(SwarmView view, LocalPlannerInput own, Instant now)
     {

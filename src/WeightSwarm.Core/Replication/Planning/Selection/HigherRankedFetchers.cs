@@ -23,10 +23,10 @@ internal readonly record struct HigherRankedFetchers(int Count, int Slices, int 
     /// Returns how many fetch claim lifetimes to wait if these nodes stall: 0 if there are too few of them, and 1 if
     /// enough. Each node beyond the missing replicas adds 1, because if all are slow, the source is probably the cause.
     /// </summary>
-    public int GetTimeoutFactor(SliceReplicaTally tally)
+    public int GetTimeoutFactor(SliceReplicaTally tally, int need)
     {
         var isLastCopy = tally is { Urgency: RepairUrgency.LastCopy, Counts.Claims: 0 };
-        var wanted = isLastCopy ? Math.Max(MinForLastCopy, tally.Need) : tally.Need;
+        var wanted = isLastCopy ? Math.Max(MinForLastCopy, need) : need;
         if (Count >= wanted) return Count - wanted + 1;
         var wantedIfScarce = isLastCopy ? 2 : 1;
         return IsAllocatedElsewhere && Count >= wantedIfScarce ? 1 : 0;

@@ -15,6 +15,9 @@ internal sealed record LocalPlannerInput
     /// </summary>
     public required long FreeBytes { get; init; }
 
+    /// <summary>Bytes that are free on the other volumes, and not kept for this node's own downloads.</summary>
+    public long OtherVolumesBytes { get; init; }
+
     /// <summary>How many of the <see cref="FreeBytes"/> are kept for this node's own downloads.</summary>
     public long IntakeBytes { get; init; }
     /// <summary>
@@ -46,8 +49,6 @@ internal sealed record LocalPlannerInput
     public ModelDeclineRuleSet Declines { get; init; } = ModelDeclineRuleSet.None;
     /// <summary>The pinned models: those that the owner wants this node to store in full.</summary>
     public ImmutableSortedSet<Hash256> Pinned { get; init; } = [];
-    /// <summary>The slices to fetch into space just freed by deleting other replicas; null if none.</summary>
-    public (Hash256 Model, SliceSet Slices)? SpaceFreedFor { get; init; }
     /// <summary>Models that can currently be downloaded from their origin URL, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
@@ -65,11 +66,4 @@ internal sealed record LocalPlannerInput
 
     /// <summary>Whether this node knows the network well enough to start or cancel fetches, or verify peers'.</summary>
     public bool TrustsView => HoldReason is null;
-
-    /// <summary>
-    /// Returns the slices of a model to fetch without waiting for other nodes: all if it is pinned, and otherwise those
-    /// in <see cref="SpaceFreedFor"/>.
-    /// </summary>
-    public SliceSet GetCommitted(CatalogueEntry model) => Pinned.Contains(model.ModelId) ? SliceSet.All(model.Slices)
-        : SpaceFreedFor is { } room && room.Model == model.ModelId ? room.Slices : SliceSet.Empty;
 }

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Plans the fetches that start without queueing behind other nodes: slices of pinned models, and slices for which this
-/// node has freed space. They get free space before any repair. Valid for one planner pass.
+/// Plans the fetches of pinned models, which do not queue behind other nodes and get free space before any repair.
+/// Valid for one planner pass.
 /// </summary>
 internal sealed class PriorityFetchScheduler(
     LocalPlannerInput own, ConcurrentFetchLimiter limiter, TimingProfile timings)
@@ -47,8 +47,7 @@ internal sealed class PriorityFetchScheduler(
         {
             var step = wanted.Action == ReplicationPlanAction.Take ? Decide(wanted, source) : wanted;
             if (step.Action == ReplicationPlanAction.Take) _freeBytes -= step.Bytes;
-            var purpose = own.Pinned.Contains(step.Model) ? "pinned on this node"
-                : "this node freed space to store this part";
+            const string purpose = "pinned on this node";
             steps.Add(step with { Reason = step.Reason.Length == 0 ? purpose : $"{purpose}; {step.Reason}" });
         }
         return steps;

@@ -5,6 +5,17 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
+/// <summary>A slice's result in the <see cref="Allocation.SpaceAllocation"/>.</summary>
+/// <param name="Replicas">How many more replicas it gets.</param>
+/// <param name="IsOwn">Whether the first of them is allocated to this node.</param>
+/// <param name="SpareBytes">How many bytes this node may spend on it and other such slices, if it is not.</param>
+/// <param name="Shortage">Why it gets none; null if it does.</param>
+internal sealed record SliceShare(int Replicas, bool IsOwn, long SpareBytes, string? Shortage)
+{
+    /// <summary>Whether nodes must keep to the allocation, because the copy has no space or must be divided.</summary>
+    public bool IsTight { get; init; }
+}
+
 /// <summary>A model slice with too few replicas, and the data for deciding whether to fetch it here.</summary>
 internal sealed record ReplicaDeficit
 {
@@ -30,6 +41,15 @@ internal sealed record ReplicaDeficit
     /// <summary>Why this node cannot store the model slice, free space aside; null if it can.</summary>
     public required string? Obstacle { get; init; }
 
+    /// <summary>The slice's share of the network's space; null if every missing replica is assumed to fit.</summary>
+    public SliceShare? Share { get; init; }
+
+    /// <summary>Number of missing replicas that the network has space for, as parts of whole copies.</summary>
+    public int Need => Math.Min(Tally.Need, Share?.Replicas ?? int.MaxValue);
+
+    /// <inheritdoc cref="HigherRankedFetchers.GetTimeoutFactor"/>
+    public int TimeoutFactor => Workers.GetTimeoutFactor(Tally, Need);
+
     public RepairUrgency Urgency => Tally.Urgency;
 
     /// <summary>The space that the slice keeps once it is stored. The fetch reserves all of its bytes.</summary>
@@ -41,6 +61,23 @@ internal sealed record ReplicaDeficit
 
     /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Tally.Copies;
+
+    /// <summary>
+    /// Applies the <see cref="Share"/> to the queue when space is scarce. This node ranks first for its own slices, and
+    /// behind other nodes for the rest. Even when first, it waits for other nodes to announce their fetches, because it
+    /// has no space for a duplicate.
+    /// </summary>
+    public ReplicaDeficit RankByShare()
+    {
+        if (Share is null || Obstacle is not null || Candidates.Others + Candidates.Full == 0) return this;
+        var (rank, passes) = Share.IsOwn ? (0, FetchCandidateRank.PassesToBeSeen)
+            : (Math.Max(1, Candidates.Rank), 2 * FetchCandidateRank.PassesToBeSeen);
+        return this with
+        {
+            Candidates = Candidates with { Rank = rank, PassesToYield = passes },
+            Workers = Share.IsOwn ? default : Workers with { IsAllocatedElsewhere = true },
+        };
+    }
 
     /// <summary>Whether this model slice has a strictly higher repair priority than the other.</summary>
     public bool IsBefore(ReplicaDeficit other) => Stall != other.Stall ? Stall.CompareTo(other.Stall) < 0

@@ -25,7 +25,6 @@ internal sealed class ReplicaPlacementRanker
     private readonly long _ownFreeBytes;
     private CatalogueEntry? _entry;
     private PlacementOrder? _order;
-    private ulong[]? _allocationKeys;
     private ulong _groupDigest, _groupScore, _ownKey;
     private int _group = -1;
     private bool _scored;
@@ -38,7 +37,7 @@ internal sealed class ReplicaPlacementRanker
         _nodes = nodes;
         // Never wait for the turn of nodes on probation, which cost nothing to create by the thousand, or of nodes that
         // claim without fetching.
-        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => n != nodes.Self && IsCandidate(n))];
+        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => n != nodes.Self && nodes.IsInLine(n))];
         _keys = new ulong[_candidates.Length];
         _eligible = new bool[_candidates.Length];
         _requested = new Int128[_candidates.Length];
@@ -78,10 +77,7 @@ internal sealed class ReplicaPlacementRanker
 
     /// <summary>The bytes of the current slice that this node has on its disk for other models.</summary>
     public long OwnLinkableBytes =>
-        Order.Shares(_nodes.Self) && Order.Sharers[_nodes.Self].Work is null ? GetSharedBytes(_nodes.Self) : 0;
-
-    /// <inheritdoc cref="PlacementOrder.GetSharedBytes"/>
-    public long GetSharedBytes(int node) => Order.GetSharedBytes(node);
+        Order.Shares(_nodes.Self) && Order.Sharers[_nodes.Self].Work is null ? Order.GetSharedBytes(_nodes.Self) : 0;
 
     /// <summary>Whether others have files of the current model's slice for another model, but not this node.</summary>
     public bool IsSharedOnlyElsewhere(int slice) => Order.Sharers.Values.Any(sharer => sharer.Shares(slice))
@@ -103,9 +99,9 @@ internal sealed class ReplicaPlacementRanker
         if (model.ModelId != _entry?.ModelId)
         {
             (_entry, _group) = (model, -1);
-            (_order, _allocationKeys, _scored) = (null, null, false);
+            (_order, _scored) = (null, false);
         }
-        if (Order.SelectSlice(slice)) (_allocationKeys, _scored) = (null, false);
+        if (Order.SelectSlice(slice)) _scored = false;
         var group = slice / RendezvousHashing.GetGroupSize(model);
         if (group == _group) return;
         _group = group;
@@ -170,7 +166,7 @@ internal sealed class ReplicaPlacementRanker
     {
         var own = (marks.GetCrowding(_nodes.Self), _ownKey, _nodes.Self);
         // In a new network every node is on probation, and none has a place in line.
-        bool IsInLine(int node) => rank.Others == 0 || IsCandidate(node);
+        bool IsInLine(int node) => rank.Others == 0 || _nodes.IsInLine(node);
         bool CanStore(int node) => _nodes.FreeBytes[node] >= bytes && MayTake(marks, node);
         bool RanksAhead(int node) => (marks.GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
         var ahead = Order.Sharers.Keys.Where(node => IsInLine(node) && CanStore(node) && RanksAhead(node)).ToList();
@@ -221,7 +217,7 @@ internal sealed class ReplicaPlacementRanker
             || _nodes.Now.MonotonicMs - since > FetchCandidateRank.PassesToBeSeen * _nodes.Timings.PlanMs)
             return false;
         var own = (marks.GetCrowding(_nodes.Self), Order.GetKey(_nodes.Self), _nodes.Self);
-        bool IsRival(int node) => node != _nodes.Self && IsCandidate(node) && Order.CanFinish(node)
+        bool IsRival(int node) => node != _nodes.Self && _nodes.IsInLine(node) && Order.CanFinish(node)
             && !Order.MayYield(node, to: _nodes.Self);
         bool RanksAhead(int node) => (marks.GetCrowding(node), Order.GetKey(node), node).CompareTo(own) < 0;
         bool HasClaim(int node) => counted.ValidClaims.Any(claim => claim.Node == node);
@@ -246,27 +242,6 @@ internal sealed class ReplicaPlacementRanker
             && _nodes.Presences[node] <= presence
             && _nodes.Nodes[node] is { Draining: false, AcceptsNothingNew: false } member && member.FreeBytes >= bytes
             && MayTake(marks, node);
-    }
-
-    /// <summary>
-    /// Returns the index of the best candidate for the current slice, which may be this node; -1 if there is none.
-    /// <paramref name="freeBytes"/> is each node's remaining space, by index.
-    /// </summary>
-    public int FindFirst(SliceMarks marks, long bytes, long[] freeBytes)
-    {
-        _allocationKeys ??= [.. _candidates.Select(Order.GetAllocationKey)];
-        var self = _nodes.Self;
-        var first = (Crowding: ExceededLocationLimits.Both, Key: ulong.MaxValue, Node: int.MaxValue);
-        if (self >= 0 && IsCandidate(self)) Consider(self, Order.GetAllocationKey(self));
-        for (var i = 0; i < _candidates.Length; i++) Consider(_candidates[i], _allocationKeys[i]);
-        return first.Node == int.MaxValue ? -1 : first.Node;
-
-        void Consider(int node, ulong key)
-        {
-            if (freeBytes[node] < bytes || !MayTake(marks, node)) return;
-            var place = (marks.GetCrowding(node), key, node);
-            if (place.CompareTo(first) < 0) first = place;
-        }
     }
 
     /// <summary>Returns this node's pseudo-random extra delay before fetching a model slice.</summary>
@@ -294,12 +269,6 @@ internal sealed class ReplicaPlacementRanker
         var groups = (model.Slices + size - 1) / size;
         return size * (int)(RendezvousHashing.Draw(Order.Digest, _ownDigest) % (ulong)groups);
     }
-
-    /// <summary>
-    /// Whether a node has a place in line to fetch slices: it is online, trusted and accepts replicas.
-    /// </summary>
-    public bool IsCandidate(int node) =>
-        _nodes.FreeBytes[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 
     private bool MayTake(SliceMarks marks, int node) =>
         !marks.IsExcluded(node) && !_nodes.Declines.IsDeclined(node, _entry!);

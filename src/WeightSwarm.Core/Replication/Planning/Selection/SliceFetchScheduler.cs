@@ -19,18 +19,17 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// before a node ahead of it has planned. That is normally harmless. However, a node whose location already has many
 /// replicas (<see cref="LocationReplicaCounts"/>) waits a few more passes, so that nodes elsewhere go first
 /// (<see cref="FetchCandidateRank.PassesToYield"/>). For a last replica it waits only as many steps.</para>
-/// <para>Two more rules apply when space is scarce. First, a node near the front of the queue for a slice with few
-/// replicas reserves space for it. Second, if the missing replicas would fill more than three quarters of the available
-/// space, they are placed in rounds, so that no slice gets its third replica while another waits for its second. Then
-/// <c>need</c> is 1, and <see cref="ScarceSpaceAllocator"/> decides which node goes first.</para>
+/// <para>Only replicas that are part of a whole copy are fetched (<see cref="SliceShare"/>), and a node near the front
+/// of the queue for a slice with few replicas reserves space for it. Space is <i>scarce</i> if those replicas would
+/// fill more than three quarters of the available space, or if a copy has no space or must span nodes. Then <c>need</c>
+/// is 1, and the share decides which node goes first.</para>
 /// <para><c>firstSeen</c> is kept only for slices that this node is able to fetch. When a source comes back online or
 /// repairs resume after a mass outage, every node therefore restarts its wait, and they do not all fetch at
 /// once.</para>
 /// </summary>
 internal sealed class SliceFetchScheduler(
     PlannerNodeTable nodes, LocalPlannerInput own, ConcurrentFetchLimiter limiter,
-    SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes,
-    ScarceSpaceAllocator? allocator)
+    SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> memory, Int128 othersUsableBytes)
 {
     public const string ModelTakesNoSlices =
         "this node cannot store more of this model: it is unreadable, no longer shared, or in your own folder";
@@ -39,7 +38,7 @@ internal sealed class SliceFetchScheduler(
     private const int LastReservingSlot = 16;
 
     private readonly TimingProfile _timings = nodes.Timings;
-    private long _freeBytes = own.FreeBytes;
+    private long _freeBytes = own.FreeBytes, _takenOverBytes;
     private Int128 _reserved, _reservedInLevel;
     private readonly FetchSpaceReservations _reservations = new();
     // By model, the space that its waiting slices need for a moment in order to link their files.
@@ -47,7 +46,6 @@ internal sealed class SliceFetchScheduler(
     // The slices that wait only for a place in their sources' queues.
     private readonly List<ReplicaDeficit> _queued = [];
     private bool _spaceIsScarce;
-    private bool? _isNewcomer;
 
     /// <summary>Under-replicated model slices that this node is waiting to fetch, kept for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), SliceFetchWaitState> StillWaiting { get; } = [];
@@ -64,8 +62,8 @@ internal sealed class SliceFetchScheduler(
     public List<ReplicationPlanStep> Decide(List<ReplicaDeficit> deficits)
     {
         _spaceIsScarce = IsSpaceScarce(deficits);
-        if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
-            allocator?.Apply(deficits);
+        if (_spaceIsScarce && nodes.Self >= 0 && nodes.IsInLine(nodes.Self))
+            for (var i = 0; i < deficits.Count; i++) deficits[i] = deficits[i].RankByShare();
         if (!_spaceIsScarce) _reservations.Collect(deficits);
         deficits.Sort(ReplicaDeficit.Compare);
         var steps = new List<ReplicationPlanStep>(deficits.Count);
@@ -95,8 +93,9 @@ internal sealed class SliceFetchScheduler(
         {
             if (deficit.Obstacle is not null) continue;
             var fits = GetFreeBytes(deficit) >= deficit.Bytes;
+            if (fits && deficit.Share is { IsTight: true }) return true;
             if (fits) asked += deficit.Bytes;
-            var copies = Math.Min(deficit.Tally.Need, deficit.Candidates.Others + (fits ? 1 : 0))
+            var copies = Math.Min(deficit.Need, deficit.Candidates.Others + (fits ? 1 : 0))
                 - deficit.Candidates.SharersAhead;
             if (copies > 0) wanted += (Int128)deficit.Bytes * copies - (fits ? deficit.LinkableBytes : 0);
         }
@@ -116,23 +115,24 @@ internal sealed class SliceFetchScheduler(
         if (deficit.Obstacle is not null)
             return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, deficit.Obstacle);
         if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
-            return WaitForSpace(deficit);
+            return WaitForSpace(deficit, DescribeNoSpace(deficit));
         if (_freeBytes - own.IntakeBytes < deficit.Bytes && !MayUseIntakeSpace(deficit))
             return CreateStep(
                 ReplicationPlanAction.Blocked, deficit, 0, "the free space is kept for models that this node adds");
+        if (deficit.Share?.Shortage is { } shortage) return WaitForSpace(deficit, shortage);
         if (FindHoldReason(deficit.Urgency) is { } gate)
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, gate);
         return WaitOrTake(deficit);
     }
 
-    private ReplicationPlanStep WaitForSpace(ReplicaDeficit deficit)
+    private ReplicationPlanStep WaitForSpace(ReplicaDeficit deficit, string reason)
     {
         // A node that gains space must not start confirming a shortage that it has been watching all along.
         var key = (deficit.Model.ModelId, deficit.Slice);
         if (deficit.Tally.Placed.IsExposed && nodes.View.IsSmall && FindHoldReason(deficit.Urgency) is null)
             StillWaiting[key] = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
                 .WithObservation(deficit.Urgency, SliceFetchWaitState.LastSlot, 0, nodes.Now.MonotonicMs);
-        return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
+        return CreateStep(ReplicationPlanAction.Blocked, deficit, 0, reason);
     }
 
     // Every new model starts with one replica, so its first copying is left to other nodes if there are any.
@@ -163,18 +163,18 @@ internal sealed class SliceFetchScheduler(
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
         var delays = GetDelays(deficit);
-        var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
+        var turns = _spaceIsScarce ? 1 : deficit.Need;
         var candidates = _reservations.CanFinish(deficit, _freeBytes) ? deficit.Candidates
             : deficit.Candidates with { Rank = Math.Max(deficit.Candidates.Rank, deficit.Candidates.Fitting) };
         // Below a target of three, older members would not count this node's copy, and would make their own as well.
-        var yieldsToOlder = deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && IsNewcomer;
+        var yieldsToOlder = deficit.Tally.Counts.Target < 3 && candidates.Others > 0 && nodes.IsNewcomer;
         var slot = Math.Max(0, candidates.Rank - turns + 1);
         var passes = candidates.PassesToYield + (yieldsToOlder ? FetchCandidateRank.PassesToBeSeen : 0);
         var turn = slot + GetStepsToYield(passes, deficit.Urgency, delays);
         // Even a last replica waits whole passes for a node that has most of a copy already.
-        var yieldsToSharer = candidates.ModelSharersAhead >= (slot > 0 ? 1 : deficit.Tally.Need);
+        var yieldsToSharer = candidates.ModelSharersAhead >= (slot > 0 ? 1 : deficit.Need);
         if (yieldsToSharer) turn += GetSteps(FetchCandidateRank.PassesToBeSeen, delays);
-        var timeoutFactor = deficit.Workers.GetTimeoutFactor(deficit.Tally);
+        var timeoutFactor = deficit.TimeoutFactor;
         var seen = memory.GetValueOrDefault(key, SliceFetchWaitState.None)
             .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now)
             .WithFetcherProgress(timeoutFactor > 0 ? deficit.Workers.Slices : null, now);
@@ -184,8 +184,7 @@ internal sealed class SliceFetchScheduler(
         var due = Math.Max(leftUntil, seen.GetTurnsStartMs(deficit.Urgency, delays.ConfirmMs)) + turn * delays.StepMs;
         // Any jitter costs the wait for another pass, and those first in line for a new model have no rivals.
         if (turn > 0 || !nodes.View.IsSmall || !IsFirstCopying(deficit)) due += deficit.JitterMs;
-        // If space is scarce, the workers may well fill up before they reach the slice.
-        var mayFallToThisNode = _spaceIsScarce || now >= leftUntil;
+        var mayFallToThisNode = now >= leftUntil && !TakesAllocatedSpace(deficit);
         if (slot <= LastReservingSlot && mayFallToThisNode) _reservedInLevel += deficit.NewBytes;
         if (now < leftUntil)
             return CreateStep(ReplicationPlanAction.Wait, deficit, due - now,
@@ -216,14 +215,6 @@ internal sealed class SliceFetchScheduler(
             delays = delays with { ClaimTtlMs = _timings.FewCopies.ClaimTtlMs };
         return delays;
     }
-
-    /// <summary>
-    /// Whether older members probably have this node on probation. They do not say so, but the catalogue shows that the
-    /// network was there before.
-    /// </summary>
-    private bool IsNewcomer => _isNewcomer ??= nodes.Now.MonotonicMs - nodes.View.JoinedMs is { } memberMs
-        && memberMs < _timings.ProbationMs
-        && nodes.View.Models.Any(model => nodes.Now.UnixMs - model.AddedMs > memberMs + _timings.SettleMs);
 
     /// <summary>
     /// Whether a slice lacks replicas because its model was only just added, and not because nodes went offline.
@@ -260,6 +251,9 @@ internal sealed class SliceFetchScheduler(
 
     private ReplicationPlanStep TakeIfAllowed(ReplicaDeficit deficit, int slot, (Hash256, int) key)
     {
+        if (TakesAllocatedSpace(deficit))
+            return CreateStep(
+                ReplicationPlanAction.Wait, deficit, _timings.PlanMs, "this node's space is needed for other copies");
         if (_freeBytes - _reserved < deficit.NewBytes)
             return CreateStep(
                 ReplicationPlanAction.Wait, deficit, _timings.PlanMs,
@@ -275,11 +269,15 @@ internal sealed class SliceFetchScheduler(
             return CreateStep(ReplicationPlanAction.Wait, deficit, _timings.PlanMs, limiter.WaitReason);
         }
         _freeBytes -= deficit.Bytes;
+        if (deficit.Share is { IsOwn: false }) _takenOverBytes += deficit.NewBytes;
         _reservations.OnTaken(deficit);
         if (slot <= LastReservingSlot) _reservedInLevel -= deficit.NewBytes;
         StillWaiting.Remove(key);
         return CreateStep(ReplicationPlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
     }
+
+    private bool TakesAllocatedSpace(ReplicaDeficit deficit) => _spaceIsScarce
+        && deficit.Share is { IsOwn: false } share && share.SpareBytes - _takenOverBytes < deficit.NewBytes;
 
     private static string DescribeNeed(SliceReplicaTally tally)
     {

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
@@ -23,6 +24,8 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private readonly NodeConnectivity _connectivity = connectivity ?? new NodeConnectivity(view, [], []);
 
     private PlannerNodeTable Nodes => _counter.Nodes;
+
+    private SpaceAllocation Allocation => field ??= SpaceAllocation.FromView(view, now);
 
     /// <summary>Finds a model's first slice that no node can store, and returns why; null if there is none.</summary>
     public PlacementFailure? Find(ModelView model) => FindFirst(model, out _);
@@ -115,7 +118,10 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private bool HasCandidate(CountedSlice counted, IneligibleNodes obstacles)
     {
         var (model, marks) = (counted.Model.Entry, counted.Marks);
-        var bytes = model.GetSliceBytes(counted.Slice);
+        // Space that completes no copy is not used, so a node that has only such space is as good as full.
+        var lacksSpace = counted.Tally.Need > 0 && Allocation.Find(model.ModelId) is { MissingBytes: > 0 } allocated
+            && allocated.FindRun(counted.Slice) is { IsOpen: true, Takers: [] };
+        var bytes = lacksSpace ? long.MaxValue : model.GetSliceBytes(counted.Slice);
         for (var node = 0; node < Nodes.Count; node++)
             if (!marks.IsHolding(node) && !obstacles.TryRecord(Nodes, marks, node, model, bytes))
                 return true;

@@ -96,6 +96,8 @@ public sealed class CuratorStorageBudgetCheckerTests
             Models = [.. view.Models.Select(m => m with
             {
                 AddedMs = m.Entry.ModelId == added.ModelId ? SwarmFixture.Now.UnixMs - 1000 : 1,
+                ChangedMs = m.Entry.ModelId == added.ModelId ? SwarmFixture.Now.UnixMs - 1000 : 1,
+                IsFounderEntry = false,
             })],
         };
         var own = SwarmFixture.CreateSituation(freeBytes: old.GetSliceBytes(0));

@@ -14,6 +14,9 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
     {
         var policy = Bench.Core.Charter!.Policy with { RebalancesWhenFull = true, RescuesSingleCopies = rescues };
         Bench.Handle(new CoreInput.RecordPublishRequested(TestRecords.Charter(TestRecords.Founder, seq: 2, policy)));
+        Bench.Handle(new CoreInput.NodeDescriptionChanged(new AdvertisedNodeInfo([], "", "", false, "test", 0)));
+        // The emptiest holder makes room, and each peer has one byte.
+        Bench.Handle(new CoreInput.CapacityChanged(2, 2, Entry.Bytes));
         Start([.. Enumerable.Range(2, peers)]);
         var added = PublishOtherModel();
         PushRecord(2, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
@@ -38,7 +41,33 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
             intent => Assert.Equal(added.ModelId.ToArray(), RecordBodyCodec.ReadReleaseIntent(intent).Beneficiary));
         Assert.Equal(
             Enumerable.Repeat(added.ModelId, 4),
-            Advance(2 * Timings.PlanMs).OfType<CoreOutput.StartFetchRequest>().Select(fetch => fetch.Model));
+            Advance(4 * Timings.PlanMs).OfType<CoreOutput.StartFetchRequest>().Select(fetch => fetch.Model));
+    }
+
+    [Fact]
+    public void Rebalancing_GivesUpTheRestOfTheCopy_WhenTheNewModelNeedsNoMore()
+    {
+        var added = StartFullNetwork(peers: 2, rescues: true);
+        var first = AdvanceAnswering(request => request.Model == added.ModelId || request.Slice == 0);
+        Assert.Single(first.OfType<CoreOutput.TrashSliceRequest>());
+
+        PushRecord(3, RecordKind.Holding, added.ModelId.ToArray(), new V1.Holding
+        {
+            Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
+        });
+
+        Assert.Equal(3, AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>().Count());
+    }
+
+    [Fact]
+    public void Pin_IsPublished_AndKeepsTheCopy()
+    {
+        StartFullNetwork();
+
+        Bench.Handle(new CoreInput.PinsChanged([Model]));
+
+        Assert.Empty(AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>());
+        Assert.True(Bench.Core.View!.Find(Model)!.Holders.Single(holder => holder.Node == Bench.Core.Self).IsPinned);
     }
 
     [Fact]
@@ -115,6 +144,8 @@ public sealed class SpaceRebalancingTests : ReleaseTestBase
             TestRecords.Founder, seq: 3, Bench.Core.Charter!.Policy with { RebalancesWhenFull = false })));
         Advance(Timings.PlanMs);
 
-        Assert.Empty(AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>());
+        Assert.DoesNotContain(
+            AdvanceAnswering(_ => true).OfType<CoreOutput.TrashSliceRequest>(),
+            trash => trash.Reason == ReleaseReason.MakeRoom);
     }
 }

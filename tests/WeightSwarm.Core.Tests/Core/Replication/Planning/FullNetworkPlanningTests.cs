@@ -5,6 +5,7 @@ using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Tests.Core.Replication.Planning.Allocation;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
@@ -34,25 +35,23 @@ public sealed class FullNetworkPlanningTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Rebalancing_WaitsWhileANewDonorIsCopying(bool isCopying)
+    [InlineData(0, true)]
+    [InlineData(10, false)]
+    public void Rebalancing_WaitsForANewDonor(int free, bool makesRoom)
     {
-        var swarm = CreateSwarm(5).Node(2, free: 0).OnProbation(3);
-        var view = (isCopying ? swarm.Claims(3, slice: 0, progress: 50) : swarm).SeenBy(2);
+        var swarm = new FullSwarm(0, 0, free).MakingRoom().Node(3, node => node with { ProbationEndMs = long.MaxValue })
+            .Model(10, 1, 2).Target(3).Model(10);
 
-        var plan = new ReplicationPlanner().Plan(view, SwarmFixture.CreateSituation(freeBytes: 0), SwarmFixture.Now);
-
-        Assert.Equal(!isCopying, plan.Shortages.Any(shortage => shortage.Slice == 50));
+        Assert.Equal(makesRoom, swarm.Plan().Room is not null);
     }
 
     [Theory]
     [InlineData(0, ReplicationPlanAction.Fetch)]
     [InlineData(2, ReplicationPlanAction.Cancel)]
-    public void Fetch_IntoSpaceFreedForIt_EndsWhenNoHolderIsOnline(long absentHours, ReplicationPlanAction expected)
+    public void Fetch_OfAPinnedModel_EndsWhenNoHolderIsOnline(long absentHours, ReplicationPlanAction expected)
     {
         var first = SliceSet.Create([0]);
-        var own = SwarmFixture.CreateSituation(fetching: first) with { SpaceFreedFor = (_model.ModelId, first) };
+        var own = SwarmFixture.CreateSituation(fetching: first) with { Pinned = [_model.ModelId] };
 
         var plan = new ReplicationPlanner().Plan(
             CreateSwarm(5, absentHours * Hour).Node(2).SeenBy(2), own, SwarmFixture.Now);

@@ -92,10 +92,10 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
 
     // Delayed gossip may cause a surplus copy, but never deprives a slice of its second copy.
     [Theory]
-    [InlineData(600, 200, 3)]
-    [InlineData(1_500, 1_000, 4)]
-    public void Loop_ScarceSpace_MakesAllSecondCopiesBeforeAnyThird(
-        long maxDelayMs, long planMs, int maxCopies)
+    [InlineData(600, 200, 3, 0)]
+    [InlineData(1_500, 1_000, 4, 0)]
+    public void Loop_ScarceSpace_MakesASecondCopy_AndNoFragmentOfAThird(
+        long maxDelayMs, long planMs, int maxCopies, int maxSurplus)
     {
         var ends = new List<long>();
         for (ulong seed = 1; seed <= 40; seed++)
@@ -112,14 +112,15 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
                 MaxDelayMs = maxDelayMs,
                 PlanMs = planMs,
             });
-            while (loop.CopiesBySlice.Sum() < 16 + 25 && loop.ElapsedMs < 120_000) loop.Run(50);
+            while (loop.CopiesBySlice.Min() < 2 && loop.ElapsedMs < 120_000) loop.Run(50);
             ends.Add(loop.ElapsedMs);
+            loop.Run(10_000);
             var copies = string.Join(' ', loop.CopiesBySlice);
-            Assert.True(loop.CopiesBySlice.Sum() == 41, $"seed {seed}: space is left unused: {copies}");
+            Assert.True(loop.CopiesBySlice.Sum() <= 32 + maxSurplus, $"seed {seed}: a fragment was fetched: {copies}");
             Assert.True(
                 loop.CopiesBySlice.Min() == 2 && loop.CopiesBySlice.Max() <= maxCopies, $"seed {seed}: {copies}");
         }
-        output.WriteLine($"full after {ends.Order().ElementAt(20)} ms (median), {ends.Max()} ms (max)");
+        output.WriteLine($"copied after {ends.Order().ElementAt(20)} ms (median), {ends.Max()} ms (max)");
     }
 
     [Fact]

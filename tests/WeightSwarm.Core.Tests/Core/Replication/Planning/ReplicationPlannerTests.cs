@@ -325,7 +325,8 @@ public sealed class ReplicationPlannerTests
     [Fact]
     public void Plan_SpaceForOneSlice_FetchesOne()
     {
-        var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 3)).Node(1).Node(9).Holds(9, 0, 1, 2);
+        var swarm = new SwarmFixture().WithCopies(2).With(SwarmFixture.Model(0, 3)).Node(1).Node(9).Holds(9, 0, 1, 2)
+            .Node(2, absentMs: 1); // It has space for the rest of the copy.
         var planner = new ReplicationPlanner();
         planner.Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(Slice + 1), SwarmFixture.Now);
         var steps = planner.Plan(swarm.SeenBy(1), SwarmFixture.CreateSituation(Slice + 1), SwarmFixture.Now.Plus(1_000))

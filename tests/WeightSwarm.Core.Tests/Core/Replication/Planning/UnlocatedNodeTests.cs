@@ -57,9 +57,22 @@ public sealed class UnlocatedNodeTests
     [InlineData("ab", 1)]
     [InlineData("ab?", 0)]
     [InlineData("???", 0)]
-    public void FullNode_MakesNoRoom_ForASliceThatLacksOnlyLocations(string holders, int shortages) => Assert.Equal(
-        shortages,
-        new ReplicationPlanner().Plan(CreateSwarm('z', holders).SeenBy(1), CreateSituation(0), Now).Shortages.Length);
+    public void FullNode_MakesNoRoom_ForASliceThatLacksOnlyLocations(string holders, int releases)
+    {
+        // This node has a spare copy of a second model.
+        var swarm = CreateSwarm('z', holders).With(Model(1, slices: 1)).Node(1, free: 0, subnet: "z");
+        foreach (var node in holders.Select((_, at) => at + 2)) swarm.Holding(node, [0], [], model: 1);
+        for (var node = 10; node < 14; node++) swarm.Node(node, free: 0, subnet: $"{node}").Holding(node, [0], [], 1);
+        var view = swarm.Holding(1, [0], [], model: 1).SeenBy(1);
+        view = view with
+        {
+            Policy = view.Policy with { RebalancesWhenFull = true },
+            Nodes = view.Nodes.SetItems(view.Nodes.Values.Where(node => node.Id.CompareTo(Id(10)) >= 0)
+                .Select(node => KeyValuePair.Create(node.Id, node with { AcceptsNothingNew = true }))),
+        };
+
+        Assert.Equal(releases, new ReplicationPlanner().Plan(view, CreateSituation(0), Now).Room?.Releases.Length ?? 0);
+    }
 
     [Fact]
     public void UnlocatedCopy_IsNeverSurplus()

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
-using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Core.Replication.Planning;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
 
@@ -10,18 +9,6 @@ namespace WeightSwarm.Tests.Core.Replication.Planning;
 public sealed class VanishedModelSpaceTests
 {
     private static readonly CatalogueEntry _first = SwarmFixture.Model(0, 1), _second = SwarmFixture.Model(1, 1);
-
-    [Theory]
-    [InlineData(OriginStatus.Gone, OriginStatus.There, 3)]
-    [InlineData(OriginStatus.Gated, OriginStatus.There, 3)]
-    [InlineData(OriginStatus.Moved, OriginStatus.There, 5)]
-    [InlineData(OriginStatus.Unknown, OriginStatus.There, 5)]
-    [InlineData(OriginStatus.Gone, OriginStatus.Unknown, 5)]
-    public void OnlyAHostedModel_YieldsToAVanishedOne_DownToTheFloor(OriginStatus first, OriginStatus second, int left)
-    {
-        var replica = new DeletableReplica(_second.ModelId, 0, 100, Others: 3, Floor: 3);
-        Assert.Equal(left, replica.InFavourOf(_first.ModelId, CreateView(first, second, 4)).GetCopiesToLeave(4));
-    }
 
     [Theory]
     [InlineData(OriginStatus.Gone, 3, true)]

@@ -61,10 +61,10 @@ public sealed class PlanWhatIfTests
     [Fact]
     public void HolderLeaves_WithoutSpaceElsewhere_ReportsUnplacedBytes()
     {
-        // One other node, with space for one of the two slices.
-        var swarm = CreateSwarm(3, 3, free: 0).Node(4, free: Slice);
+        // One other node, with space for both slices until it declines the model.
+        var swarm = CreateSwarm(3, 3, free: 0).Node(4, free: 2 * Slice);
         var report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
-        Assert.Equal((3, 2, 2, ModelLossRisk.Thin, Slice, Slice), Summarise(Assert.Single(report.Models)));
+        Assert.Equal((3, 2, 3, ModelLossRisk.Thin, 2 * Slice, 0L), Summarise(Assert.Single(report.Models)));
         swarm.Declining(4, new ModelDeclineRule { Licence = "MIT" });
         report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
         Assert.Equal((3, 2, 2, ModelLossRisk.Thin, 0L, 2 * Slice), Summarise(Assert.Single(report.Models)));
@@ -129,13 +129,13 @@ public sealed class PlanWhatIfTests
     }
 
     [Fact]
-    public void Forecast_WithScarceSpace_PlacesAllSecondCopiesBeforeAnyThird()
+    public void Forecast_WithScarceSpace_PlacesOnlyWholeCopies()
     {
-        // Three slices need six more copies, and five fit: each slice gets a second copy, and two get a third.
+        // Three slices need six more copies, and five fit: each slice gets a second copy, and none a third.
         var swarm = new SwarmFixture().WithCopies(3).With(SwarmFixture.Model(0, 3)).Node(9, free: 0).Holds(9, 0, 1, 2)
             .Node(1, free: 3 * Slice).Node(2, free: 2 * Slice);
         var forecast = Assert.Single(RepairForecast.Compute(swarm.SeenBy(9), SwarmFixture.Now));
-        Assert.Equal((1, 2, 5 * Slice, Slice),
+        Assert.Equal((1, 2, 3 * Slice, 3 * Slice),
             (forecast.Copies, forecast.Repaired, forecast.BytesToCopy, forecast.BytesUnplaced));
     }
 

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 using WeightSwarm.Core.Replication.Planning.Selection;
@@ -152,9 +153,9 @@ public sealed class LocationReplicaCountsTests
         }
     }
 
-    /// <summary>Placement, which forecasts use, agrees with the ranks that the planners compute.</summary>
+    /// <summary>The allocation of space agrees with the ranks that the planners compute.</summary>
     [Fact]
-    public void FindFirst_MatchesTheTopRankedCandidate()
+    public void Allocation_MatchesTheTopRankedCandidate()
     {
         var random = new SplitMix64(5);
         for (var round = 0; round < 50; round++)
@@ -163,9 +164,9 @@ public sealed class LocationReplicaCountsTests
             while (GetOrder(swarm) is { Count: > 0 } order)
             {
                 var index = CreateIndex(swarm);
-                var counted = new ModelReplicaCounter(index, index.View.Models[0]).Count(0, withOwnClaim: true);
-                var first = new ReplicaPlacementPredictor(index).FindFirst(counted, 1, withProbation: false);
-                Assert.Equal(SwarmFixture.Id(order[0]), index.Ids[first]);
+                var takers = SpaceAllocation.FromView(index.View, index.Now).Models.Single().Runs[0].Takers;
+                if (takers.IsEmpty) break;
+                Assert.Equal(SwarmFixture.Id(order[0]), index.Ids[takers[0]]);
                 swarm.Claims(order[0], 0);
             }
         }

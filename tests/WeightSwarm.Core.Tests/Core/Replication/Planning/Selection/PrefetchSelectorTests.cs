@@ -59,7 +59,7 @@ public sealed class PrefetchSelectorTests
     public void NodeThatMayNotHaveSpaceForTheModel_PrefetchesNothing()
     {
         var swarm = new SwarmFixture().WithCopies(2, FailureDomainRule.Node).With(SwarmFixture.Model(0, 4, GiB))
-            .Node(1, free: 3 * GiB).Node(9).Holds(9, 0, 1, 2, 3);
+            .Node(1, free: 3 * GiB).Node(9).Holds(9, 0, 1, 2, 3).Claims(1, slice: 0);
 
         var plan = Plan(swarm, SwarmFixture.CreateSituation(3 * GiB, fetching: SliceSet.Create([0])));
 

@@ -1,0 +1,27 @@
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Replication.Planning.Allocation;
+
+/// <summary>The inputs of a <see cref="SpaceAllocation"/> that only this node knows.</summary>
+internal sealed record LocalPlacementLimits
+{
+    /// <summary>This node's exact free space in bytes; null to use the rounded figure that it has published.</summary>
+    public long? FreeBytes { get; init; }
+
+    /// <summary>Further bytes that only slices which depend on one replica may use.</summary>
+    public long IntakeBytes { get; init; }
+
+    /// <summary>The models of which this node can store nothing more.</summary>
+    public ImmutableSortedSet<Hash256> Refused { get; init; } = [];
+
+    /// <summary>
+    /// The models that can be downloaded from their origin; null for all that are reported as hosted.
+    /// </summary>
+    public ImmutableSortedSet<Hash256>? Origins { get; init; }
+
+    /// <summary>The models whose sources have recently sent this node nothing.</summary>
+    public ImmutableSortedSet<Hash256> Stalled { get; init; } = [];
+
+    /// <summary>The models for which room should have been made long ago.</summary>
+    public ImmutableSortedSet<Hash256> Overdue { get; init; } = [];
+}
