@@ -20,9 +20,14 @@ internal sealed record CopyPlacement(
 internal sealed class CopyPlacer(PlannerNodeTable nodes, LocalPlacementLimits limits)
 {
     /// <summary>Whether a node may store more of a model, whatever its space and the other holders are.</summary>
-    public bool Accepts(int node, ModelAllocation model) => !nodes.Declines.IsDeclined(node, model.View.Entry)
-        && !(node == nodes.Self && limits.Refused.Contains(model.View.Entry.ModelId))
-        && model.View.Holders.BinarySearch(nodes.Ids[node]) is not { InPlace: true };
+    public bool Accepts(int node, ModelAllocation model)
+    {
+        var isUntrusted = nodes.OnProbation[node] || nodes.Nodes[node].BreaksClaims;
+        var isRuledOutLocally = node == nodes.Self ? limits.Refused.Contains(model.View.Entry.ModelId)
+            : limits.DoubtsUntrustedNodes && isUntrusted && !model.Order.Progress.ContainsKey(node);
+        return !isRuledOutLocally && !nodes.Declines.IsDeclined(node, model.View.Entry)
+            && model.View.Holders.BinarySearch(nodes.Ids[node]) is not { InPlace: true };
+    }
 
     /// <summary>Places as much as possible of the selected runs of a copy, and changes nothing.</summary>
     /// <param name="copy">The copy.</param>

@@ -11,6 +11,12 @@ internal sealed record LocalPlacementLimits
     /// <summary>Further bytes that only slices which depend on one replica may use.</summary>
     public long IntakeBytes { get; init; }
 
+    /// <summary>
+    /// Whether the space of an untrusted node counts only for the models that it has started to copy. Anyone can create
+    /// such nodes, and their false space would keep the others from making room.
+    /// </summary>
+    public bool DoubtsUntrustedNodes { get; init; }
+
     /// <summary>The models of which this node can store nothing more.</summary>
     public ImmutableSortedSet<Hash256> Refused { get; init; } = [];
 

@@ -125,10 +125,15 @@ internal sealed class SpaceAllocation
         _space.Take(placement, withFreeing: false);
     }
 
-    // Nothing is deleted for a model that has its target, but lacks holders that are online or known to be apart.
-    private bool MayMakeRoom(NextCopy copy) => _nodes.View.Policy.RebalancesWhenFull
-        && copy.Model is { IsIncomplete: false, IsGrowing: false, View: var model }
-        && copy.Copies < model.GetTarget(_nodes.View.Policy) && !_limits.Overdue.Contains(model.Entry.ModelId);
+    private bool MayMakeRoom(NextCopy copy)
+    {
+        var (model, policy) = (copy.Model, _nodes.View.Policy);
+        if (!policy.RebalancesWhenFull || _limits.Overdue.Contains(model.View.Entry.ModelId)) return false;
+        // Nothing is deleted for a model that has its target, but lacks holders that are online or known to be apart.
+        if (copy.Copies >= model.View.GetTarget(policy) || model.IsGrowing) return false;
+        // A holder must prove that it can supply the model.
+        return model.Runs.TrueForAll(run => !run.Replicas.Keepers.IsEmpty);
+    }
 
     private void MakeRoom(NextCopy copy)
     {

@@ -41,12 +41,14 @@ internal sealed class SpareCopyFinder(PlannerNodeTable nodes, CopyPlacer placer,
         public int Most { get; } = Runs.Max(run => run.Replicas.Keepers.Length);
         public int Fewest { get; } = Runs.Min(run => run.Replicas.Keepers.Length);
 
-        public Stock Without(SpareCopy copy) => new(Model, Runs.ConvertAll(run =>
+        public Stock Without(SpareCopy copy)
         {
-            var keepers = run.Replicas.Keepers.RemoveRange(
-                copy.Parts.Where(part => part.Run.First == run.First).Select(part => part.Node));
-            return run with { Replicas = run.Replicas with { Keepers = keepers } };
-        }));
+            var releasers = copy.Parts.ToLookup(part => part.Run.First, part => part.Node);
+            return new(Model, Runs.ConvertAll(run => run with
+            {
+                Replicas = run.Replicas with { Keepers = run.Replicas.Keepers.RemoveRange(releasers[run.First]) },
+            }));
+        }
     }
 
     private ReplicationPolicy Policy => nodes.View.Policy;

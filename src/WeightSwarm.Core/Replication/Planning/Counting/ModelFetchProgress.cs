@@ -56,7 +56,7 @@ internal readonly record struct ModelFetchProgress(int Slices, long Bytes, int C
     public ModelFetchProgress Combine(ModelFetchProgress? other) => other is not { } more ? this : new(
         Slices + more.Slices, Bytes + more.Bytes, ClaimedPercent + more.ClaimedPercent, Math.Min(IdleMs, more.IdleMs));
 
-    /// <summary>Whether data might fit on a node, whose published free space may be up to a third too low.</summary>
+    /// <summary>Whether data might fit on a node, allowing for rounding and for its running fetches.</summary>
     public static bool MayFit(long bytes, long publishedFreeBytes) => publishedFreeBytes >= bytes / 3 * 2;
 
     /// <summary>Returns the size on disk of some slices of a model, ignoring numbers beyond its last slice.</summary>

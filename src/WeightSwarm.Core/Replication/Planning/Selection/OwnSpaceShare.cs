@@ -28,6 +28,7 @@ internal sealed class OwnSpaceShare
         {
             FreeBytes = own.IsPaused ? 0 : own.FreeBytes - intakeBytes + own.OtherVolumesBytes,
             IntakeBytes = intakeBytes,
+            DoubtsUntrustedNodes = true,
             Refused = [.. own.FreeBytesByModel.Where(model => model.Value == 0).Select(model => model.Key)],
             Origins = own.Origins,
             Stalled = [.. stalls.Models],

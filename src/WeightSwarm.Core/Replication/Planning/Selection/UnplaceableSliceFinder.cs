@@ -118,15 +118,20 @@ public sealed class UnplaceableSliceFinder(SwarmView view, Instant now, NodeConn
     private bool HasCandidate(CountedSlice counted, IneligibleNodes obstacles)
     {
         var (model, marks) = (counted.Model.Entry, counted.Marks);
-        // Space that completes no copy is not used, so a node that has only such space is as good as full.
-        var lacksSpace = counted.Tally.Need > 0 && Allocation.Find(model.ModelId) is { MissingBytes: > 0 } allocated
-            && allocated.FindRun(counted.Slice) is { IsOpen: true, Takers: [] };
-        var bytes = lacksSpace ? long.MaxValue : model.GetSliceBytes(counted.Slice);
+        var bytes = model.GetSliceBytes(counted.Slice);
         for (var node = 0; node < Nodes.Count; node++)
-            if (!marks.IsHolding(node) && !obstacles.TryRecord(Nodes, marks, node, model, bytes))
-                return true;
+        {
+            if (marks.IsHolding(node) || obstacles.TryRecord(Nodes, marks, node, model, bytes)) continue;
+            if (!LacksSpaceForCopy(counted)) return true;
+            // Space that completes no copy is not used, so the node is as good as full.
+            obstacles.Members.Add(new(Nodes.Nodes[node], ObstacleKind.Full));
+        }
         return false;
     }
+
+    private bool LacksSpaceForCopy(CountedSlice counted) => counted.Tally.Need > 0
+        && Allocation.Find(counted.Model.Entry.ModelId) is { MissingBytes: > 0 } model
+        && model.FindRun(counted.Slice) is { IsOpen: true, Takers: [] };
 
     /// <summary>Returns the ways to connect to a slice's online holders, or to all of them if none is online.</summary>
     private ConnectivityFlags GetSourcePaths(ModelView model, int slice)

@@ -35,14 +35,14 @@ public sealed class FullNetworkPlanningTests
     }
 
     [Theory]
-    [InlineData(0, true)]
-    [InlineData(10, false)]
-    public void Rebalancing_WaitsForANewDonor(int free, bool makesRoom)
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Rebalancing_WaitsForANewDonor_OnlyOnceItIsCopying(int copied)
     {
-        var swarm = new FullSwarm(0, 0, free).MakingRoom().Node(3, node => node with { ProbationEndMs = long.MaxValue })
-            .Model(10, 1, 2).Target(3).Model(10);
+        var swarm = new FullSwarm(0, 0, 10).MakingRoom().Node(3, node => node with { ProbationEndMs = long.MaxValue })
+            .Model(10, 1, 2).Target(3).Model(10).Part(3, 0, copied);
 
-        Assert.Equal(makesRoom, swarm.Plan().Room is not null);
+        Assert.Equal(copied == 0, swarm.Plan().Room is not null);
     }
 
     [Theory]

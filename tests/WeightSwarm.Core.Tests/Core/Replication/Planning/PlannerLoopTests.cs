@@ -90,12 +90,10 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         }
     }
 
-    // Delayed gossip may cause a surplus copy, but never deprives a slice of its second copy.
     [Theory]
-    [InlineData(600, 200, 3, 0)]
-    [InlineData(1_500, 1_000, 4, 0)]
-    public void Loop_ScarceSpace_MakesASecondCopy_AndNoFragmentOfAThird(
-        long maxDelayMs, long planMs, int maxCopies, int maxSurplus)
+    [InlineData(600, 200)]
+    [InlineData(1_500, 1_000)]
+    public void Loop_ScarceSpace_MakesASecondCopy_AndNoFragmentOfAThird(long maxDelayMs, long planMs)
     {
         var ends = new List<long>();
         for (ulong seed = 1; seed <= 40; seed++)
@@ -116,9 +114,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
             ends.Add(loop.ElapsedMs);
             loop.Run(10_000);
             var copies = string.Join(' ', loop.CopiesBySlice);
-            Assert.True(loop.CopiesBySlice.Sum() <= 32 + maxSurplus, $"seed {seed}: a fragment was fetched: {copies}");
-            Assert.True(
-                loop.CopiesBySlice.Min() == 2 && loop.CopiesBySlice.Max() <= maxCopies, $"seed {seed}: {copies}");
+            Assert.True(loop.CopiesBySlice.All(count => count == 2), $"seed {seed}: {copies}");
         }
         output.WriteLine($"copied after {ends.Order().ElementAt(20)} ms (median), {ends.Max()} ms (max)");
     }
