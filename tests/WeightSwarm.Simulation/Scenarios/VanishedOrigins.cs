@@ -55,7 +55,11 @@ internal sealed class VanishedOrigins(string name, int nodes, int slices, double
         AssertNoFetchActivity(world, Day);
         Measure("after");
         figures["slices given up"] = released = world.Releases.Released.Proven - released;
-        if (world.GetMinCopies() < Floor || released != missing)
+        // A copy that is given up may be partly on nodes that have the vanished model. Other models must get that
+        // space.
+        var isWasteful = released > missing + slices * vanished.Count
+            || figures["replicas after"] != figures["replicas before"];
+        if (world.GetMinCopies() < Floor || isWasteful)
             throw new ScenarioFailedException($"{world.DescribeCopies()}; {released} released for {missing} needed");
 
         void Measure(string when)

@@ -62,19 +62,36 @@ class Properties:
                        f"{file} is in {len(homes)} of {target} homes\n  {promises.describe(commit)}")
 
     def check_copies(self) -> Iterator[str]:
-        """The third property: no slice is below its target while a willing machine in another home has room for it."""
+        """The third property: no model is below its target while willing machines have room for its whole next copy."""
         health = read_health(self._world.founder) or {}
         for model in filter(self._can_be_copied, self._oracle.listed[self._world.founder]):
             if model.name not in health:
                 yield f"copies: the founder does not rate {model.name}"
                 continue
             target = max(self._world.target, health[model.name]["target_copies"])
-            for part in list_parts(model):
-                homes = self._find_homes(part)
-                takers = [machine.name for machine in self._list_takers(model) if machine.location not in homes]
-                if len(homes) < target and takers:
-                    yield (f"copies: {part} is in {len(homes)} of {target} homes, on "
-                           f"{describe(self._oracle.find(part))}, although there is room on {', '.join(takers)}")
+            homes = {part: self._find_homes(part) for part in list_parts(model)}
+            copies = min(map(len, homes.values()))
+            lacking = {part: found for part, found in homes.items() if len(found) == copies}
+            if copies < target:
+                for part, taker in self._place(model, lacking).items():
+                    yield (f"copies: {part} is in {copies} of {target} homes, on "
+                           f"{describe(self._oracle.find(part))}, although there is room on {taker.name}")
+
+    def _place(self, model: Model, homes: dict[Part, set[int]]) -> dict[Part, Machine]:
+        """Finds room in another home for each of the parts. The result is empty unless all of them fit."""
+        room = {machine: self._count_free_slices(machine) for machine in self._list_takers(model)}
+        placed: dict[Part, Machine] = {}
+        for part, found in homes.items():
+            takers = [machine for machine, slices in room.items() if slices and machine.location not in found]
+            if not takers:
+                return {}
+            placed[part] = takers[0]
+            room[takers[0]] -= 1
+        return placed
+
+    def _count_free_slices(self, machine: Machine) -> int:
+        return sum(max(0, disk.quota - disk.measure_usage()) // SPACE_FOR_A_COPY
+                   for disk in self._world.list_disks(machine))
 
     def check_counts(self) -> Iterator[str]:
         """With room everywhere, the copies must not only exist, but also be counted."""
@@ -142,8 +159,7 @@ class Properties:
 
     def _list_takers(self, model: Model) -> list[Machine]:
         return [machine for machine in self._world.machines.values()
-                if (machine, model) not in self._world.declined and any(
-                    disk.quota - disk.measure_usage() >= SPACE_FOR_A_COPY for disk in self._world.list_disks(machine))]
+                if (machine, model) not in self._world.declined and self._count_free_slices(machine)]
 
     def _can_be_copied(self, model: Model) -> bool:
         """Trash is a source too: a last copy in it must come back."""
