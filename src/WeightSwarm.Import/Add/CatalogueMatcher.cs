@@ -152,17 +152,28 @@ public sealed class CatalogueMatcher(SwarmHandle swarm, NodeStore store, ModelCo
         return [];
     }
 
-    /// <summary>Finds the files of a new entry that the latest revisions of its model have too.</summary>
+    /// <summary>
+    /// Finds the files of a new entry that the latest revisions of its model have too, or a model of which it is a
+    /// re-upload. Planners would otherwise wait for space that the files do not need.
+    /// </summary>
     internal async Task<SharedFiles?> FindSharedFilesAsync(
         PendingModelAdd add, Manifest manifest, CancellationToken cancellation)
     {
         string[] names = [add.Name.ToString(), .. add.Plan.Aliases.Names];
         var models = (await swarm.GetViewAsync(cancellation))?.Models ?? [];
-        List<(CatalogueEntry, IReadOnlyList<ManifestFile>)> earlier = [];
+        List<(CatalogueEntry Entry, IReadOnlyList<ManifestFile>)> earlier = [];
         foreach (var model in models.Where(model => names.Contains(model.Entry.Model)
                 || model.Entry.RepositoryId == add.Provenance.RepositoryId)
             .OrderByDescending(model => model.AddedMs).Take(MaxCompared))
             if (await GetManifestAsync(model.Entry, cancellation) is { } other) earlier.Add((model.Entry, other.Files));
+        // A re-upload has nearly the same size. So has every fine-tune, so no file list is fetched for these.
+        var bytes = manifest.Files.Sum(file => file.Bytes);
+        var similar = models.Select(model => model.Entry).Where(entry => Math.Abs(entry.Bytes - bytes) <= bytes / 100)
+            .ExceptBy(earlier.Select(other => other.Entry.ModelId), entry => entry.ModelId)
+            .OrderBy(entry => Math.Abs(entry.Bytes - bytes)).Take(MaxCompared).ToList();
+        foreach (var entry in similar)
+            if (ModelContentProvider.Read(store.Content, entry).Content is { } content)
+                earlier.Add((entry, content.Manifest.Files));
         return SharedFiles.Find(manifest.Files, earlier);
     }
 

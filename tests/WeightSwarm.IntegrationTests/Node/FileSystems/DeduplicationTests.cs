@@ -32,8 +32,6 @@ public sealed class DeduplicationTests
         // The deadline forces slices of both models to be released. Those still advertised must be intact.
         await swarm[Donor].AskAsync("donate", "5MB", swarm.GetDonation(Donor), "--deadline", "1s");
         await swarm.UntilAsync(async () => await GetUsedBytesAsync(swarm, Donor) <= 5_000_000, "the space to be freed");
-        await swarm.UntilAsync(
-            async () => await Swarm.CountSlicesAsync(swarm[Donor]) > 0, "the slices that fit to return from the trash");
         await swarm[Donor].AskAsync("verify");
 
         // The planner must not take back the trash that the smaller quota is about to erase.

@@ -9,6 +9,20 @@ public sealed partial class FullNetworkTests
     private const string Old = "org/old", New = "org/new";
 
     [Fact]
+    public async Task SmallDonations_TogetherCopyTheModelThatFits_AndNothingOfTheOther()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 3);
+        for (var node = 1; node < 3; node++) await swarm.DonateAsync(node, "7MB");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("old"), seed: 1, shards: 16, ModelFolder.MiB), Old);
+        await swarm.WaitForProblemAsync(swarm[0], "model-at-risk", "danger");
+
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("new"), seed: 2, shards: 8, ModelFolder.MiB), New);
+
+        await swarm.WaitForCopyCountAsync(swarm[0], New, 2);
+        for (var node = 1; node < 3; node++) Assert.Contains($"{Old} 0", await swarm[node].ListAsync("slices_held"));
+    }
+
+    [Fact]
     public async Task FullNodes_WithMakeRoomEnabled_FreeSpaceForANewModel()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 4, copies: 4, slice: "8MiB");
