@@ -13,7 +13,7 @@ internal sealed class NodeRecordPublisher(
     private const int EarlyRecords = 3;
 
     private AdvertisedNodeInfo? _self;
-    private long _freeBytes, _donatedBytes;
+    private long _freeBytes, _donatedBytes, _withdrawnBytes;
     // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
     private V1.Node? _body;
     private bool _isPrivate;
@@ -38,10 +38,11 @@ internal sealed class NodeRecordPublisher(
     public void SetHousemates(ImmutableArray<Housemate> housemates, bool isUrgent) =>
         (_housemates, _hasUrgentHousemate, _body) = (housemates, _hasUrgentHousemate || isUrgent, null);
 
-    public void SetSpace(long freeBytes, long donatedBytes)
+    public void SetSpace(long freeBytes, CoreInput.CapacityChanged space)
     {
-        if ((freeBytes, donatedBytes) != (_freeBytes, _donatedBytes))
-            (_freeBytes, _donatedBytes, _body) = (freeBytes, donatedBytes, null);
+        if ((freeBytes, space.DonatedBytes, space.WithdrawnBytes) != (_freeBytes, _donatedBytes, _withdrawnBytes))
+            (_freeBytes, _donatedBytes, _withdrawnBytes, _body) =
+                (freeBytes, space.DonatedBytes, space.WithdrawnBytes, null);
     }
 
     /// <summary>Corrects this node's recorded start time if a wall clock change has left it in the future.</summary>
@@ -69,7 +70,8 @@ internal sealed class NodeRecordPublisher(
     /// Returns the monotonic time at which to publish this node's description (its node record) again. Changes are
     /// normally delayed and published together. A limited number of changes to its address or donated space go out at
     /// once, because peers need both before they can dial a new node or place replicas on it. So do a new name,
-    /// a drain, a change of findability, and a housemate that changes a count.
+    /// a drain, a change of findability, a housemate that changes a count, and the deletion of the last withdrawn
+    /// model, which ends the advice to delete it.
     /// </summary>
     public long GetNextDueMs()
     {
@@ -80,7 +82,8 @@ internal sealed class NodeRecordPublisher(
         var (gapMs, dueMs) = (clones.RefuteGapMs, _publishedMs + clones.RefuteGapMs);
         var isUrgent = body.DonatedBytes != _published.DonatedBytes || !body.Endpoints.Equals(_published.Endpoints)
             || body.Name != _published.Name || body.Draining != _published.Draining || _hasUrgentHousemate
-            || body.Unfindable != _published.Unfindable || body.FindableGateway != _published.FindableGateway;
+            || body.Unfindable != _published.Unfindable || body.FindableGateway != _published.FindableGateway
+            || (body.WithdrawnBytes, _published.WithdrawnBytes) is (0, > 0);
         // The gap is longer while another node uses this node's key, and then has no exceptions.
         return isUrgent && gapMs == records.Timings.HoldingGapMs
             ? Math.Min(dueMs, _pacedUntilMs - EarlyRecords * gapMs) : dueMs;
@@ -112,6 +115,7 @@ internal sealed class NodeRecordPublisher(
             // Not quantised: it changes only when the owner sets another size, and is shown to users.
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
             FreeBytes = (ulong)AdvertisedDiskSizeRounder.Quantise(_freeBytes),
+            WithdrawnBytes = (ulong)_withdrawnBytes,
             Name = self.Name,
             Operator = self.Operator,
             Site = self.Site,

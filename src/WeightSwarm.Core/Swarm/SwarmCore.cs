@@ -110,7 +110,7 @@ public sealed class SwarmCore
                 break;
             case CoreInput.CapacityChanged capacity:
                 replication.OnFreeSpaceChanged(capacity);
-                _parts.Node.SetSpace(replication.OfferedBytes, capacity.DonatedBytes);
+                _parts.Node.SetSpace(replication.OfferedBytes, capacity);
                 break;
 
             case CoreInput.HeldSlicesReported held:
@@ -155,7 +155,7 @@ public sealed class SwarmCore
         MonitorPeers(now);
         if (Charter is null) return;
         // Peers assume that the record's free space leaves out every earlier claim.
-        _parts.Node.SetSpace(_parts.Replication.OfferedBytes, _parts.Replication.Space.DonatedBytes);
+        _parts.Node.SetSpace(_parts.Replication.OfferedBytes, _parts.Replication.Space);
         _parts.Node.Update(now);
         _stopNotice.Update();
         _parts.Locations.Update(now);

@@ -254,6 +254,7 @@ internal sealed class MemberTable(NodeId self, ulong salt)
         Name = node.Name,
         DonatedBytes = (long)node.DonatedBytes,
         FreeBytes = (long)node.FreeBytes,
+        WithdrawnBytes = (long)Math.Min(node.WithdrawnBytes, node.DonatedBytes),
         Operator = node.Operator,
         Site = node.Site,
         Asn = node.Asn,

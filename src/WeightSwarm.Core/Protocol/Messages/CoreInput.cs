@@ -121,6 +121,9 @@ public abstract record CoreInput
         /// those that depend on one replica may use them. They are not part of <see cref="FreeBytes"/>.
         /// </summary>
         public long IntakeBytes { get; init; }
+
+        /// <summary>The donated space that the owner could free by deleting withdrawn models, in bytes.</summary>
+        public long WithdrawnBytes { get; init; }
     }
 
     /// <summary>The complete set of models that can currently be fetched from their download origin.</summary>
