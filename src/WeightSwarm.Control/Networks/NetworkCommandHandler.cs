@@ -78,7 +78,7 @@ public sealed class NetworkCommandHandler(
             reply.Notes.Add("Someone else also added this model, and their number of copies takes precedence; " +
                 "the network's founder can overrule it");
         if (after.Origin.HasChanged) reply.Notes.Add(
-            "The network keeps extra copies, because the model was changed or removed at its original site");
+            "The target includes extra copies, because the model was changed or removed at its original site");
         if (after.IsFounderEntry && !before.IsFounderEntry)
             reply.Notes.Add("The model's catalogue entry now belongs to the founder, so whoever added the model " +
                 "can no longer change or withdraw it");

@@ -48,6 +48,6 @@ public static class LocalHoldingFormatter
         var isCounted = node.Network is { CharterKnown: true }
             && !node.Troubles.Any(problem => problem.Name == DiagnosticKinds.NotCounted.Name);
         var canFetch = hasSpace && isCounted && node.Paused.Count == 0;
-        return canFetch ? $"{state} It fetches copies automatically when the network needs them." : state;
+        return canFetch ? $"{state} It fetches copies automatically if they are needed and fit." : state;
     }
 }

@@ -17,8 +17,8 @@ public sealed class AuditDiagnostics : IDiagnosticSource
             $"Copies on other nodes that failed a check and do not count towards the target: {failed.Count}" +
             NetworkDiagnostics.FormatMembers("Held by", reach.View, failed.Select(copy => copy.Holder)),
             new RemedyAction(RemedyActionKind.ShowModels, "why MODEL", "Show the models").Suggest(
-                command => $"The network replaces failed copies automatically; {command} shows which nodes hold them",
-                "The network replaces failed copies automatically. Each model's page shows which nodes hold it"))];
+                command => $"Nodes that have space replace failed copies; {command} shows which nodes hold them",
+                "Nodes that have space replace failed copies. Each model's page shows which nodes hold it"))];
     }
 
     /// <summary>Returns the replicas that failed this node's audits but are still advertised.</summary>

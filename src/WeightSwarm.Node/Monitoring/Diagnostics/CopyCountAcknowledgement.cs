@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Alerts;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.State.Diagnostics;
@@ -18,6 +19,12 @@ internal sealed record AcceptedCopies(int? Nodes, int SingleCopyModels = 0, bool
     /// <summary>Whether the models that have only one copy are within what the owner has accepted.</summary>
     public bool Covers(IEnumerable<ModelAtRisk> models) => !IsLapsed && (Nodes is null or <= 1
         || models.Count(model => model.Health.Counted == 1) <= SingleCopyModels);
+
+    /// <summary>
+    /// Whether one copy of a model is accepted. <c>few-copies</c> does not cover a model that has vanished from its
+    /// origin, because that copy may be the last anywhere.
+    /// </summary>
+    public bool AcceptsSingleCopy(ModelView model) => Nodes is null || !model.Origin.HasVanished;
 
     /// <summary>
     /// Creates the note that is shown instead of the warnings. For a node that is alone it advises on port forwarding,

@@ -18,7 +18,7 @@ internal sealed class ModelDiagnostics(
     DonationLedger ledger, NetworkMembershipService network, PortForwardingAdvice ports,
     CopyCountAcknowledgement acknowledgement, DepartureTracker departures, NodeStore store) : IDiagnosticSource
 {
-    private const string ExtraCopies = "The network makes extra copies of models that change on their site";
+    private const string HigherTarget = "Such a model gets a higher target";
 
     private static RemedyAction ShowModels => new(RemedyActionKind.ShowModels, "health", "Show the models");
 
@@ -46,20 +46,20 @@ internal sealed class ModelDiagnostics(
         var (view, alerts) = (reach.View, new AlertEvaluator(reach));
         var atRisk = alerts.FindModelsAtRisk();
         if (atRisk.Count > 0 && accepted?.Covers(atRisk) == true)
-            atRisk = alerts.FindModelsAtRisk(acceptsSingleCopy: true);
+            atRisk = alerts.FindModelsAtRisk(accepted.AcceptsSingleCopy);
         var context = new AdviceContext(isFounder, portAdvice, isCurator);
         var verdicts = new ModelVerdictEvaluator(reach, context, hasMoved);
         // Each state is a problem of its own, so that its headline and remedy are true of all its models.
         var groups = atRisk.OrderByDescending(m => m.State)
-            .Select(m => new RatedModel(
-                m.Health, m.State, verdicts.Decide(view.Find(m.Health.Entry.ModelId)!, m.Health)))
-            .GroupBy(m => m.Verdict.Condition).OrderByDescending(group => group.Key).ToList();
+            .Select(m => (Risk: m, Model: view.Find(m.Health.Entry.ModelId)!))
+            .Select(m => new RatedModel(m.Model, m.Risk.Health, m.Risk.State, verdicts.Decide(m.Model, m.Risk.Health)))
+            .GroupBy(m => (m.Verdict.Condition, m.IsLastAnywhere)).OrderByDescending(group => group.Key).ToList();
         var hasYetToGrow = groups.Count > 0 && !hasShrunk && NetworkDiagnostics.CountStoring(view, reach.Now) < 2;
         foreach (var (index, group) in groups.Index())
         {
             var first = group.First();
-            var (id, isLost) = (first.Health.Entry.ModelId, group.Key == ModelCondition.Lost);
-            var isNextStep = hasYetToGrow && group.Key == ModelCondition.LastCopy && group.All(HasOneHolder);
+            var (id, isLost) = (first.Health.Entry.ModelId, group.Key.Condition == ModelCondition.Lost);
+            var isNextStep = hasYetToGrow && group.Key == (ModelCondition.LastCopy, false) && group.All(HasOneHolder);
             var remedies = isNextStep && !first.Verdict.Remedies.Choices.IsEmpty ? first.Verdict.Remedies
                 : SuggestRemedy(first, reach, portAdvice);
             var awaitsHolders = isLost && hasMoved?.Invoke(id) == true;
@@ -67,15 +67,15 @@ internal sealed class ModelDiagnostics(
                 remedies = AddWithdrawal(remedies, first.Health, context);
             // Problems of one kind must differ in what they are about.
             var about = index == groups.Count - 1 ? "" : first.Health.Entry.Model;
-            yield return DescribeAtRisk([.. group], about, remedies, isNextStep);
+            yield return DescribeAtRisk(view, [.. group], about, remedies, isNextStep);
         }
         foreach (var problem in CheckCommits(reach, alerts, context.CanCurate)) yield return problem;
         if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
         if (CheckOrigins(view, isFounder) is { } changed) yield return changed;
 
         // A second holder has a copy that has failed or no longer counts.
-        bool HasOneHolder(RatedModel model) =>
-            view.Find(model.Health.Entry.ModelId)!.Holders.Count(holder => !holder.Verified.IsEmpty) == 1;
+        static bool HasOneHolder(RatedModel rated) =>
+            rated.Model.Holders.Count(holder => !holder.Verified.IsEmpty) == 1;
     }
 
     private static IEnumerable<Diagnostic> CheckCommits(PeerReachability reach, AlertEvaluator alerts, bool canWithdraw)
@@ -109,16 +109,21 @@ internal sealed class ModelDiagnostics(
         return new Diagnostic(
             DiagnosticKinds.OriginChanged, "",
             $"{names[0]} {OriginStatusMessages.Format(changed[0], view.Policy)}{others}",
-            ShowModels.Suggest(command => $"{ExtraCopies}; {command} shows details", ExtraCopies))
+            ShowModels.Suggest(
+                command => $"{HigherTarget}; {command} shows whether the nodes can meet it", HigherTarget))
         {
             Items = names,
         };
     }
 
-    private sealed record RatedModel(ModelHealth Health, AlertState State, ModelVerdict Verdict);
+    private sealed record RatedModel(ModelView Model, ModelHealth Health, AlertState State, ModelVerdict Verdict)
+    {
+        /// <summary>Whether the model has one copy, and cannot be downloaded from its origin again.</summary>
+        public bool IsLastAnywhere => Verdict.Condition == ModelCondition.LastCopy && Model.Origin.HasVanished;
+    }
 
     private static Diagnostic DescribeAtRisk(
-        List<RatedModel> models, string about, RemedyList remedies, bool isNextStep)
+        SwarmView view, List<RatedModel> models, string about, RemedyList remedies, bool isNextStep)
     {
         var (verdict, names) = (models[0].Verdict, models.ConvertAll(m => m.Health.Entry.Model));
         var kind = isNextStep
@@ -126,6 +131,8 @@ internal sealed class ModelDiagnostics(
             : ModelRiskMessages.GetKind(verdict.Condition, models.Count);
         var text = isNextStep ? $"There is only one copy of {SentenceFormatter.JoinFirst(names)} so far"
             : ModelRiskMessages.Describe(verdict.Condition, models.ConvertAll(m => m.Health));
+        if (models[0].IsLastAnywhere)
+            (kind, text) = ModelRiskMessages.DescribeVanished(models.ConvertAll(m => m.Model), view.Policy);
         if (verdict.Obstacle.Length > 0)
             text += models.TrueForAll(m => m.Verdict.Obstacle == verdict.Obstacle) ? $", because {verdict.Obstacle}"
                 : $"; for {names[0]}, that is because {verdict.Obstacle}";
@@ -152,7 +159,13 @@ internal sealed class ModelDiagnostics(
         // The network's own problem has the same remedy, so that the two are shown as one.
         if (verdict.Failure is { LacksPath: true }) return verdict.Remedies;
         var lacksOnlyATaker = verdict is { Failure: not null, Condition: ModelCondition.LastCopy };
-        return lacksOnlyATaker ? SmallNetworkCheck.AddAcknowledgement(verdict.Remedies, reach) : withDetails;
+        if (!lacksOnlyATaker) return withDetails;
+        if (!model.IsLastAnywhere || !reach.Others.Any())
+            return SmallNetworkCheck.AddAcknowledgement(verdict.Remedies, reach);
+        // `few-copies` would not end this problem.
+        return verdict.Remedies.Offers(RemedyActionKind.Invite) ? verdict.Remedies
+            : verdict.Remedies.Or(RemedyAction.Invite.Suggest(
+                command => $"Or invite someone who has space: {command}", "Send it to someone who has space"));
     }
 
     /// <summary>Adapts the remedy for a model that the owner has removed from this node on purpose.</summary>

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.State.Diagnostics;
 
@@ -6,6 +8,8 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 /// <summary>Words the problem of some models that are all in the same state.</summary>
 internal static class ModelRiskMessages
 {
+    private const string NoRepair = "and no node is making another";
+
     public static DiagnosticKind Lost { get; } = GetKind(ModelCondition.Lost, 1);
 
     /// <summary>Returns the kind. Its name is the same for every state, because programs watch for it.</summary>
@@ -18,7 +22,6 @@ internal static class ModelRiskMessages
 
     public static string Describe(ModelCondition condition, IReadOnlyList<ModelHealth> models)
     {
-        const string NoRepair = "and no node is making another";
         const string NoCopy = "no node has a copy that can be relied on";
         var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => model.Entry.Model)]);
         var (isOne, state) = (models.Count == 1, $"{names} {DescribeState(condition, models.Count)}");
@@ -35,6 +38,19 @@ internal static class ModelRiskMessages
                 $"{names} has {models[0].Online} of its {models[0].Counted} copies online, {NoRepair}",
             _ => $"{state}, {NoRepair}",
         };
+    }
+
+    /// <summary>Returns the kind and the text for models that have one copy and have vanished at the origin.</summary>
+    public static (DiagnosticKind Kind, string Text) DescribeVanished(
+        IReadOnlyList<ModelView> models, ReplicationPolicy policy)
+    {
+        const string OneBrief = "a vanished model has only one copy";
+        var names = SentenceFormatter.JoinWithAnd([.. models.Select(model => model.Entry.Model)]);
+        var (brief, origin) = models is [var only] ? (OneBrief, OriginStatusMessages.Format(only, policy))
+            : ($"{models.Count} vanished models have only one copy", "have vanished from their sources");
+        return (
+            DiagnosticKinds.ModelAtRisk with { Brief = brief, ItemBrief = OneBrief },
+            $"{names} {origin} and {DescribeState(ModelCondition.LastCopy, models.Count)}, {NoRepair}");
     }
 
     private static string DescribeState(ModelCondition condition, int count)

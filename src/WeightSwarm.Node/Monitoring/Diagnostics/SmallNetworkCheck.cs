@@ -96,11 +96,11 @@ internal static class SmallNetworkCheck
     {
         var single = new RemedyAction(
             RemedyActionKind.AcceptSingleCopy, "acknowledge single-copy", "Use this machine on its own");
-        if (remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.AcceptFewCopies)) return remedies;
+        if (remedies.Offers(RemedyActionKind.AcceptFewCopies)) return remedies;
         if (!reach.Others.Any())
             return remedies.Or(single.Suggest(
                 command => $"Or, to use this machine on its own: {command}", "A model is then lost if its disk fails"));
-        var awaitsApproval = remedies.Choices.Any(choice => choice.Action?.Kind == RemedyActionKind.Approve);
+        var awaitsApproval = remedies.Offers(RemedyActionKind.Approve);
         var hasFailedCopy = reach.View.Models.Any(new AlertEvaluator(reach).HasFailedCopy);
         if (awaitsApproval || hasFailedCopy || NetworkDiagnostics.HasSpareNode(reach.View, reach.Now)) return remedies;
         var few = new RemedyAction(RemedyActionKind.AcceptFewCopies, "acknowledge few-copies", "Accept these copies");

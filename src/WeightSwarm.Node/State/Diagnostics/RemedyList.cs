@@ -31,6 +31,9 @@ public sealed record RemedyList(ImmutableArray<RemedyChoice> Choices)
     public RemedyList Or(RemedyList more, string separator = ". ") => more.Choices.IsEmpty ? this
         : new(Choices.AddRange(more.Choices.SetItem(0, more.Choices[0] with { Separator = separator })));
 
+    /// <summary>Whether one of the choices has an action of this kind.</summary>
+    internal bool Offers(RemedyActionKind kind) => Choices.Any(choice => choice.Action?.Kind == kind);
+
     /// <summary>Keeps the text, and drops the actions unless this node may carry them out.</summary>
     public RemedyList WithButtonsIf(bool isAllowed) =>
         isAllowed ? this : new(ImmutableArray.CreateRange(Choices, choice => choice with { Action = null }));

@@ -43,7 +43,7 @@ internal sealed record ModelRow(ModelInfo Model, ModelHealth? Health, ModelReadI
         if (!isDiskMissing && UnreachableNodeFormatter.ExplainUnrestorable(model) is { } why)
             yield return Subject + why;
         if (model.Origin is { ExtraCopies: > 0 } origin)
-            yield return $"{Subject}{origin.Words}, so the network keeps extra copies";
+            yield return $"{Subject}{origin.Words}, so its target is higher";
         if (model.Missing is { } missing)
             yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
         if (isDiskMissing || (IsSingleCopyAccepted && model.Counted > 0)) yield break;

@@ -15,7 +15,7 @@ public sealed class RemedyCoverageTests
         ["daemon-starting"] = "it ends by itself",
         ["many-nodes-gone"] = "it ends by itself",
         ["origin-unusable"] = "other sources are used",
-        ["origin-changed"] = "`health` only explains, and the network makes extra copies",
+        ["origin-changed"] = "`health` only explains, and the target rises by itself",
         ["audits-failed"] = "`why` only explains, and other nodes replace the copies",
         ["key-waiting"] = "it ends by itself once another node is online",
     };

@@ -78,9 +78,9 @@ public sealed class AlertEvaluator(PeerReachability reach)
 
     /// <summary>
     /// Lists the models that are lost, or have too few copies that are online or away as usual and are not being
-    /// repaired. With <paramref name="acceptsSingleCopy"/>, a model that has only one copy needs no second.
+    /// repaired. A model that has only one copy needs no second if <paramref name="acceptsSingleCopy"/> is true of it.
     /// </summary>
-    public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(bool acceptsSingleCopy = false)
+    public IReadOnlyList<ModelAtRisk> FindModelsAtRisk(Func<ModelView, bool>? acceptsSingleCopy = null)
     {
         var scarce = ModelHealthReport.Enumerate(reach)
             .Where(health => health.WeightsRisk != ModelLossRisk.Checking)

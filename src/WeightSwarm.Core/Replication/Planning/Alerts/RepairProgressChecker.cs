@@ -11,7 +11,7 @@ internal enum RepairProgress { NotNeeded, Running, Idle, Blocked, Lost }
 /// <summary>
 /// Determines whether the slices that have too few copies to rely on are really being copied. Not thread-safe.
 /// </summary>
-internal sealed class RepairProgressChecker(PeerReachability reach, bool acceptsSingleCopy)
+internal sealed class RepairProgressChecker(PeerReachability reach, Func<ModelView, bool>? acceptsSingleCopy)
 {
     private readonly PlannerNodeTable _nodes = new(reach.View, reach.Now);
     private readonly UnplaceableSliceFinder _placement = new(reach.View, reach.Now, reach.Connectivity);
@@ -21,6 +21,7 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
     {
         var counter = new ModelReplicaCounter(_nodes, model);
         var needed = Math.Min(2, model.GetTarget(reach.View.Policy));
+        var isOneEnough = acceptsSingleCopy?.Invoke(model) == true;
         (RepairProgress Progress, PlacementFailure? Obstacle) result = (RepairProgress.NotNeeded, null);
         foreach (var (slice, _) in ColocatedSliceRange.Split(model, reach.View))
         {
@@ -28,7 +29,7 @@ internal sealed class RepairProgressChecker(PeerReachability reach, bool accepts
             var tally = counted.Tally;
             if (tally.IsLost) return (RepairProgress.Lost, null);
             var copies = reach.CountCopies(counted);
-            var enough = acceptsSingleCopy ? Math.Clamp(tally.Counts.Durable, 1, needed) : needed;
+            var enough = isOneEnough ? Math.Clamp(tally.Counts.Durable, 1, needed) : needed;
             if (result.Progress == RepairProgress.Blocked || copies.Expected >= enough) continue;
             var (obstacle, isFetching) = (_placement.Find(model, slice), tally.Counts.Claims > 0);
             var lacksSource = copies.Online + tally.Sources == 0 || obstacle is { LacksPath: true };

@@ -56,7 +56,7 @@ internal sealed class ReplicaWarnings(TimeProvider time) : IDiagnosticSource
             Set(new(kind, folder, text, $"To fix this, {fix}"), isResolved: () => !FileAccessCheck.IsWriteDenied(path));
         else
             Set(new(kind, folder, text,
-                $"Other nodes will replace any lost data; check `sudo dmesg`{ContainerEnvironment.OnHost} for " +
+                $"Nodes that have space replace any lost data; check `sudo dmesg`{ContainerEnvironment.OnHost} for " +
                 "disk errors"),
                 isResolved: After(_errorQuietTime));
     }

@@ -215,7 +215,7 @@ internal sealed partial class SliceRepair(
             return "WeightSwarm never writes to your files, so restore the original data yourself, for example with " +
                 $"`weightswarm restore {ShellQuoting.Quote(replica.Entry.Model)} DIR`, then run " +
                 $"`weightswarm add {ShellQuoting.Quote(folder)}`";
-        if (replica.IsShared) return "Other nodes will replace this copy";
+        if (replica.IsShared) return "This copy is replaced if another node has the data";
         return "The model is not in the catalogue, so no other node can repair it; the undamaged data is kept";
     }
 

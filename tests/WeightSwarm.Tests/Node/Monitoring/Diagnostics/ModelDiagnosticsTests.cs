@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Node.Monitoring.Diagnostics;
@@ -60,6 +61,46 @@ public sealed class ModelDiagnosticsTests
         Assert.Empty(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1)));
         Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 0)));
         Assert.Single(Check(view, new AcceptedCopies(Nodes: 2, SingleCopyModels: 1, IsLapsed: true)));
+    }
+
+    [Theory]
+    [InlineData(OriginStatus.Gone, true)]
+    [InlineData(OriginStatus.Gated, true)]
+    [InlineData(OriginStatus.Moved, false)]
+    public void FewCopies_DoesNotCoverTheLastCopyOfAVanishedModel(OriginStatus origin, bool isProblem)
+    {
+        var swarm = new SwarmFixture().With(SwarmFixture.Model(0, slices: 1)).With(SwarmFixture.Model(1, slices: 1))
+            .Node(1).Node(2, free: 0).Holds(1, 0).Holding(1, [0], [], model: 1);
+
+        var found = Check(WithOrigin(swarm.SeenBy(1), origin), new AcceptedCopies(Nodes: 2, SingleCopyModels: 2))
+            .ToList();
+
+        Assert.All(found, one => Assert.DoesNotMatch("extra copies|acknowledge", one.Remedy));
+        Assert.Equal(
+            isProblem ? [("a vanished model has only one copy", "org/model-0", "weightswarm invite")] : [],
+            found.Where(one => one.Kind.Severity == Severity.Danger)
+                .Select(one => (one.Kind.Brief, Assert.Single(one.Items), one.Command)));
+    }
+
+    [Fact]
+    public void VanishedModel_OnALoneNode_IsAProblem_UntilTheOwnerAcceptsASingleCopy()
+    {
+        var view = WithOrigin(
+            new SwarmFixture().With(SwarmFixture.Model(0, slices: 1)).Node(1).Holds(1, 0).SeenBy(1), OriginStatus.Gone);
+
+        var problem = Assert.Single(Check(view), one => one.Kind.Severity == Severity.Danger);
+
+        Assert.StartsWith("org/model-0 is gone from its origin and is down to its last copy", problem.Text);
+        Assert.Contains("acknowledge single-copy", problem.Remedy, StringComparison.Ordinal);
+        Assert.DoesNotContain(Check(view, new AcceptedCopies(Nodes: null)), one => one.Kind.Severity != Severity.Note);
+    }
+
+    private static SwarmView WithOrigin(SwarmView view, OriginStatus state)
+    {
+        var model = view.Models[0];
+        var origin = OriginAvailabilityVerdict.FromReports(
+            model.Entry.ModelId, [new(view.Self, new OriginCheckResult(state, "", 1, 1))], view.Policy.Timings);
+        return view with { Models = view.Models.SetItem(0, model with { Origin = origin }) };
     }
 
     [Fact]
