@@ -51,6 +51,8 @@ public sealed class ModelHealthHandler(
         if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
         if (report is null) return reply;
         reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(report.View, report.Reach.Now);
+        reply.Withdrawn.AddRange(WithdrawalDiagnostics.ListKeepers(report.View, report.Reach.Now).Select(node =>
+            new WithdrawnSpace { NodeId = $"{node.Id}", NodeName = node.Name, Bytes = (ulong)node.WithdrawnBytes }));
         AddNetworkProblems(reply, report.Reach, only);
         return reply;
     }

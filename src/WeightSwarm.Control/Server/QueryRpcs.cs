@@ -11,9 +11,10 @@ internal static class QueryRpcs
     internal static readonly HashSet<string> Names =
     [
         "CheckAdd", "Declined", "Donations", "Find", "FollowRules", "Health", "History", "Invite", "Jobs", "List",
-        "ListCurators", "Locate", "Members", "OpenWeb", "Peers", "Ping", "Plan", "Preview", "PreviewLeave", "Proposals",
-        "ReloadSettings", "Restore", "Show", "ShowDashboard", "ShowLabels", "ShowLimits", "ShowNetwork",
-        "ShowReceivers", "ShowSettings", "Status", "Survey", "TestReceivers", "Transfer", "Verify", "WhatIf", "Why",
+        "ListCurators", "Locate", "Members", "OpenWeb", "Peers", "Ping", "Plan", "Preview", "PreviewLeave",
+        "PreviewUnshareWithdrawn", "Proposals", "ReloadSettings", "Restore", "Show", "ShowDashboard", "ShowLabels",
+        "ShowLimits", "ShowNetwork", "ShowReceivers", "ShowSettings", "Status", "Survey", "TestReceivers", "Transfer",
+        "Verify", "WhatIf", "Why",
     ];
 
     public static bool Contains(string name, object? request) => Names.Contains(name)

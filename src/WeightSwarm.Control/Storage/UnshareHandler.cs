@@ -13,10 +13,22 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 public sealed class UnshareHandler(
     ModelLookup lookup, UnsharePreviewer previewer, ModelDeclineRuleService rules, NodeStore store,
-    ReplicaWorkQueue replicas, PinHandler pins) : IControlHandler
+    ReplicaWorkQueue replicas, PinHandler pins, IReadOnlyReplicaTable table) : IControlHandler
 {
     /// <inheritdoc/>
-    public IEnumerable<Rpc> Rpcs => [new("Unshare", UnshareAsync)];
+    public IEnumerable<Rpc> Rpcs =>
+        [new("Unshare", UnshareAsync), new("PreviewUnshareWithdrawn", PreviewWithdrawnAsync)];
+
+    /// <summary>Previews the deletion of each <see cref="WithdrawnCopy"/>.</summary>
+    public async Task<UnshareOutput> PreviewWithdrawnAsync(CancellationToken cancellation)
+    {
+        await replicas.ReconcileAsync().WaitAsync(cancellation);
+        var output = new UnshareOutput();
+        foreach (var copy in WithdrawnCopy.List(table, store))
+            output.Models.Add(
+                await UnshareAsync(new() { Model = $"{copy.Entry.ModelId}", Preview = true }, cancellation));
+        return output;
+    }
 
     /// <summary>Stops sharing a model, or previews what that would do.</summary>
     /// <exception cref="CommandException">It would erase more than the request's consent covers.</exception>

@@ -7,6 +7,9 @@ namespace WeightSwarm.Control.Storage;
 /// <summary>Describes the effects of <c>unshare</c>, for the CLI and the dashboard.</summary>
 public static class UnshareMessages
 {
+    /// <summary>The sentence, without a full stop, for a request to delete withdrawn models that finds none.</summary>
+    public const string NoneWithdrawn = "No available donated folder has a withdrawn model that is not pinned";
+
     /// <summary>Describes how much a previewed <c>unshare</c> would delete.</summary>
     public static string DescribeDeletion(UnshareReply preview) =>
         $"This deletes {FormatAmount(preview)} of {preview.Name}@{preview.Revision} from donated folders" +

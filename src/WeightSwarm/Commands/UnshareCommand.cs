@@ -11,28 +11,41 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>unshare MODEL…</c>: stops sharing models from this node.</summary>
 internal static class UnshareCommand
 {
-    private sealed record Options(string[] Models, bool Now, bool Yes);
+    private sealed record Options(string[] Models, bool Withdrawn, bool Now, bool Yes);
 
     private static CommandGuide Guide => new(
         "docs/disk-space.md",
         [
             new("weightswarm unshare Qwen/Qwen3-8B", "Delete your copy once other nodes have taken it over"),
             new("weightswarm unshare Qwen/Qwen3-8B --now", "Delete your copy now, after you confirm"),
+            new("weightswarm unshare --withdrawn", "Delete all withdrawn models, after you confirm"),
         ]);
 
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Models();
+        model.Arity = ArgumentArity.ZeroOrMore;
+        var withdrawn = Syntax.Flag(
+            "--withdrawn", "Instead of MODEL: delete all withdrawn models from donated folders, except pinned ones");
         var now = Syntax.Flag(
             "--now", "Delete the model from donated folders without waiting for other nodes to copy it");
         var yes = Syntax.Flag("--yes", "Delete without asking; required if there is no terminal", alias: "-y");
         var command = new GuidedCommand(
             "unshare", "Stop sharing a model and remove it from donated folders; your own files are kept", Guide)
         {
-            model, now, yes,
+            model, withdrawn, now, yes,
         };
+        command.Validators.Add(result =>
+        {
+            var hasModel = result.GetResult(model) is { Tokens.Count: > 0 };
+            if (hasModel == result.GetValue(withdrawn)) result.AddError("specify either MODEL or --withdrawn");
+        });
         return commandLine.Bind(
-            command, parsed => new Options(parsed.GetRequiredValue(model), parsed.GetValue(now), parsed.GetValue(yes)),
+            command,
+            // A withdrawn model needs no --now, and one that is listed again meanwhile must not be erased.
+            parsed => new Options(
+                parsed.GetValue(model) ?? [], parsed.GetValue(withdrawn),
+                parsed.GetValue(now) && !parsed.GetValue(withdrawn), parsed.GetValue(yes)),
             RunAsync);
     }
 
@@ -40,6 +53,8 @@ internal static class UnshareCommand
     {
         using var daemon = await session.ConnectAsync();
         var previews = await PreviewAsync(options, daemon);
+        if (previews.Count == 0)
+            return session.Print(new UnshareOutput(), text => text.Line($"{UnshareMessages.NoneWithdrawn}."));
         Confirm(previews.FindAll(UnshareConsent.IsNeeded), options, session);
         session.BeginChange("weightswarm ls");
         var output = new UnshareOutput();
@@ -55,7 +70,7 @@ internal static class UnshareCommand
                 };
                 // No timeout: deleting terabytes can take minutes.
                 var reply = await daemon.Client.UnshareAsync(request, daemon.Streaming());
-                if (session.Json && options.Models.Length > 1) output.Models.Add(reply);
+                if (session.Json && options.Models.Length != 1) output.Models.Add(reply);
                 else session.Print(reply, text => WriteText(text, reply));
             }
         }
@@ -70,6 +85,8 @@ internal static class UnshareCommand
     /// <summary>Resolves every name before anything is changed.</summary>
     private static async Task<List<UnshareReply>> PreviewAsync(Options options, DaemonConnection daemon)
     {
+        if (options.Withdrawn)
+            return [.. (await daemon.Client.PreviewUnshareWithdrawnAsync(new(), daemon.Streaming())).Models];
         List<UnshareReply> previews = [];
         foreach (var name in options.Models)
         {

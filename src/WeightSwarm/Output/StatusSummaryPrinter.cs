@@ -81,6 +81,9 @@ internal static class StatusSummaryPrinter
         foreach (var step in steps) text.Field("Note", $"{step.Brief}. {DiagnosticReport.GetFirstRemedy(step)}");
         notes.RemoveAll(steps.Contains);
         var inFull = notes.FindAll(t => t.Name == DiagnosticKinds.DhtUnlimited.Name);
+        // The problem of a model that lacks space already names the same nodes.
+        if (!reply.Troubles.Any(t => t.Name == DiagnosticKinds.ModelAtRisk.Name))
+            inFull.AddRange(notes.Where(t => t.Name == DiagnosticKinds.WithdrawnKept.Name));
         inFull.AddRange(notes.Where(t => t.Name == DiagnosticKinds.DependencyMissing.Name).Take(MaxDependencyNotes));
         foreach (var note in inFull) text.Field("Note", $"{note.Text}. {note.Remedy}");
         notes.RemoveAll(inFull.Contains);

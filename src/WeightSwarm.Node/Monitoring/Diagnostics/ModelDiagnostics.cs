@@ -160,6 +160,9 @@ internal sealed class ModelDiagnostics(
         if (verdict.Failure is { LacksPath: true }) return verdict.Remedies;
         var lacksOnlyATaker = verdict is { Failure: not null, Condition: ModelCondition.LastCopy };
         if (!lacksOnlyATaker) return withDetails;
+        // Freeing the space of withdrawn models comes before accepting a single copy.
+        var keepsWithdrawn = reach.Others.Any() && WithdrawalDiagnostics.ListKeepers(reach.View, reach.Now).Count > 0;
+        if (keepsWithdrawn && !model.IsLastAnywhere) return verdict.Remedies;
         if (!model.IsLastAnywhere || !reach.Others.Any())
             return SmallNetworkCheck.AddAcknowledgement(verdict.Remedies, reach);
         // `few-copies` would not end this problem.

@@ -13,17 +13,35 @@ public static class ObstacleFormatter
     private const int MaxReasons = 4;
 
     /// <summary>Returns a clause such as "ben (ID) awaits approval; cat (ID) is offline"; empty for none.</summary>
-    public static string Describe(SwarmView view, IEnumerable<MemberObstacle> obstacles)
+    public static string Describe(SwarmView view, IReadOnlyList<MemberObstacle> obstacles)
     {
-        var reasons = obstacles.GroupBy(each => (each.Kind, each.Neighbour?.Id, each.Rule))
+        var reasons = obstacles.GroupBy(each => (each.Kind, each.Neighbour?.Id, each.Rule, HasSomeSpace(each)))
             .OrderBy(reason => reason.Key.Kind).ToList();
         var clauses = reasons.Take(MaxReasons).Select(reason =>
             $"{FormatNames(view, [.. reason.Select(each => each.Node)])} " +
             DescribeReason(view, reason.First(), isOne: reason.Count() == 1)).ToList();
         var rest = reasons.Skip(MaxReasons).Sum(reason => reason.Count());
         if (rest > 0) clauses.Add($"{rest} more cannot for other reasons");
+        var withdrawn = obstacles.Where(IsFullOfWithdrawn).Select(each => each.Node).ToList();
+        if (withdrawn.Count > 0) clauses.Add(DescribeWithdrawn(view, withdrawn));
         return string.Join("; ", clauses);
     }
+
+    /// <summary>Returns a clause such as "withdrawn models use 9 GB on ben (ID) and 2 GB on this node".</summary>
+    internal static string DescribeWithdrawn(SwarmView view, IEnumerable<NodeView> nodes) =>
+        "withdrawn models use " + SentenceFormatter.JoinWithAnd(
+            [
+                .. nodes.OrderByDescending(node => node.WithdrawnBytes)
+                    .Select(node => $"{ByteSize.FormatCompact(node.WithdrawnBytes)} on {FormatName(view, node)}"),
+            ],
+            MaxNamed);
+
+    internal static bool IsFullOfWithdrawn(MemberObstacle obstacle) =>
+        obstacle is { Kind: ObstacleKind.Full, Node.WithdrawnBytes: > 0 };
+
+    // A paused member advertises no space.
+    private static bool HasSomeSpace(MemberObstacle obstacle) =>
+        obstacle is { Kind: ObstacleKind.Full, Node.FreeBytes: > 0 };
 
     internal static string FormatNames(SwarmView view, IReadOnlyList<NodeView> nodes) =>
         SentenceFormatter.JoinFirst([.. nodes.Take(MaxNamed).Select(node => FormatName(view, node))])
@@ -48,6 +66,7 @@ public static class ObstacleFormatter
             ObstacleKind.OverLimit => $"{be} over the limit of nodes in one location",
             ObstacleKind.NoPath => "cannot reach any copy",
             ObstacleKind.NoDonation => $"donate{ending} no space",
+            ObstacleKind.Full when HasSomeSpace(obstacle) => $"{have} too little free space",
             ObstacleKind.Full => $"{be} full or paused",
             ObstacleKind.Closed => $"accept{ending} no new copies",
             ObstacleKind.Offline => $"{be} offline",

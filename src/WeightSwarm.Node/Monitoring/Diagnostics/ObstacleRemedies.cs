@@ -21,9 +21,12 @@ internal sealed class ObstacleRemedies(PeerReachability reach, AdviceContext con
         // Members that lack a path need it before anything else can help.
         if (obstacles.Any(each => each.Kind == ObstacleKind.NoPath))
             return remedies.Or(UnreachableHolderDiagnostics.GetRemedy(reach, context.PortAdvice));
-        foreach (var own in obstacles.Where(each => each.Node.Id == reach.View.Self))
+        // Nobody is asked for more space while withdrawn models use what they have given.
+        var byWithdrawn = obstacles.ToLookup(ObstacleFormatter.IsFullOfWithdrawn);
+        remedies = remedies.Or(SuggestDeletingWithdrawn(reach.View, byWithdrawn[true].Select(each => each.Node)));
+        foreach (var own in byWithdrawn[false].Where(each => each.Node.Id == reach.View.Self))
             remedies = remedies.Or(SuggestHere(own.Kind));
-        var others = obstacles.Where(each => each.Node.Id != reach.View.Self);
+        var others = byWithdrawn[false].Where(each => each.Node.Id != reach.View.Self);
         foreach (var reason in others.GroupBy(each => each.Kind, each => each.Node).OrderBy(reason => reason.Key))
             remedies = remedies.Or(SuggestAsking(reason.Key, [.. reason]));
         var sharesLocation = obstacles.Any(each => each.Kind is ObstacleKind.SharedLocation or ObstacleKind.Unlocated);
@@ -50,6 +53,14 @@ internal sealed class ObstacleRemedies(PeerReachability reach, AdviceContext con
                 command => $"If you know who runs {names}, give your approval: {command}",
                 "Only if you know the owner, because the network then relies on these copies")
             .Or(ShowMembers.Suggest(command => $"To check first, list the nodes: {command}"));
+    }
+
+    public static RemedyList SuggestDeletingWithdrawn(SwarmView view, IEnumerable<NodeView> nodes)
+    {
+        var bySelf = nodes.OrderByDescending(node => node.WithdrawnBytes).ToLookup(node => node.Id == view.Self);
+        var here = bySelf.Contains(true) ? RiskyRemedy.DeleteWithdrawn() : RemedyList.None;
+        return !bySelf.Contains(false) ? here
+            : here.Or(RiskyRemedy.DeleteWithdrawn(ObstacleFormatter.FormatNames(view, [.. bySelf[false]])));
     }
 
     private static RemedyList SuggestHere(ObstacleKind kind) => kind switch

@@ -1,25 +1,49 @@
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Node.Networking.Gossip;
 using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
 /// Reports the models on this node that somebody else has withdrawn. After a week that is only a note, unless nothing
 /// is left in the catalogue. The note keeps its items, so a node that was off still alerts, and none alerts twice.
+/// Also notes which members keep withdrawn models while the network lacks space.
 /// </summary>
-public sealed class WithdrawalDiagnostics(NetworkMembershipService network, NodeStore store) : IDiagnosticSource
+public sealed class WithdrawalDiagnostics(
+    NetworkMembershipService network, NodeStore store, IReadOnlyReplicaTable replicas) : IDiagnosticSource
 {
     private const long AttentionMs = 7 * 86_400_000;
 
     /// <summary>Returns the founder's command that lists a withdrawn model again.</summary>
     public static string FormatUndo(CatalogueEntry entry) => CreateUndo(entry).Command;
 
+    /// <summary>Lists the members that keep withdrawn models, most bytes first. Those long gone are left out.</summary>
+    public static IReadOnlyList<NodeView> ListKeepers(SwarmView view, Instant now) =>
+    [
+        .. view.Nodes.Values.Where(node => node is { WithdrawnBytes: > 0, IsCounted: true, Draining: false }
+            && node.GetAbsentMs(now) <= view.Policy.Timings.GraceMs).OrderByDescending(node => node.WithdrawnBytes),
+    ];
+
+    /// <summary>Creates the note on the space that withdrawn models use; null if no copy lacks space.</summary>
+    internal static Diagnostic? CheckKept(SwarmView view, Instant now)
+    {
+        var keepers = ListKeepers(view, now);
+        if (keepers.Count == 0 || SpaceShortfallCalculator.Compute(view, now) == 0) return null;
+        return new Diagnostic(
+            DiagnosticKinds.WithdrawnKept, "",
+            SentenceFormatter.Capitalise(ObstacleFormatter.DescribeWithdrawn(view, keepers)),
+            ObstacleRemedies.SuggestDeletingWithdrawn(view, keepers));
+    }
+
     /// <inheritdoc/>
     public IEnumerable<Diagnostic> Check(DiagnosticSnapshot? snapshot)
     {
         if (snapshot is not { Reach: { } reach, Withdrawals.Count: > 0 }) yield break;
+        if (CheckKept(reach.View, reach.Now) is { } kept) yield return kept;
         var isFounder = network.IsFounder;
         var held = SelectUnexpected(snapshot, isFounder);
         if (held.Count == 0) yield break;
@@ -27,12 +51,18 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
         var kind = isEmpty || reach.Now.UnixMs - held[0].WithdrawnMs < AttentionMs
             ? DiagnosticKinds.ModelsWithdrawn : DiagnosticKinds.ModelsWithdrawn with { Severity = Severity.Note };
         var names = held.ConvertAll(one => one.Entry.ShortName);
+        var copies = WithdrawnCopy.List(replicas, store);
+        var bytes = copies.Sum(copy => copy.Bytes);
+        var first = held[0].Entry;
+        var deletion = copies.IntersectBy(held.Select(one => one.Entry.ModelId), copy => copy.Entry.ModelId).Any()
+            ? RiskyRemedy.DeleteWithdrawn() : RiskyRemedy.DeleteNow($"{first.ModelId}", name: first.Model);
         yield return new Diagnostic(
             kind, "",
             $"{Plural.Format(names.Count, "model")} on this node {(names.Count == 1 ? "was" : "were")} withdrawn " +
             $"from the catalogue, so lost copies are no longer replaced: {SentenceFormatter.JoinFirst(names)}" +
+            (bytes > 0 ? $". Withdrawn models use {ByteSize.FormatCompact(bytes)} of your donated space" : "") +
             (isEmpty ? ". The catalogue is now empty" : ""),
-            SuggestRemedy(held, isFounder))
+            SuggestUndo(held, isFounder).Or(deletion))
         {
             Items = names,
         };
@@ -58,7 +88,7 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
             Subjects = [$"{entry.ModelId}"],
         };
 
-    private static RemedyList SuggestRemedy(List<ModelWithdrawal> held, bool isFounder)
+    private static RemedyList SuggestUndo(List<ModelWithdrawal> held, bool isFounder)
     {
         var first = held[0].Entry;
         var undo = CreateUndo(first);
@@ -72,6 +102,6 @@ public sealed class WithdrawalDiagnostics(NetworkMembershipService network, Node
             remedies = remedies.Or(
                 "If the founder's key was stolen, do that in a successor, which every node must join: " +
                 "`weightswarm network create NAME --from-current`");
-        return remedies.Or(RiskyRemedy.DeleteNow($"{first.ModelId}", name: first.Model));
+        return remedies;
     }
 }

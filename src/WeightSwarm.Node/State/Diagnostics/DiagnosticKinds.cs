@@ -230,6 +230,13 @@ public static class DiagnosticKinds
         new("models-withdrawn", Attention, "a model on this node was withdrawn");
 
     /// <summary>
+    /// The network lacks space for a copy, while some nodes still store withdrawn models. Their owners can delete
+    /// those with <c>unshare --withdrawn</c>.
+    /// </summary>
+    public static readonly DiagnosticKind WithdrawnKept =
+        new("withdrawn-kept", Note, "withdrawn models use needed space");
+
+    /// <summary>
     /// Version 0.6 added older commits of your models to the catalogue without asking you. They may contain files that
     /// the authors deleted on purpose.
     /// </summary>

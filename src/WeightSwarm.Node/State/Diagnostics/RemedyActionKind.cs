@@ -45,7 +45,7 @@ public enum RemedyActionKind
     /// <summary>Sets a deadline for the handover of folders or models (the subjects), or else of the node.</summary>
     ForceHandover,
 
-    /// <summary>Removes the models whose ids are the subjects from this node.</summary>
+    /// <summary>Removes the subjects (ids) from this node, or all withdrawn models if that is the value.</summary>
     Remove,
 
     /// <summary>Removes the subject, a model id or NAME@COMMIT, from the catalogue.</summary>

@@ -12,6 +12,9 @@ public static class RiskyRemedy
     /// <summary>The label of the buttons that end a handover without waiting.</summary>
     public const string ForceLabel = "Force it to finish now";
 
+    /// <summary>The value of the <see cref="RemedyActionKind.Remove"/> that deletes all withdrawn models.</summary>
+    public const string AllWithdrawn = "withdrawn";
+
     private const int IdLength = 12, MaxNamedCommits = 10;
 
     /// <summary>Suggests deleting this node's copy of a model.</summary>
@@ -33,6 +36,20 @@ public static class RiskyRemedy
     internal static RemedyList DeleteLastCopies(IReadOnlyList<CatalogueEntry> models) => SuggestDeletion(
         [.. models.Select(model => $"{model.ModelId}")], JoinNames(models),
         $"may delete the last copy of {FormatModels(models)}");
+
+    /// <summary>Suggests deleting all withdrawn models from this node, or else from the nodes that are named.</summary>
+    public static RemedyList DeleteWithdrawn(string? otherNodes = null)
+    {
+        const string Cost = "That may delete their last copies, and cannot be undone";
+        var action = new RemedyAction(RemedyActionKind.Remove, "unshare --withdrawn", "Delete all withdrawn models")
+        {
+            Value = AllWithdrawn,
+        };
+        // Only a command that works on this node goes in backticks.
+        if (otherNodes is not null)
+            return $"Ask whoever runs {otherNodes} to delete the withdrawn models with \"{action.Command}\". {Cost}";
+        return action.Suggest(command => $"To delete all withdrawn models from this node, run {command}. {Cost}", Cost);
+    }
 
     /// <summary>Lists all the models that would be lost, each with the start of its revision.</summary>
     internal static string FormatModels(IEnumerable<CatalogueEntry> models) =>

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.WebUtilities;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Storage;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Node.State.Swarm;
 using WeightSwarm.Platform.Runtime;
 using WeightSwarm.V1;
@@ -44,8 +45,16 @@ internal sealed class PinAndUnshareActions(
         });
     }
 
-    private async Task<DashboardActionResult> ReviewUnshareAsync(FormValues form, CancellationToken cancellation) =>
-        DashboardActionResult.Show(await RenderChoiceAsync(GetIds(form), cancellation));
+    private async Task<DashboardActionResult> ReviewUnshareAsync(FormValues form, CancellationToken cancellation)
+    {
+        if (form[RemedyMarkup.ValueField] != RiskyRemedy.AllWithdrawn)
+            return DashboardActionResult.Show(await RenderChoiceAsync(GetIds(form), cancellation));
+        var previews = (await stopSharing.PreviewWithdrawnAsync(cancellation)).Models;
+        if (previews.Count == 0)
+            return DashboardActionResult.FromNotes(form, "Nothing to delete", [UnshareMessages.NoneWithdrawn]);
+        return DashboardActionResult.Show(
+            UnsharePage.RenderChoice([.. previews.Select(one => new UnsharePreviews(one, one))], Html.None));
+    }
 
     /// <summary>
     /// Removes models from this node. If that could delete a last copy, first asks the user to accept that loss.

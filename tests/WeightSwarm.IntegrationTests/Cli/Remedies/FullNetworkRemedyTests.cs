@@ -1,5 +1,6 @@
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
+using WeightSwarm.Node.State.Diagnostics;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Cli.Remedies;
@@ -8,6 +9,47 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 public sealed class FullNetworkRemedyTests
 {
     private const string New = "org/new";
+
+    [RemedyTheory("withdrawn-kept"), EachSurface]
+    public async Task WithdrawnModels_AreNamedToTheFounder_AndDeletedInOneStep_ExceptPinnedOnes(Surface surface)
+    {
+        await using var rig = await RemedyRig.StartAsync(nodes: 2, copies: 2);
+        var (swarm, founder, friend) = (rig.Swarm, rig.Swarm[0], rig.Swarm[1]);
+        rig.State = friend.State;
+        await swarm.DonateAsync(1, "10MB");
+        await swarm.WaitUntilHeldAsync(friend, RemedyRig.Model);
+        foreach (var (seed, name, bytes) in new[] { (2, "org/old", 2 * ModelFolder.MiB), (3, "org/pinned", 5000) })
+        {
+            await swarm.AddAsync(0, ModelFolder.Create(swarm.At($"model{seed}"), seed, shards: 2, bytes), name);
+            await swarm.WaitUntilHeldAsync(friend, name);
+        }
+        await friend.AskAsync("pin", "org/pinned");
+        foreach (var name in new[] { RemedyRig.Model, "org/old", "org/pinned" })
+            await founder.AskAsync("withdraw", name);
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("new"), seed: 4, shards: 6, ModelFolder.MiB), New);
+        foreach (var command in new string[][] { ["health"], ["status"], ["why", New] })
+        {
+            var advice = "";
+            await swarm.UntilAsync(async () =>
+            {
+                advice = (await CommandLineUnderTest.RunAsync(["--state", founder.State, .. command])).Output;
+                return advice.Contains("ithdrawn models use 6.4 MB on node ", StringComparison.Ordinal);
+            }, $"{command[0]} to name the withdrawn models");
+            Assert.DoesNotContain("donate more", advice, StringComparison.Ordinal);
+        }
+        var kept = Assert.Single((await founder.RunAsync("health")).Json.GetProperty("withdrawn").EnumerateArray());
+        Assert.Equal(friend.Id, kept.GetProperty("node_id").GetString());
+        var note = await rig.WaitForAsync("withdrawn-kept");
+        (await friend.RunAsync("unshare", "--withdrawn")).Failed(1, "not-confirmed");
+
+        await rig.ApplyAsync(surface, note, RemedyActionKind.Remove, $"{note.Command} --yes");
+
+        await swarm.WaitForCopyCountAsync(founder, New, 2);
+        await swarm.UntilAsync(
+            async () => !(await founder.RunAsync("health")).Json.TryGetProperty("withdrawn", out _), "the deletion");
+        Assert.Equal([$"{New} active", "org/pinned withdrawn"], (await friend.ListAsync("state")).Order());
+        Assert.Empty((await friend.AskAsync("unshare", "--withdrawn")).GetProperty("models").EnumerateArray());
+    }
 
     [RemedyFact("model-at-risk")]
     public async Task VanishedLastCopy_IsAProblemDespiteFewCopies_UntilSomeoneWithSpaceIsInvited()

@@ -54,6 +54,7 @@ internal sealed class CapacityReporter(
             Reserved = reserved,
             IntakeBytes = largest - offered.DefaultIfEmpty(0).Max(),
             IsPaused = gate.Fetches.IsPaused,
+            WithdrawnBytes = WithdrawnCopy.List(table, store).Sum(copy => copy.Bytes),
         });
     }
 

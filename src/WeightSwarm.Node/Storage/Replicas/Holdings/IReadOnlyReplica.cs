@@ -21,6 +21,9 @@ public interface IReadOnlyReplica
     /// <summary>Whether the model is served from the user's own files.</summary>
     bool InPlace { get; }
 
+    /// <summary>The model's status in the catalogue.</summary>
+    ListingState Listing { get; }
+
     /// <summary>The torrent's key in the engine; empty if the model is not shared.</summary>
     string Key { get; }
 

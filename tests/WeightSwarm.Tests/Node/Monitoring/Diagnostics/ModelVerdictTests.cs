@@ -42,6 +42,10 @@ public sealed class ModelVerdictTests
             Held(), Last, $"{Ben} donates no space", "donate some",
             ben => ben with { DonatedBytes = 0, FreeBytes = 0 }),
         ["full or paused"] = new(Held().Node(2, free: 0), Last, $"{Ben} is full or paused", "donate more"),
+        ["too little space"] = new(Held().Node(2, free: 1 << 20), Last, $"{Ben} has too little free", "donate more"),
+        ["withdrawn models"] = new(
+            Held().Node(2, free: 0), Last, $"withdrawn models use 9 GB on {Ben}", "unshare --withdrawn",
+            ben => ben with { WithdrawnBytes = 9 * SwarmFixture.Gigabyte }),
         ["declines"] = new(
             Held().Declining(2, new ModelDeclineRule { Name = "org/*" }), Last, $"{Ben} declines", Invite),
         ["draining"] = new(Held().Node(2, draining: true), Last, $"{Ben} is draining", Invite),
@@ -90,6 +94,7 @@ public sealed class ModelVerdictTests
             // For a lost model, `why` shows the loss in its list of parts.
             if ((where, name) != ("why", "lost")) Assert.Matches(situation.Cause, text);
             if (where != "list") Assert.Matches(situation.Remedy, text);
+            if (situation.Remedy != "donate more") Assert.DoesNotMatch("Ask .* to donate more", text);
             if (situation.Remedy != Invite) Assert.DoesNotMatch(Invite, text);
             if (situation.Brief != Last) Assert.DoesNotMatch("(its|their|the) last copy|Only one copy is left", text);
             if (situation.Cause == NoDisk) Assert.DoesNotMatch("all here|alive|on this machine", text);
@@ -120,6 +125,24 @@ public sealed class ModelVerdictTests
         var waiting = Assert.Single(problems, problem => problem.Kind.Name == "members-wait");
         Assert.Equal((severity, isCurator), (waiting.Kind.Severity, waiting.Command.Length > 0));
         Assert.All(problems, problem => Assert.DoesNotMatch(Invite, problem.Remedy));
+    }
+
+    [Fact]
+    public void WithdrawnModels_AreNoted_OnlyWhileACopyLacksSpace()
+    {
+        var view = _table["withdrawn models"].Build(1).View;
+        var ben = view.Nodes[SwarmFixture.Id(2)];
+
+        Assert.Matches($"^Withdrawn models use 9 GB on {Ben}$", Check(ben)?.Text);
+        Assert.Empty(Check(ben)!.Command);
+        Assert.Equal(
+            "weightswarm unshare --withdrawn",
+            WithdrawalDiagnostics.CheckKept(view with { Self = ben.Id }, SwarmFixture.Now)?.Command);
+        Assert.Null(Check(ben with { FreeBytes = SwarmFixture.Gigabyte }));
+        Assert.Null(Check(ben with { Standing = MemberStanding.Blocked }));
+
+        Diagnostic? Check(NodeView node) => WithdrawalDiagnostics.CheckKept(
+            view with { Nodes = view.Nodes.SetItem(node.Id, node) }, SwarmFixture.Now);
     }
 
     [Fact]
