@@ -10,6 +10,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>plan</c>: shows what this node plans to do with each model slice, and why.</summary>
 internal static class PlanCommand
 {
+    private static readonly int[] _rowLimits = [25, 20, 15, 10, 7, 5, 3, 2, 1];
+
     public static Command Create(CommandLine commandLine)
     {
         var whatIf = Syntax.Value<string>(
@@ -44,14 +46,42 @@ internal static class PlanCommand
             text.Line("Nothing to do: this node stores no copies, and no model it could store needs another copy.");
             return;
         }
+        var names = new ModelNameFormatter(reply.Lines.Select(line => (line.Model, line.Revision)));
+        text.WriteFitting(
+        [
+            output => WriteTable(output, reply.Lines.Select(line => (line, FormatParts(line))), names),
+            .. _rowLimits.Select(limit => (Action<TextOutput>)(output => WriteSummary(output, reply, names, limit))),
+        ]);
+    }
+
+    /// <summary>Writes one row for each model and action, with the reason of its most urgent, earliest line.</summary>
+    private static void WriteSummary(TextOutput text, PlanReply reply, ModelNameFormatter names, int limit)
+    {
+        var groups = reply.Lines.GroupBy(line => (line.Model, line.Revision, line.Action))
+            .OrderBy(group => group.First().GetAction() == ReplicationPlanAction.Keep).ToList();
+        WriteTable(text, groups.Take(limit).Select(Merge), names);
+        text.Line((groups.Count > limit ? $"And {Plural.Format(groups.Count - limit, "more row")}. " : "") +
+            "A row gives the reason for its first part; --wide lists all.");
+
+        static (PlanLine Line, string Parts) Merge(IEnumerable<PlanLine> lines)
+        {
+            var first = lines.OrderBy(one => one.Urgency, StringComparer.Ordinal).ThenBy(one => one.DueInMs).First();
+            return (
+                new PlanLine(first) { Bytes = lines.Aggregate(0UL, (sum, line) => sum + line.Bytes) },
+                Plural.Format(lines.Sum(line => line.LastSlice - line.FirstSlice + 1L), "part"));
+        }
+    }
+
+    private static void WriteTable(
+        TextOutput text, IEnumerable<(PlanLine Line, string Parts)> rows, ModelNameFormatter names)
+    {
         // Scripts may depend on the words of the piped table.
         var table = new Table(
             "MODEL", "?PARTS", "?>SIZE", text.IsTerminal ? "?URGENCY" : "?HURRY", "WHAT", "WHEN", "WHY");
-        var names = new ModelNameFormatter(reply.Lines.Select(line => (line.Model, line.Revision)));
-        foreach (var line in reply.Lines)
+        foreach (var (line, parts) in rows)
         {
             table.Add(
-                names.Format(line.Model, line.Revision), FormatParts(line), ByteSize.FormatCompact(line.Bytes),
+                names.Format(line.Model, line.Revision), parts, ByteSize.FormatCompact(line.Bytes),
                 FormatUrgency(line.Urgency, text.IsTerminal),
                 text.IsTerminal && line.GetAction() == ReplicationPlanAction.Take ? "copy" : line.Action,
                 FormatDue(line), line.Reason);

@@ -7,6 +7,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>why MODEL</c>: shows where each model part is, which copies count, and the next action.</summary>
 internal static class WhyCommand
 {
+    private static readonly int[] _limits = [12, 8, 5, 3, 2, 1];
+
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
@@ -19,7 +21,14 @@ internal static class WhyCommand
             WriteText);
     }
 
-    internal static void WriteText(TextOutput text, WhyReply reply)
+    internal static void WriteText(TextOutput text, WhyReply reply) => text.WriteFitting(
+    [
+        output => Write(output, reply, limit: null),
+        .. _limits.Select(limit => (Action<TextOutput>)(output => Write(output, reply, limit))),
+    ]);
+
+    /// <summary>Writes every run of parts or, with a limit, a summary whose lists have at most that length.</summary>
+    private static void Write(TextOutput text, WhyReply reply, int? limit)
     {
         var model = reply.Model;
         text.Line($"{model.Name}@{DisplayFormatter.Abbreviate(model.Revision)}: the target is "
@@ -27,6 +36,16 @@ internal static class WhyCommand
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
         foreach (var warning in model.Warnings.TakeLast(model.AlsoCovers.Count)) text.Line($"Warning: {warning}.");
+        if (limit is null) WriteRuns(text, reply);
+        else WriteSummary(text, reply, limit.Value);
+        if (reply.CommitNotes.Count > 0) text.Line();
+        WriteFirst(text, reply.CommitNotes, limit, "commit", note => text.Line($"{note}."));
+        WriteVerdict(text, reply);
+        if (limit is not null) text.Line("(--wide shows each part)");
+    }
+
+    private static void WriteRuns(TextOutput text, WhyReply reply)
+    {
         foreach (var (first, last) in GroupRuns(reply.Slices))
         {
             text.Line();
@@ -41,9 +60,39 @@ internal static class WhyCommand
                     : $"{FormatVerdict(copy)}   {copy.NodeName}");
             text.Hanging("  next: ", FormatNextStep(first));
         }
-        if (reply.CommitNotes.Count > 0) text.Line();
-        foreach (var note in reply.CommitNotes) text.Line($"{note}.");
-        WriteVerdict(text, reply);
+    }
+
+    /// <summary>Counts the parts by copies, by node and by next step. Each list starts with the worst.</summary>
+    private static void WriteSummary(TextOutput text, WhyReply reply, int limit)
+    {
+        var slices = reply.Slices;
+        var worstFirst = slices.OrderBy(slice => (slice.Durable, slice.Online, slice.Claims)).ToList();
+        text.Line();
+        WriteFirst(
+            text, [.. worstFirst.CountBy(FormatCopies)], limit, "group",
+            same => text.Line($"{FormatCount(same.Value)}: {same.Key}"));
+
+        var nodes = slices.SelectMany(slice => slice.Copies).GroupBy(copy => copy.NodeId)
+            .OrderBy(node => node.All(copy => copy.Counted)).ThenByDescending(node => node.Count()).ToList();
+        if (nodes.Count > 0) text.Line();
+        WriteFirst(text, nodes, limit, "node", node => text.Hanging(
+            $"  {DisplayFormatter.Abbreviate(node.Key)}   ",
+            (node.First().NodeName is { Length: > 0 } name ? $"{name}: " : "") + string.Join(
+                "; ", node.GroupBy(FormatKind).Select(same => $"{same.Key} ({FormatCount(same.Count())})"
+                    + (same.First().Reason is { Length: > 0 } reason ? $": {reason}" : "")))));
+
+        text.Line();
+        WriteFirst(
+            text, [.. worstFirst.CountBy(FormatNextStep)], (limit + 2) / 3, "step",
+            same => text.Line($"Next for {FormatCount(same.Value)}: {same.Key}"));
+
+        string FormatCount(int parts) => parts == slices.Count ? "all parts" : Plural.Format(parts, "part");
+    }
+
+    private static void WriteFirst<T>(TextOutput text, IReadOnlyList<T> items, int? limit, string noun, Action<T> write)
+    {
+        foreach (var item in items.Take(limit ?? items.Count)) write(item);
+        if (items.Count > limit) text.Line($"And {Plural.Format(items.Count - limit.Value, $"more {noun}")}.");
     }
 
     private static void WriteVerdict(TextOutput text, WhyReply reply)
@@ -97,9 +146,9 @@ internal static class WhyCommand
     private static (string Action, string Reason)? GetOwnStep(WhySlice slice) =>
         slice.OwnAction.Length > 0 ? (slice.OwnAction, slice.OwnReason) : null;
 
-    private static string FormatVerdict(WhyCopy copy)
-    {
-        var kind = copy.Claim ? "downloading" : copy.Counted ? "counts" : "does not count";
-        return copy.Reason.Length == 0 ? kind : $"{kind}: {copy.Reason}";
-    }
+    private static string FormatVerdict(WhyCopy copy) =>
+        copy.Reason.Length == 0 ? FormatKind(copy) : $"{FormatKind(copy)}: {copy.Reason}";
+
+    private static string FormatKind(WhyCopy copy) =>
+        copy.Claim ? "downloading" : copy.Counted ? "counts" : "does not count";
 }

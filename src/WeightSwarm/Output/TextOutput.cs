@@ -15,7 +15,7 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
 
     // Minimum wrap width, so that words are not split into single letters.
     private const int MinWrapWidth = 10;
-    private const int MaxBufferedChars = 16_000;
+    private const int MaxBufferedChars = 16_000, ScreenLines = 30;
 
     private readonly List<string> _hiddenColumns = [];
 
@@ -57,6 +57,20 @@ internal sealed class TextOutput(TextWriter destination, TimeProvider clock, boo
 
     /// <summary>Returns how many items of a list to show: all, except on a terminal without <c>--wide</c>.</summary>
     public int GetShownCount(int count, int max) => ShowsDetails ? count : Math.Min(count, max);
+
+    /// <summary>
+    /// Writes the first of a report's forms, longest first, that fits a screen, or else the last. A pipe and
+    /// <c>--wide</c> always get the first.
+    /// </summary>
+    public void WriteFitting(IReadOnlyList<Action<TextOutput>> forms) =>
+        (ShowsDetails ? forms[0] : forms.FirstOrDefault(FitsScreen) ?? forms[^1])(this);
+
+    private bool FitsScreen(Action<TextOutput> write)
+    {
+        using var trial = new StringWriter();
+        write(new TextOutput(trial, clock, colour: false, width) { Commands = Commands });
+        return trial.ToString().AsSpan().Count('\n') <= ScreenLines;
+    }
 
     /// <summary>Writes a line, keeping its leading spaces and indenting any wrapped lines further.</summary>
     public void Line(string text = "", Style? style = null)

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>Output of <c>health</c> and <c>show</c> that would fill many screens.</summary>
+/// <summary>Output of commands that would fill many screens.</summary>
 public sealed class LongOutputTests
 {
     [Fact]
@@ -78,11 +78,81 @@ public sealed class LongOutputTests
         Assert.Equal((10_000, 30), (text.AsSpan().Count(".bin\n"), text.AsSpan().Count("\nnode")));
     }
 
-    private static async Task<string> RunAsync(IMessage reply, bool isTerminal, params string[] args)
+    [Theory]
+    [InlineData(4, 80)]
+    [InlineData(300, 80)]
+    [InlineData(300, 60)]
+    public async Task Why_OfInterleavedParts_FitsAScreen_WithTheWorstFirst(int nodes, int width)
+    {
+        var reply = CreateWhy(nodes);
+
+        var text = await RunAsync(reply, width, "why", "m");
+
+        Assert.InRange(text.Split('\n').Length, 10, 31);
+        Assert.Matches(@"\n\n1 part: 0 copies; 3 more needed\n", text);
+        Assert.Matches(@"\n\n  node3 .*does not count \(\d+ parts\)", text);
+        Assert.Contains("Next for 1 part: step 999", text, StringComparison.Ordinal);
+        Assert.Contains("Copies are missing: ben is full.", text, StringComparison.Ordinal);
+        Assert.Equal(1_000, (await RunAsync(reply, width, "why", "m", "--wide")).AsSpan().Count("  next: "));
+        Assert.Equal(1_000, (await RunAsync(reply, isTerminal: false, "why", "m")).AsSpan().Count("  next: "));
+    }
+
+    [Theory]
+    [InlineData(1, 80)]
+    [InlineData(500, 80)]
+    [InlineData(500, 60)]
+    [InlineData(500, 200)]
+    public async Task Plan_OfInterleavedParts_FitsAScreen_WithWorkFirst(int models, int width)
+    {
+        var reply = new PlanReply();
+        for (var n = 0u; n < 1_000; n++)
+            reply.Lines.Add(new PlanLine
+            {
+                Model = $"org/m{n / 2 % models}",
+                Action = n % 2 == 0 ? "keep" : "wait",
+                FirstSlice = n,
+                LastSlice = n,
+                Bytes = 1_000_000_000,
+                Reason = $"reason {n}, which is long enough to be wrapped into several lines on most terminals",
+            });
+
+        var text = await RunAsync(reply, width, "plan");
+
+        Assert.InRange(text.Split('\n').Length, 3, 32);
+        Assert.Matches(@"WHY\norg/m0 .*wait", text);
+        if (models == 1) Assert.Matches(@"org/m0 +500 parts +500 GB .*keep", text);
+        else Assert.Matches(@"And 9\d\d more rows", text);
+        foreach (var all in new[] { await RunAsync(reply, 80, "plan", "--wide"), await RunAsync(reply, 0, "plan") })
+            Assert.Equal(1_000, all.AsSpan().Count("\norg/m"));
+    }
+
+    private static WhyReply CreateWhy(int nodes) => new()
+    {
+        Model = new ModelInfo(Samples.Model()) { Slices = 1_000 },
+        Verdict = new() { Obstacle = "ben is full" },
+        CommitNotes = { Enumerable.Range(0, nodes / 4).Select(n => $"commit {n} is lost") },
+        Slices =
+        {
+            Enumerable.Range(0, 1_000).Select(n => new WhySlice
+            {
+                Slice = (uint)n,
+                Durable = n == 999 ? 0 : 1 + (uint)(n % 2),
+                Need = n == 999 ? 3 : 2 - (uint)(n % 2),
+                Next = $"step {n}",
+                Copies = { new WhyCopy { NodeId = $"node{n % nodes}", Counted = n % nodes != 3, Reason = "present" } },
+            }),
+        },
+    };
+
+    private static Task<string> RunAsync(IMessage reply, bool isTerminal, params string[] args) =>
+        RunAsync(reply, isTerminal ? 120 : 0, args);
+
+    /// <summary>Runs a command on a terminal of this width; 0 stands for a pipe.</summary>
+    private static async Task<string> RunAsync(IMessage reply, int width, params string[] args)
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.ReplyWith(reply);
-        var run = new CliRun { IsTerminal = isTerminal, Width = 120, Variables = { ["NO_COLOR"] = "1" } };
+        var run = new CliRun { IsTerminal = width > 0, Width = width, Variables = { ["NO_COLOR"] = "1" } };
         return (await daemon.RunAsync(run, args)).Out;
     }
 
