@@ -78,8 +78,13 @@ public sealed class GarbageFloodTests(ITestOutputHelper output)
     {
         var address = new IPEndPoint(IPAddress.Loopback, victim.GossipPort);
         var seed = Seed;
+        // The victim limits connections by address, and the raw peers alone use up the limit of 127.0.0.1.
+        var source = IPAddress.Parse("127.0.0.2");
         return [.. Enum.GetValues<Garbage>().SelectMany(kind => Enumerable.Range(0, PeersOfEachKind).Select(_ =>
-            new HostilePeer(address, network, kind, seed++, BytesPerSecond, Eventually.Every)))];
+            new HostilePeer(address, network, kind, seed++, BytesPerSecond, Eventually.Every)
+            {
+                GrpcSource = source,
+            }))];
     }
 
     /// <summary>

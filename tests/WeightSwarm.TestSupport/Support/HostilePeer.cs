@@ -45,6 +45,9 @@ internal sealed class HostilePeer : IDisposable
     /// <summary>Whether the victim learns this peer's id and can therefore ban it.</summary>
     public bool IsIdentifiable => _garbage.IsGrpc;
 
+    /// <summary>The address that a gRPC peer dials from; null for the system's choice.</summary>
+    public IPAddress? GrpcSource { get; init; }
+
     /// <summary>Bytes passed to the operating system.</summary>
     public long BytesSent => Interlocked.Read(ref _bytesSent);
 
@@ -58,7 +61,7 @@ internal sealed class HostilePeer : IDisposable
         {
             await foreach (var _ in _ticker(TimeSpan.FromMilliseconds(RedialMs), stop)) await ConnectOnceAsync(stop);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // Cancellation is the normal way to stop.
         }
@@ -82,6 +85,10 @@ internal sealed class HostilePeer : IDisposable
         {
             // Being disconnected is expected.
         }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            // HttpClient cancels the request's body if the victim disconnects before it has sent the response headers.
+        }
     }
 
     private async Task FloodRawAsync(CancellationToken stop)
@@ -101,6 +108,7 @@ internal sealed class HostilePeer : IDisposable
     private async Task FloodGrpcAsync(CancellationToken stop)
     {
         using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = CreateTlsOptions() };
+        if (GrpcSource is not null) handler.ConnectCallback = (_, cancellation) => DialAsync(GrpcSource, cancellation);
         using var client = new HttpClient(handler);
         using var request = new HttpRequestMessage(
             HttpMethod.Post, $"https://{_victim}/weightswarm.v1.Gossip/Session")
@@ -114,6 +122,22 @@ internal sealed class HostilePeer : IDisposable
         using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
         // Discard the responses, or flow control would stall the stream.
         await response.Content.CopyToAsync(Stream.Null, stop);
+    }
+
+    private async ValueTask<Stream> DialAsync(IPAddress source, CancellationToken cancellation)
+    {
+        var socket = new Socket(source.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            socket.Bind(new IPEndPoint(source, 0));
+            await socket.ConnectAsync(_victim, cancellation);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private SslClientAuthenticationOptions CreateTlsOptions() => new()
