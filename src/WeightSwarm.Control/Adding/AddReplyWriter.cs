@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Control.Lookup;
 using WeightSwarm.Control.Replies;
 using WeightSwarm.Control.Server;
+using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Content.Weights;
 using WeightSwarm.Core.Replication.Planning.Forecasts;
@@ -121,9 +122,19 @@ public sealed class AddReplyWriter(
             reply.Findable = FindabilityReporter.MarkPending(reply.Findable, $"{commit.Model}@{commit.Revision}");
         if (!isPreserved && snapshot.View is { } view)
             reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(view, clock.Now, commit.ModelId);
-        if (reply.SpaceNeededBytes > 0 && snapshot.View is { } members)
-            reply.Obstacle = ObstacleFormatter.Describe(members, NetworkDiagnostics.ListObstacles(members, clock.Now));
+        if (reply.SpaceNeededBytes == 0 || snapshot.View is not { } members) return reply;
+        reply.Obstacle = ObstacleFormatter.Describe(members, NetworkDiagnostics.ListObstacles(members, clock.Now));
+        reply.SpaceForNextCopy = ModelVerdictMapper.MapShortfall(WithOwnCopy(members, commit.ModelId), clock.Now);
         return reply;
+    }
+
+    // The view may not yet show that this node holds the model that it has just added.
+    private static SwarmView WithOwnCopy(SwarmView view, Hash256 id)
+    {
+        if (view.Find(id) is not { } model) return view;
+        var own = new ModelSlicesOnNode(view.Self, SliceSet.All(model.Entry.Slices), SliceSet.Empty, InPlace: false);
+        var holders = model.Holders.Where(holder => holder.Node != view.Self).Append(own).OrderBy(one => one.Node);
+        return view with { Models = view.Models.Replace(model, model with { Holders = [.. holders] }) };
     }
 
     private static AddProgress Map(AddPhase phase, FileHashProgress hashed) => new()

@@ -51,6 +51,7 @@ public sealed class ModelHealthHandler(
         if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(report?.Swarm, store).Count();
         if (report is null) return reply;
         reply.SpaceNeededBytes = (ulong)SpaceShortfallCalculator.Compute(report.View, report.Reach.Now);
+        reply.SpaceForNextCopy = ModelVerdictMapper.MapShortfall(report.View, report.Reach.Now);
         reply.Withdrawn.AddRange(WithdrawalDiagnostics.ListKeepers(report.View, report.Reach.Now).Select(node =>
             new WithdrawnSpace { NodeId = $"{node.Id}", NodeName = node.Name, Bytes = (ulong)node.WithdrawnBytes }));
         AddNetworkProblems(reply, report.Reach, only);
@@ -194,6 +195,7 @@ public sealed class ModelHealthHandler(
             TargetCopies = (uint)health.Target,
             Counted = (uint)health.Counted,
             Leaving = (uint)health.Leaving,
+            SurvivesLocationLoss = health.SurvivesLocationLoss(),
             Whole = (uint)health.Whole,
             Fetching = (uint)health.Fetching,
             Online = (uint)health.Online,

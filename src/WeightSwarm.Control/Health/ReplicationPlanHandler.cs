@@ -88,7 +88,8 @@ public sealed class ReplicationPlanHandler(
     {
         var report = ModelHealthReport.Compute(reach.WithView(reach.View with { Models = [model] }));
         if (report.Models is not [var health]) return null;
-        var verdict = new ModelVerdictEvaluator(reach, context, _ => hasMoved).Decide(model, health);
+        var verdicts = new ModelVerdictEvaluator(reach, context, _ => hasMoved);
+        var verdict = verdicts.AddShortfall(verdicts.Decide(model, health));
         if (verdict.Condition == ModelCondition.AtTarget) return null;
         return ModelVerdictMapper.Map(verdict, withChoices: false);
     }

@@ -63,6 +63,16 @@ public static class ModelStatusText
         return text;
     }
 
+    /// <summary>Returns the sentence on surviving the loss of a location; null if there is nothing to say.</summary>
+    public static string? DescribeSurvival(IReadOnlyList<ModelHealth> models) => models switch
+    {
+        [] or [{ HasSurvivesLocationLoss: false }, ..] or [{ Counted: 0 }] => null,
+        [{ SurvivesLocationLoss: true }] => "It would survive the loss of any one location",
+        [_] => "It may not survive the loss of one location",
+        _ => "Models that would survive the loss of any one location: " +
+            $"{models.Count(model => model.SurvivesLocationLoss)} of {models.Count}",
+    };
+
     /// <summary>Returns a phrase such as "1 of its 3 copies online".</summary>
     public static string DescribeOnline(ModelHealth model) =>
         $"{model.Online} of its {Plural.Format(model.Counted, "copy", "copies")} online";

@@ -91,6 +91,9 @@ internal sealed class OverviewPage(
     private static Html RenderModels(OverviewPageData data, DashboardActionControls controls)
     {
         var rows = new CatalogueQuery().Order(data.Models.Where(row => ModelList.IsCatalogued(row.Model))).ToList();
+        // The sentence about a single model has no subject, and its row shows the same.
+        var survival = rows.Count < 2 ? null
+            : ModelStatusText.DescribeSurvival([.. rows.Select(row => row.Health).OfType<ModelHealth>()]);
         return Html.Of($"""
             <section class="models" aria-labelledby="models">
             <h2 id="models">Models <span class="small">{rows.Count} in the network,
@@ -99,6 +102,7 @@ internal sealed class OverviewPage(
                 {FollowPage.RenderOffer(data.Node, controls)}
                 <p class="empty"><a href="/add">Add the first model</a></p>
                 """) : Html.Of($"""
+                {(survival is null ? Html.None : Html.Of($"<p>{survival}.</p>"))}
                 {ModelList.RenderActions("/", controls)}
                 {ModelList.Render([.. rows.Take(MaxShown)], controls, data.Now)}
                 {ModelReplicaCountDiagram.RenderLegend()}

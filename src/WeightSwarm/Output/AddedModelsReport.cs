@@ -28,7 +28,8 @@ internal static class AddedModelsReport
         else foreach (var result in results) Write(text, result);
         // Each figure covers the whole network at the time that its model was added.
         if (results.MaxBy(result => result.SpaceNeededBytes) is { } neediest)
-            SpaceShortfallReport.WriteText(text, neediest.SpaceNeededBytes, neediest.Obstacle);
+            SpaceShortfallReport.WriteText(
+                text, neediest.SpaceForNextCopy, neediest.SpaceNeededBytes, neediest.Obstacle);
         FindabilityReport.Write(text, results);
         foreach (var (model, needed) in results
             .SelectMany(result => result.Needed, (result, needed) => (result.Model.Name, Needed: needed))

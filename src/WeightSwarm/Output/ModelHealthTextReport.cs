@@ -33,6 +33,7 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
                 "This node cannot reach any other, so the following may be out of date. Run `weightswarm status`.");
         List<ModelHealth> models = [.. text.IsTerminal ? SortWorstFirst(reply.Models) : reply.Models];
         text.Line(Summarise());
+        if (ModelStatusText.DescribeSurvival(models) is { } survival) text.Line($"{survival}.");
         if (text.IsTerminal && models.Count > MaxRows && models[0].GetRisk() != ModelLossRisk.Safe)
             text.Line($"By risk: {string.Join(", ", models.CountBy(m => m.Risk).Select(r => $"{r.Value} {r.Key}"))}.");
         if (reply.ModelsUnlisted > 0) text.Line(UncataloguedModelHints.Summarise(reply.ModelsUnlisted));
@@ -47,7 +48,8 @@ internal sealed class ModelHealthTextReport(HealthReply reply, TimeProvider cloc
             .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
         WriteNotes(text, remarks, "remark", remark => text.Line($"{FormatNames([.. remark])}: {remark.Key}"));
-        if (models.Count != 1 || text.IsWide) SpaceShortfallReport.WriteText(text, reply.SpaceNeededBytes);
+        if (models is not [var only] || text.IsWide || only.InfoHashV2 == reply.SpaceForNextCopy?.InfoHashV2)
+            SpaceShortfallReport.WriteText(text, reply.SpaceForNextCopy, reply.SpaceNeededBytes);
         WriteNetworkProblems(text, isBrief ? problems.Take(1) : problems);
         WriteNotes(
             text, models.FindAll(model => model.Missing is not null), "incomplete model",

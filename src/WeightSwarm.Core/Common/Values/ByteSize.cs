@@ -77,6 +77,18 @@ public static class ByteSize
         return Format(bytes / tenth * tenth);
     }
 
+    /// <summary>
+    /// Formats a non-negative size like <see cref="FormatCompact"/>, but rounds up. Use it to print a need, so that the
+    /// printed value meets it.
+    /// </summary>
+    public static string FormatAtLeast(long bytes)
+    {
+        var unit = 1m;
+        while (bytes >= 1000 * unit) unit *= 1000;
+        var step = bytes > 100 * unit ? unit : unit / 10;
+        return FormatCompact(decimal.Ceiling(bytes / step) * step);
+    }
+
     private static string Format(decimal bytes, bool compact)
     {
         var size = Math.Min(Math.Abs(bytes), long.MaxValue);

@@ -57,7 +57,7 @@ internal sealed class ModelDiagnostics(
         var hasYetToGrow = groups.Count > 0 && !hasShrunk && NetworkDiagnostics.CountStoring(view, reach.Now) < 2;
         foreach (var (index, group) in groups.Index())
         {
-            var first = group.First();
+            var first = group.First() with { Verdict = verdicts.AddShortfall(group.First().Verdict) };
             var (id, isLost) = (first.Health.Entry.ModelId, group.Key.Condition == ModelCondition.Lost);
             var isNextStep = hasYetToGrow && group.Key == (ModelCondition.LastCopy, false) && group.All(HasOneHolder);
             var remedies = isNextStep && !first.Verdict.Remedies.Choices.IsEmpty ? first.Verdict.Remedies

@@ -12,6 +12,9 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 public sealed record ModelVerdict(
     ModelCondition Condition, string Obstacle, RemedyList Remedies, PlacementFailure? Failure, bool HasSpareNode)
 {
+    /// <summary>Whether a member could make a missing copy if it had more space.</summary>
+    internal bool LacksSpace { get; init; }
+
     /// <summary>Decides the state from the risk of the weights and the numbers of copies.</summary>
     public static ModelCondition Classify(
         ModelLossRisk? risk, (long Counted, long Online, long Leaving, long Target) copies, bool isDiskMissing)

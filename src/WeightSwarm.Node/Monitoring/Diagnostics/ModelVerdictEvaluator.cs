@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
 using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Node.State.Diagnostics;
 
@@ -14,6 +15,8 @@ public sealed class ModelVerdictEvaluator(
 {
     private readonly UnplaceableSliceFinder _placement = new(reach.View, reach.Now, reach.Connectivity);
     private readonly ObstacleRemedies _remedies = new(reach, context);
+    private readonly Lazy<CopyShortfall?> _nextCopy =
+        new(() => SpaceShortfallCalculator.FindNextCopy(reach.View, reach.Now));
 
     /// <summary>Decides the verdict on a model, given its rating in the same snapshot.</summary>
     public ModelVerdict Decide(ModelView model, ModelHealth health)
@@ -44,8 +47,17 @@ public sealed class ModelVerdictEvaluator(
             Obstacle = ObstacleFormatter.Describe(reach.View, obstacles),
             Remedies = condition == ModelCondition.Lost ? SuggestRecovery(model)
                 : _remedies.Suggest(obstacles, lacksTaker),
+            LacksSpace = failure is { LacksPath: false } && obstacles.Exists(each => each.Kind == ObstacleKind.Full),
         };
     }
+
+    /// <summary>Adds the space that the network's next copy needs to a remedy that asks for space.</summary>
+    public ModelVerdict AddShortfall(ModelVerdict verdict) =>
+        !verdict.LacksSpace || _nextCopy.Value is not { } next ? verdict : verdict with
+        {
+            Remedies = verdict.Remedies.Or(
+                ObstacleFormatter.DescribeShortfall(next.Model.Model, next.Copies, next.MissingBytes)),
+        };
 
     private RemedyList SuggestRecovery(ModelView model) => LostModelRemedy.Format(
         $"{model.Entry.ModelId}", hasMoved?.Invoke(model.Entry.ModelId) == true, model.Entry.Model, context.CanCurate);

@@ -27,6 +27,14 @@ public static class ObstacleFormatter
         return string.Join("; ", clauses);
     }
 
+    /// <summary>Returns the sentence, without a full stop, on the space that a model's next copy lacks.</summary>
+    /// <param name="model">The model's name.</param>
+    /// <param name="copies">Its copies so far.</param>
+    /// <param name="missingBytes">The missing space, which is rounded up.</param>
+    public static string DescribeShortfall(string model, long copies, long missingBytes) =>
+        $"{ByteSize.FormatAtLeast(missingBytes)} more space, at a location that lacks the data, would complete " +
+        $"copy {copies + 1} of {model}";
+
     /// <summary>Returns a clause such as "withdrawn models use 9 GB on ben (ID) and 2 GB on this node".</summary>
     internal static string DescribeWithdrawn(SwarmView view, IEnumerable<NodeView> nodes) =>
         "withdrawn models use " + SentenceFormatter.JoinWithAnd(

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.IntegrationTests.Import.Hubs;
 using WeightSwarm.IntegrationTests.Support;
 using WeightSwarm.Node.State.Diagnostics;
@@ -9,6 +11,30 @@ namespace WeightSwarm.IntegrationTests.Cli.Remedies;
 public sealed class FullNetworkRemedyTests
 {
     private const string New = "org/new";
+
+    [RemedyFact("model-at-risk")]
+    public async Task DonatingThePrintedSize_CompletesTheNextCopy()
+    {
+        const long Donated = 3_000_000;
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3);
+        var founder = swarm[0];
+        await swarm.DonateAsync(1, $"{Donated}");
+        await swarm.AddAsync(0, ModelFolder.Create(swarm.At("new"), seed: 1, shards: 6, ModelFolder.MiB), New);
+        var problem = await swarm.WaitForProblemAsync(founder, "model-at-risk", "danger");
+        var health = await ReadHealthAsync();
+        var advice = Regex.Match(health, $@"\n((.+) more space, .* would complete copy 2 of {New})\.");
+        Assert.True(ByteSize.TryParse(advice.Groups[2].Value, out var missing), health);
+        Assert.Contains(advice.Groups[1].Value, problem.GetProperty("remedy").GetString(), StringComparison.Ordinal);
+        Assert.Contains("may not survive", health, StringComparison.Ordinal);
+
+        await swarm.DonateAsync(1, $"{Donated + missing}");
+
+        await swarm.WaitForCopyCountAsync(founder, New, 2);
+        Assert.Contains("would survive", await ReadHealthAsync(), StringComparison.Ordinal);
+
+        async Task<string> ReadHealthAsync() =>
+            (await CommandLineUnderTest.RunAsync(["--state", founder.State, "health"])).Output;
+    }
 
     [RemedyTheory("withdrawn-kept"), EachSurface]
     public async Task WithdrawnModels_AreNamedToTheFounder_AndDeletedInOneStep_ExceptPinnedOnes(Surface surface)

@@ -29,7 +29,7 @@ public sealed class OriginMonitorTests
         await swarm.WaitForCopiesAsync(swarm[1], doomed.Name, 2);
         var text = (await CommandLineUnderTest.RunAsync(["--state", swarm[1].State, "health"])).Succeeded().Output;
         Assert.Matches(
-            @"^.*\n\norg/Doomed is gone from 127.0.0.1, first noticed .*\. "
+            @"^.*\nModels that would survive .*\n\norg/Doomed is gone from 127.0.0.1, first noticed .*\. "
             + @"The network now aims for 2 copies instead of 1\.\n\n"
             + @"MODEL.*ORIGIN.*\norg/Doomed +2 of 2 +safe +gone .*\norg/Kept +\d of 1 +safe +there ", text);
         using var web = new HttpClient();

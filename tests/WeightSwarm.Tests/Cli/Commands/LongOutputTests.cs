@@ -40,6 +40,29 @@ public sealed class LongOutputTests
     }
 
     [Theory]
+    [InlineData(999, "999 B")]
+    [InlineData(1_001, "1.1 kB")]
+    [InlineData(90_000_000_000, "90 GB")]
+    [InlineData(90_000_000_001, "90.1 GB")]
+    [InlineData(99_950_000_000, "100 GB")]
+    [InlineData(100_000_000_001, "101 GB")]
+    [InlineData(999_000_000_001, "1 TB")]
+    public async Task Health_CountsSurvivors_AndAsksOnlyForTheNextCopy_RoundedUp(ulong missing, string printed)
+    {
+        var reply = CreateHealth();
+        foreach (var model in reply.Models) model.SurvivesLocationLoss = model.Counted >= 2;
+        reply.SpaceNeededBytes = 5_200_000_000_000;
+        reply.SpaceForNextCopy = new() { Name = "org/m1000", Copies = 1, MissingBytes = missing };
+
+        var text = await RunAsync(reply, isTerminal: true, "health");
+
+        Assert.Equal("Models that would survive the loss of any one location: 1998 of 2000.", text.Split('\n')[1]);
+        Assert.Matches($@"\n{printed} more space, .* would complete copy 2 of org/m1000\.\n", text);
+        Assert.DoesNotContain("5.2 TB", text, StringComparison.Ordinal);
+        Assert.Contains("5.2 TB", await RunAsync(reply, 120, "health", "--wide"), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(true, "org/m1999")]
     [InlineData(false, "org/m0")]
     public async Task Health_WideOrPiped_ListsEverything(bool isTerminal, string first)

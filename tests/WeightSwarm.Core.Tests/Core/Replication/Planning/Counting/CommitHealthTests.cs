@@ -29,6 +29,14 @@ public sealed class CommitHealthTests
         Assert.Empty(CreateAlerts(view).FindModelsAtRisk());
     }
 
+    [Theory]
+    [InlineData("12 12", true)]
+    [InlineData("12 2", true)]
+    [InlineData("12 1", false)]
+    [InlineData("12 ?", false)]
+    public void SurvivingALocation_NeedsTwoCopiesOfMain(string reports, bool survives) =>
+        Assert.Equal(survives, Rate(TwoHolders().SeenBy(3).WithCommits(reports)).SurvivesLocationLoss());
+
     [Fact]
     public void HoldersOfSomeSlices_CountOncePerLocation()
     {
