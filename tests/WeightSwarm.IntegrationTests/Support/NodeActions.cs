@@ -22,6 +22,24 @@ internal static class NodeActions
             .Select(model => $"{model.GetProperty("name")} {model.GetProperty(field)}").Order(StringComparer.Ordinal),
     ];
 
+    /// <summary>
+    /// Has a node donate <paramref name="size"/>, which is too little for a model, and fetch at least
+    /// <paramref name="slices"/> of it. The planner fetches such a fragment only for a pin, so the pin is made while
+    /// the donation is larger.
+    /// </summary>
+    public static async Task FetchFragmentAsync(
+        this Swarm swarm, int node, string size, string name, int slices, string? folder = null)
+    {
+        folder ??= swarm.GetDonation(node);
+        await swarm[node].AskAsync("pause");
+        await swarm[node].AskAsync("donate", "50MB", folder);
+        await swarm.UntilAsync(async () => (await swarm[node].RunAsync("pin", name)).ExitCode == 0, "the pin", name);
+        await swarm[node].AskAsync("donate", size, folder);
+        await swarm[node].AskAsync("resume");
+        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[node]) >= slices, "a fragment", name);
+        await swarm[node].AskAsync("unpin", name);
+    }
+
     /// <summary>Waits until a node lists a model with all of its slices held.</summary>
     public static Task WaitUntilHeldAsync(this Swarm swarm, DaemonProcess node, string name) => swarm.UntilAsync(
         async () => await node.RunAsync("ls") is { ExitCode: 0 } listed && listed.Json.GetProperty("models")

@@ -17,8 +17,7 @@ public sealed class LocalRestoreTests
         await swarm.AddAsync(0, folder, Model);
         await swarm.DonateAsync(1, "100MB");
         await swarm.WaitForCopiesAsync(swarm[1], Model, 2);
-        await swarm.DonateAsync(2, "4MB");
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[2]) >= 2, "a partial copy", Model);
+        await swarm.FetchFragmentAsync(2, "4MB", Model, slices: 2);
 
         Assert.Equal(0ul, (await RestoreAsync(swarm, 0, "in-place")).BytesFetched);
         Assert.Equal(0ul, (await RestoreAsync(swarm, 1, "donated")).BytesFetched);

@@ -35,8 +35,7 @@ public sealed class DonationOnPoolTests
         await using var pool = new MergerfsPool(20 * MiB);
         await using var swarm = await StartAsync(pool, nodes: 2);
         await DownloadAsync(swarm);
-        await swarm.DonateAsync(1, "4MB");
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) >= 2, "the friend's slices");
+        await swarm.FetchFragmentAsync(1, "4MB", Model, slices: 2);
 
         await RestartWithoutAsync(swarm, pool, Weights);
         await swarm.UntilAsync(async () => await LacksFilesAsync(swarm), "files-missing");

@@ -37,10 +37,8 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         var folder = swarm.At("model");
         ModelFolder.Write(folder, "model.bin", ModelMiB * ModelFolder.MiB, seed: 1);
         ModelFolder.Write(folder, "config.json", 700, seed: 2);
-        await swarm[1].AskAsync("donate", $"{QuotaMB}MB", _disk.At("donation"));
         await swarm.AddAsync(0, folder, Model);
-        await swarm.UntilAsync(
-            async () => await Swarm.CountSlicesAsync(swarm[1]) >= QuotaMB - 3, "the disk to be filled", Model);
+        await swarm.FetchFragmentAsync(1, $"{QuotaMB}MB", Model, QuotaMB - 3, _disk.At("donation"));
         await AssertWithinQuotaAsync(swarm[1]);
 
         // After replugging, the disk's contents are enough to serve those slices again.

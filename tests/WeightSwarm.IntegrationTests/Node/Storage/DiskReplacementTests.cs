@@ -105,7 +105,7 @@ public sealed class DiskReplacementTests
     [Fact]
     public async Task RolledBackDisk_IsNoticed_EvenIfTheSnapshotIsFromTheSameRun()
     {
-        await using var swarm = await StartAsync(quota: "5MiB", held: 2);
+        await using var swarm = await StartAsync(held: 2);
         // Freeze the daemon, so that the copy is as consistent as a snapshot.
         await swarm[1].SignalAsync("STOP");
         await CopyAsync(swarm.GetDonation(1), swarm.At("snapshot"), "--sparse=auto");
@@ -126,7 +126,7 @@ public sealed class DiskReplacementTests
     [Fact]
     public async Task Donation_CopiedWithoutSparseHoles_IsMadeSparseAndKeepsItsSlices()
     {
-        await using var swarm = await StartAsync(quota: "5MiB", held: 2);
+        await using var swarm = await StartAsync(held: 2);
         await swarm[1].KillAsync();
         await CopyAsync(swarm.GetDonation(1), swarm.At("new"), "--sparse=never");
         Directory.Delete(swarm.GetDonation(1), recursive: true);
@@ -157,14 +157,15 @@ public sealed class DiskReplacementTests
         await AssertRestoresAsync(swarm);
     }
 
-    private static async Task<Swarm> StartAsync(string quota = "50MB", int held = Slices, string? donation = null)
+    private static async Task<Swarm> StartAsync(int held = Slices, string? donation = null)
     {
         var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         try
         {
             ModelFolder.Write(swarm.At("model"), "a.bin", Slices * 2 * MiB, seed: 1);
             await swarm.AddAsync(0, swarm.At("model"), Model);
-            await swarm[1].AskAsync("donate", quota, donation ?? swarm.GetDonation(1));
+            if (held < Slices) await swarm.FetchFragmentAsync(1, $"{2 * held + 1}MiB", Model, held);
+            else await swarm[1].AskAsync("donate", "50MB", donation ?? swarm.GetDonation(1));
             await WaitForHeldAsync(swarm, held);
             return swarm;
         }

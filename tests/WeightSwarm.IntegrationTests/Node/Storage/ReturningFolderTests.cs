@@ -18,8 +18,7 @@ public sealed class ReturningFolderTests
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
         Directory.Move(folder, swarm.At("away"));
         await WaitForSlicesHeldAsync(held => held == 0, "the missing folder to be noticed");
-        await swarm.DonateAsync(0, "3MB");
-        await WaitForSlicesHeldAsync(held => held > 0, "a second copy to be started");
+        await swarm.FetchFragmentAsync(0, "3MB", Model, slices: 1);
         await swarm[1].KillAsync();
 
         Directory.Move(swarm.At("away"), folder);
@@ -46,8 +45,7 @@ public sealed class ReturningFolderTests
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         ModelFolder.Write(swarm.At("model"), "a.bin", 12 * ModelFolder.MiB, seed: 2);
         await swarm.AddAsync(0, swarm.At("model"), Model);
-        await swarm.DonateAsync(1, "5MiB");
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 2, "a full donation", Model);
+        await swarm.FetchFragmentAsync(1, "5MiB", Model, slices: 2);
         Directory.Move(swarm.GetDonation(1), swarm.At("away"));
         await swarm[1].WaitForLogAsync("has become unavailable");
 

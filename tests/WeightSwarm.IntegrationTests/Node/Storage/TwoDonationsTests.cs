@@ -12,13 +12,11 @@ public sealed class TwoDonationsTests
     public async Task Model_InFullDonation_ContinuesInAnother_AndIsServedFromBoth()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
-        // Space for two of the six slices, plus folder overhead.
-        var small = swarm.At("small");
-        await swarm[1].AskAsync("donate", $"{5 * MiB}", small);
         ModelFolder.Write(swarm.At("model"), "a.bin", Slices * 2 * MiB, seed: 1);
         var added = await swarm.AddAsync(0, swarm.At("model"), Model);
         Assert.Equal(Slices, added.GetProperty("model").GetProperty("slices").GetInt32());
-        await swarm.UntilAsync(async () => await Swarm.CountSlicesAsync(swarm[1]) == 2, "a full donation", Model);
+        // Space for two of the six slices, plus folder overhead.
+        await swarm.FetchFragmentAsync(1, $"{5 * MiB}", Model, slices: 2, swarm.At("small"));
 
         await swarm.DonateAsync(1, "100MB");
         await swarm.WaitForCopiesAsync(swarm[0], Model, 2);
