@@ -61,34 +61,36 @@ internal sealed class PackingNetwork
     public PackingModel[] Models { get; }
 
     /// <summary>
-    /// Returns the most bytes of models that can have a second copy: the best of 1,000 greedy packings that know the
-    /// final network. A copy may span any donations except that of the model's owner.
+    /// Returns the most bytes of models that can have a second copy: the best of 1,000 random orders of the final
+    /// catalogue, each packed by best fit and by worst fit. A copy may span any donations except its owner's.
     /// </summary>
     public long PackOffline()
     {
         var random = new SplitMix64(1);
-        return Enumerable.Range(0, 1000).Max(_ => Pack([.. Models.OrderBy(_ => random.Next())]));
+        return Enumerable.Range(0, 1000).Select(_ => Models.OrderBy(_ => random.Next()).ToList())
+            .Max(order => Math.Max(Pack(order, isBestFit: false), Pack(order, isBestFit: true)));
     }
 
-    private long Pack(List<PackingModel> models)
+    private long Pack(List<PackingModel> models, bool isBestFit)
     {
         var (free, packed) = (Array.ConvertAll(Machines, machine => machine.DonatedBytes), 0L);
         foreach (var model in models)
         {
             var left = (long[])free.Clone();
-            if (!Enumerable.Range(0, model.Entry.Slices).All(slice => TryPlace(left, model, slice))) continue;
-            (free, packed) = (left, packed + model.Entry.Bytes);
+            if (Enumerable.Range(0, model.Entry.Slices).All(slice => TryPlace(left, model, slice, isBestFit)))
+                (free, packed) = (left, packed + model.Entry.Bytes);
         }
         return packed;
     }
 
-    private static bool TryPlace(long[] free, PackingModel model, int slice)
+    private static bool TryPlace(long[] free, PackingModel model, int slice, bool isBestFit)
     {
-        var emptiest = model.Owner == 0 ? 1 : 0;
+        var (bytes, chosen) = (model.Entry.GetSliceBytes(slice), -1);
         for (var node = 0; node < free.Length; node++)
-            if (node != model.Owner && free[node] > free[emptiest])
-                emptiest = node;
-        return (free[emptiest] -= model.Entry.GetSliceBytes(slice)) >= 0;
+            if (node != model.Owner && free[node] >= bytes && (chosen < 0 || free[node] < free[chosen] == isBestFit))
+                chosen = node;
+        if (chosen >= 0) free[chosen] -= bytes;
+        return chosen >= 0;
     }
 
     private static double DrawLogUniform(SplitMix64 random, int max) =>
