@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 using WeightSwarm.Core.Replication.Planning.Selection;
 

@@ -4,6 +4,7 @@ using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Selection;
 

@@ -15,7 +15,7 @@ internal sealed record CopyPlacement(
 /// <summary>
 /// Divides one copy among the nodes that have room for it. Nodes that are online, trusted and not stalled come
 /// first, then those in an uncrowded provider and country, then those with room for all the rest, and then the
-/// model's <see cref="Selection.PlacementOrder"/> decides.
+/// model's <see cref="PlacementOrder"/> decides.
 /// </summary>
 internal sealed class CopyPlacer(PlannerNodeTable nodes, LocalPlacementLimits limits)
 {

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning.Allocation;
 

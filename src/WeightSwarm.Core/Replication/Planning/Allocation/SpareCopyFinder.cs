@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
-using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning.Allocation;
 

@@ -2,8 +2,8 @@ namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
 /// Ranks the nodes that could store a model slice so as to spread replicas across autonomous systems and countries.
-/// Nodes whose location is below its replica limits come first, in <see cref="Selection.PlacementOrder"/>. Once ranked,
-/// a node is assumed to hold a replica, so the order of the rest stays the same when it really starts fetching.
+/// Nodes whose location is below its replica limits come first, in <see cref="Allocation.PlacementOrder"/>. Once
+/// ranked, a node is assumed to hold a replica, so the order of the rest stays the same when it really starts fetching.
 /// </summary>
 /// <param name="candidates">Positions in the node index, ascending.</param>
 /// <param name="scores">The sort key of each candidate.</param>

@@ -1,11 +1,12 @@
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>A slice's result in the <see cref="Allocation.SpaceAllocation"/>.</summary>
+/// <summary>A slice's result in the <see cref="SpaceAllocation"/>.</summary>
 /// <param name="Replicas">How many more replicas it gets.</param>
 /// <param name="IsOwn">Whether the first of them is allocated to this node.</param>
 /// <param name="SpareBytes">How many bytes this node may spend on it and other such slices, if it is not.</param>

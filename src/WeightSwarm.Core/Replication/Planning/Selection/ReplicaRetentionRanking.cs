@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Allocation;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Core.Replication.Planning.Ranking;
 
-namespace WeightSwarm.Core.Replication.Planning.Selection;
+namespace WeightSwarm.Core.Replication.Planning.Allocation;
 
 /// <summary>
 /// Ranks the nodes that could fetch one model's slices. Losing any slice loses the model, so the order favours keeping

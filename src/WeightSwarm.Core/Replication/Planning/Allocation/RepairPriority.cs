@@ -2,7 +2,7 @@ using WeightSwarm.Core.Cluster.Views;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
-namespace WeightSwarm.Core.Replication.Planning.Selection;
+namespace WeightSwarm.Core.Replication.Planning.Allocation;
 
 /// <summary>The order in which replicas get free space and fetch slots, lowest first. All nodes agree on it.</summary>
 /// <param name="Urgency">The first criterion.</param>
