@@ -51,7 +51,8 @@ internal sealed class CopyPlacer(PlannerNodeTable nodes, LocalPlacementLimits li
                 {
                     isSplit |= Splits(model, node, room, leftBytes);
                     var cost = run.SliceBytes - model.Order.GetSharedBytes(node);
-                    var count = (int)Math.Min(rest.Count, room[node] / run.SliceBytes);
+                    var count = run.SliceBytes == 0 ? rest.Count
+                        : (int)Math.Min(rest.Count, room[node] / run.SliceBytes);
                     runs.Add(AddTaker(rest, node, tier) with { Count = count });
                     used.Add((node, count * cost));
                     room[node] -= count * cost;

@@ -20,6 +20,12 @@ public sealed class SpaceAllocationTests
         Assert.Equal([0, 40, 25], new FullSwarm(35, 35).Model(80).Model(40).Model(25).CountAllocated());
 
     [Fact]
+    public void EntryWithEmptySlices_IsAllocatedLikeAnyOther() => Assert.Equal(
+        [3],
+        new FullSwarm(1).Model(3).With(model => model with { Entry = model.Entry with { SliceLeaves = [0, 0, 1] } })
+            .CountAllocated());
+
+    [Fact]
     public void BegunCopy_IsFinishedFirst() => Assert.Equal(
         [0, 30], new FullSwarm(45).Model(40).Origin(OriginStatus.Gone).Model(31).Part(1, 0, 1).CountAllocated());
 
