@@ -21,7 +21,7 @@ internal sealed record LocalPlacementLimits
     public ImmutableSortedSet<Hash256> Refused { get; init; } = [];
 
     /// <summary>
-    /// The models that can be downloaded from their origin; null for all that are reported as hosted.
+    /// The models that can be downloaded from their origin; null to use <see cref="ModelAllocation.MayBeHosted"/>.
     /// </summary>
     public ImmutableSortedSet<Hash256>? Origins { get; init; }
 
@@ -30,4 +30,9 @@ internal sealed record LocalPlacementLimits
 
     /// <summary>The models for which room should have been made long ago.</summary>
     public ImmutableSortedSet<Hash256> Overdue { get; init; } = [];
+
+    /// <summary>
+    /// Whether releases and fetches count as done at once, so that room is made for several copies of a model in turn.
+    /// </summary>
+    public bool IsForecast { get; init; }
 }

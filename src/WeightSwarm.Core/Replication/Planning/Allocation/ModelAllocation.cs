@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Allocation;
@@ -24,7 +25,7 @@ internal sealed class ModelAllocation
 
     public ModelAllocation(PlannerNodeTable nodes, ModelView view, bool hasOrigin)
     {
-        (_nodes, View) = (nodes, view);
+        (_nodes, View, HasOrigin) = (nodes, view, hasOrigin && !view.Origin.HasVanished);
         var counter = new ModelReplicaCounter(nodes, view);
         // Each slice of a model that shares files costs a node a different amount of space.
         var ranges = nodes.SharedFiles.HasRelatives(view.Entry)
@@ -36,6 +37,9 @@ internal sealed class ModelAllocation
     }
 
     public ModelView View { get; }
+
+    /// <summary>Whether the model's origin is usable, and has not been reported as vanished.</summary>
+    public bool HasOrigin { get; }
 
     /// <summary>All of the model's slices, in order.</summary>
     public List<SliceRun> Runs { get; set; } = [];
@@ -66,6 +70,18 @@ internal sealed class ModelAllocation
 
     /// <summary>The space that nodes have yet to free for <see cref="Unplaced"/>; 0 unless that completes it.</summary>
     public long AwaitedBytes { get; set; }
+
+    /// <summary>
+    /// Whether the records suggest that a model's origin can supply it. Only holders check an origin, so a model
+    /// without holders has no verdict.
+    /// </summary>
+    public static bool MayBeHosted(ModelView model) =>
+        model.Origin.IsHosted || model is { Entry.Origin.Length: > 0, Origin.HasVanished: false };
+
+    /// <summary>Whether some slice of a model has no holder, not even an offline one.</summary>
+    public static bool LacksHolder(ModelView model) =>
+        model.Holders.Aggregate(SliceSet.Empty, (held, holder) => held.Union(holder.Verified)).Count
+        < model.Entry.Slices;
 
     public RepairPriority GetPriority(SliceRun run) =>
         RepairPriority.Compute(_nodes, View, run.Replicas.Tally, run.Added);

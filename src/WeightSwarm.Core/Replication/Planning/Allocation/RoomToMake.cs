@@ -7,7 +7,7 @@ internal sealed record DeletableReplica(Hash256 Model, int Slice, int CopiesToLe
 
 /// <summary>This node's share of making room for one copy.</summary>
 /// <param name="Beneficiary">The model that needs the space.</param>
-/// <param name="Slices">The slices of its next copy.</param>
+/// <param name="Slices">The slices of its next copy that a holder must prove. Its origin supplies the others.</param>
 /// <param name="Releases">The local replicas to give up.</param>
 internal sealed record RoomToMake(
     Hash256 Beneficiary, ImmutableArray<int> Slices, ImmutableArray<DeletableReplica> Releases)
@@ -26,6 +26,7 @@ internal sealed record RoomToMake(
             from slice in part.Run.Slices
             select new DeletableReplica(
                 release.Spare.Model.View.Entry.ModelId, slice, release.Spare.CopiesToLeave, beneficiary);
-        return new(beneficiary, [.. copy.Model.Runs.Where(copy.Includes).SelectMany(run => run.Slices)], [.. releases]);
+        var held = copy.Model.Runs.Where(run => copy.Includes(run) && !run.Replicas.Keepers.IsEmpty);
+        return new(beneficiary, [.. held.SelectMany(run => run.Slices)], [.. releases]);
     }
 }

@@ -23,7 +23,6 @@ internal sealed class SpaceAllocation
     private readonly SortedSet<Hash256> _shrinking = [];
     // This node's space after each tier: a group of copies that differ only in their size.
     private readonly List<long> _ownBytesByTier = [];
-    private SpareCopyFinder? _spares;
 
     /// <param name="nodes">The network. Its marks become stale.</param>
     /// <param name="models">The models that may need replicas.</param>
@@ -60,11 +59,13 @@ internal sealed class SpaceAllocation
     /// <summary>The models that were examined, in the order of their ids.</summary>
     public IEnumerable<ModelAllocation> Models => _models.Values;
 
-    private readonly record struct CopyTier(bool IsLast, RepairPriority Need, bool IsNew, RepairPriority Priority)
-        : IComparable<CopyTier>
+    private SpareCopyFinder Spares => field ??= new(_nodes, _placer, _nodes.View.Models.Select(GetModel));
+
+    private readonly record struct CopyTier(
+        bool IsLast, RepairPriority Need, bool IsNew, long QueuedMs, RepairPriority Priority) : IComparable<CopyTier>
     {
-        public int CompareTo(CopyTier other) =>
-            (IsLast, Need, IsNew, Priority).CompareTo((other.IsLast, other.Need, other.IsNew, other.Priority));
+        public int CompareTo(CopyTier other) => (IsLast, Need, IsNew, QueuedMs, Priority)
+            .CompareTo((other.IsLast, other.Need, other.IsNew, other.QueuedMs, other.Priority));
     }
 
     /// <summary>Computes the allocation from the published records alone, for reports.</summary>
@@ -80,10 +81,22 @@ internal sealed class SpaceAllocation
     /// </summary>
     public long GetOwnSpareBytes(SliceRun run) => _ownBytesByTier[run.Tier];
 
+    /// <summary>
+    /// Lists the bytes that each node which accepts a model has left for its next copy, or could free for it.
+    /// </summary>
+    public List<long> ListRoom(ModelView model)
+    {
+        if (GetModel(model).FindNextCopy() is not { } copy) return [];
+        var room = _space.GetRoom(copy, withFreeing: true);
+        foreach (var spare in MayMakeRoom(copy) ? Spares.List(copy) : []) AddRoom(room, spare, 1);
+        return [.. room.Where((bytes, node) => bytes > 0 && _placer.Accepts(node, copy.Model))];
+    }
+
     private ModelAllocation GetModel(ModelView model)
     {
         var id = model.Entry.ModelId;
-        return Find(id) ?? (_models[id] = new(_nodes, model, _limits.Origins?.Contains(id) ?? model.Origin.IsHosted));
+        return Find(id)
+            ?? (_models[id] = new(_nodes, model, _limits.Origins?.Contains(id) ?? ModelAllocation.MayBeHosted(model)));
     }
 
     private CopyTier GetTier(NextCopy copy)
@@ -93,7 +106,9 @@ internal sealed class SpaceAllocation
         // A source that sends nothing must not keep space from the other models, unless that would strand a fragment.
         var isLast = model.IsIncomplete || (_limits.Stalled.Contains(model.View.Entry.ModelId) && !hasStoredSlices);
         var need = new RepairPriority(copy.Priority.Urgency, copy.Priority.Replicas);
-        return new CopyTier(isLast, need, !copy.IsBegun, copy.Priority);
+        // A model is added if its first copy fits after those of the earlier ones, so it must not take their space.
+        var queuedMs = copy.Copies == 0 && ModelAllocation.LacksHolder(model.View) ? model.View.AddedMs : 0;
+        return new CopyTier(isLast, need, !copy.IsBegun, queuedMs, copy.Priority);
     }
 
     /// <summary>Returns whether the copy can be fetched now.</summary>
@@ -110,7 +125,11 @@ internal sealed class SpaceAllocation
         }
         (model.Unplaced, model.MissingBytes) = (copy, isShrinking ? copy.Bytes : placement.MissingBytes);
         if (isShrinking) return false;
-        if (MayMakeRoom(copy)) MakeRoom(copy);
+        if (MayMakeRoom(copy) && MakeRoom(copy) is { } later && _limits.IsForecast)
+        {
+            (model.Runs, model.Unplaced) = (later.Runs, null);
+            return true;
+        }
         // Each of these slices gives its owner space back, whether or not the others follow.
         if (model.MissingBytes > 0 && model.Runs.Exists(run => run.CompletesHandover))
             Commit(model, _placer.Place(copy, room, tier, run => run.CompletesHandover));
@@ -129,19 +148,22 @@ internal sealed class SpaceAllocation
         var (model, policy) = (copy.Model, _nodes.View.Policy);
         if (!policy.RebalancesWhenFull || _limits.Overdue.Contains(model.View.Entry.ModelId)) return false;
         // Nothing is deleted for a model that has its target, but lacks holders that are online or known to be apart.
-        if (copy.Copies >= model.View.GetTarget(policy) || model.IsGrowing) return false;
-        // A holder must prove that it can supply the model.
-        return model.Runs.TrueForAll(run => !run.Replicas.Keepers.IsEmpty);
+        if (copy.Copies >= model.View.GetTarget(policy)) return false;
+        var isHeld = model.Runs.TrueForAll(run => !run.Replicas.Keepers.IsEmpty);
+        if (_limits.IsForecast) return isHeld || model.HasOrigin;
+        // An origin proves nothing, so it is relied on only for the first copy.
+        var hasSource = copy.Copies == 0 ? model.HasOrigin : isHeld;
+        return hasSource && !model.IsGrowing;
     }
 
-    private void MakeRoom(NextCopy copy)
+    /// <summary>Chooses releases for a copy, and returns its placement after them; null if none complete it.</summary>
+    private CopyPlacement? MakeRoom(NextCopy copy)
     {
-        _spares ??= new SpareCopyFinder(_nodes, _placer, _nodes.View.Models.Select(GetModel));
         var room = _space.GetRoom(copy, withFreeing: true);
         var placement = _placer.Place(copy, room, tier: 0);
         List<SpareCopy> chosen = [];
         long untriedBytes = 0;
-        foreach (var spare in placement.MissingBytes > 0 ? _spares.List(copy) : [])
+        foreach (var spare in placement.MissingBytes > 0 ? Spares.List(copy) : [])
         {
             chosen.Add(spare);
             AddRoom(room, spare, 1);
@@ -152,16 +174,17 @@ internal sealed class SpaceAllocation
         }
         if (untriedBytes > 0) placement = _placer.Place(copy, room, tier: 0);
         copy.Model.MissingBytes = placement.MissingBytes;
-        if (placement.MissingBytes > 0) return;
+        if (placement.MissingBytes > 0) return null;
         placement = KeepUnneeded(copy, chosen, room) ?? placement;
         foreach (var spare in chosen)
         {
-            _spares.Remove(spare);
+            Spares.Remove(spare);
             _space.AddFreeing(spare);
             _shrinking.Add(spare.Model.View.Entry.ModelId);
             Releases.Add((spare, copy));
         }
         copy.Model.AwaitedBytes = _space.Take(placement, withFreeing: true);
+        return placement;
     }
 
     /// <summary>

@@ -31,7 +31,9 @@ internal sealed class SpareCopyFinder(PlannerNodeTable nodes, CopyPlacer placer,
     private readonly List<Stock> _stocks =
     [
         .. models.Where(model => !model.View.Origin.HasChanged && model.Runs.Count > 0)
-            .Select(model => new Stock(model, [.. model.Runs])).Where(stock => stock.Most > RescueFloor),
+            .Select(model => new Stock(model, [.. model.Runs]))
+            // Until every slice has a keeper, the held slices are not a fragment, but all that there is of the model.
+            .Where(stock => stock is { Most: > RescueFloor, Fewest: > 0 }),
     ];
 
     /// <summary>A model's slices, without the replicas that have been given up.</summary>

@@ -27,7 +27,7 @@ public static class SpaceShortfallCalculator
 
     /// <summary>
     /// Returns the minimum additional space, in bytes, that the network needs for all missing replicas; 0 if they fit.
-    /// Model slices that no node stores cannot be copied, so they are not counted.
+    /// Slices that neither a node nor an origin has cannot be copied, so they are not counted.
     /// </summary>
     /// <param name="view">The network. Only the models that this node tracks are counted.</param>
     /// <param name="now">The current time.</param>
@@ -46,7 +46,7 @@ public static class SpaceShortfallCalculator
                 var tally = counted.Tally;
                 var isUnlisted = model.Entry.ModelId == justAdded && !counted.Marks.IsHeldHere;
                 var need = tally.Counts.Target - tally.Copies - (isUnlisted ? 1 : 0);
-                var hasSource = tally.Holders > 0 || isUnlisted;
+                var hasSource = tally.Holders > 0 || isUnlisted || ModelAllocation.MayBeHosted(model);
                 if (need <= 0 || !hasSource) continue;
                 var (bytes, takers) = (model.Entry.GetSliceBytes(slice), 0);
                 for (var node = 0; node < nodes.Count; node++)
