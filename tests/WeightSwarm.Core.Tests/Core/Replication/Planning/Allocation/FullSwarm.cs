@@ -20,6 +20,7 @@ internal sealed class FullSwarm
         var swarm = new SwarmFixture().WithCopies(5, timings: TimingProfile.Real).Node(0, free: 0);
         for (var node = 1; node <= free.Length; node++) swarm.Node(node, free: free[node - 1] * Slice);
         View = swarm.SeenBy(1);
+        View = View with { Policy = View.Policy with { SliceBytes = Slice } };
     }
 
     public SwarmView View { get; private set; }
@@ -36,6 +37,14 @@ internal sealed class FullSwarm
         foreach (var node in holders) Part(node, 0, slices);
         return this;
     }
+
+    /// <summary>Adds a model that only its origin has.</summary>
+    public FullSwarm AtOrigin(int slices) => Model(slices).With(model => model with
+    {
+        Entry = model.Entry with { Origin = "https://hub.example/org/model" },
+        Holders = [],
+        AddedMs = SwarmFixture.Now.UnixMs + View.Models.Length,
+    });
 
     /// <summary>Gives a node some slices of the latest model.</summary>
     public FullSwarm Part(int node, int first, int count, bool isPinned = false) => With(model => model with
