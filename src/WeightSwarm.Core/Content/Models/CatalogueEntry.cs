@@ -80,6 +80,11 @@ public sealed record CatalogueEntry
     public Hash256? ProofHash { get; init; }
     /// <summary>Whether a public hub was seen to offer this commit. False if unknown.</summary>
     public bool WasPublic { get; init; }
+    /// <summary>
+    /// Whether the model was published before every slice had a holder, and its author has not seen that change. While
+    /// this is set, a slice without a holder has yet to arrive from the <see cref="Origin"/>, and is not lost.
+    /// </summary>
+    public bool IsArriving { get; init; }
 
     /// <summary>Target number of replicas; 0 means the network's default.</summary>
     public int Copies { get; init; }
