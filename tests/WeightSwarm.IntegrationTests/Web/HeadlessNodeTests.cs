@@ -300,6 +300,30 @@ public sealed partial class HeadlessNodeTests(BrowserFixture fixture) : IClassFi
         await Assertions.Expect(name).ToHaveValueAsync("org/half-typed");
     }
 
+    [Fact]
+    public async Task Refresh_ContinuesAtItsInterval_AfterOneSlowResponse()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1);
+        await using var tab = await SignInAsync(swarm[0]);
+        await tab.Page.Clock.InstallAsync();
+        await tab.Page.ReloadAsync();
+        var delayed = new TaskCompletionSource();
+        await tab.Page.RouteAsync(tab.Page.Url, DelayAsync, new() { Times = 1 });
+        await delayed.Task;
+
+        await swarm[0].AskAsync("pause", "1h");
+
+        await tab.ExpectAsync("Resume now");
+
+        async Task DelayAsync(IRoute route)
+        {
+            var response = await route.FetchAsync();
+            await tab.Page.Clock.FastForwardAsync("01:00");
+            await route.FulfillAsync(new() { Response = response });
+            delayed.SetResult();
+        }
+    }
+
     [GeneratedRegex(@"of 4\.2 MB at .+/s, about .+ left")]
     private static partial Regex TimeLeftRegex();
 

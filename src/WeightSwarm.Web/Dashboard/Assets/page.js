@@ -125,10 +125,12 @@ async function refresh() {
 }
 
 // A page that is slow to compute is requested less often, so that it takes a twentieth of the daemon's time at most.
-async function keepRefreshing() {
+// The quickest recent request shows its cost: a busy moment must not leave the page out of date for minutes.
+async function keepRefreshing(recentMs) {
   const started = performance.now();
   await refresh();
-  setTimeout(keepRefreshing, Math.max(intervalMs, 20 * (performance.now() - started)));
+  const latestMs = [...recentMs.slice(-2), performance.now() - started];
+  setTimeout(keepRefreshing, Math.max(intervalMs, 20 * Math.min(...latestMs)), latestMs);
 }
 
 async function copy(event) {
@@ -158,4 +160,4 @@ document.querySelector(".pick-filter")?.addEventListener("keydown", event => {
 });
 addEventListener("pageshow", showSelection);
 document.addEventListener("visibilitychange", refresh);
-if (intervalMs > 0) setTimeout(keepRefreshing, intervalMs);
+if (intervalMs > 0) setTimeout(keepRefreshing, intervalMs, [0]);
